@@ -60,7 +60,7 @@ Core::Deliver Core::timed_delivery(Deliver deliver) {
 Result<void> Core::open_local(RunHooks hooks) {
   hooks.deliver = timed_delivery(std::move(hooks.deliver));
   if (auto made = make_directories(config().data_dir); !made) return made;
-  auto lock = lock_file(config().data_dir / "LOCK");
+  auto lock = lock_file(config().data_dir / "LOCK", 2 * process::Reaper::kGuardLimit);
   if (!lock) {
     return fail(lock.error().code, "the data directory " + config().data_dir.string() +
                                        " cannot be used: " + lock.error().message);

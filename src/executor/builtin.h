@@ -23,6 +23,8 @@ struct ShellOptions {
   // A process that KILL does not end (its file system hangs, or it is another user's) ends its run
   // as lost after this time.
   Duration kill_patience = seconds(60);
+  // A run fails whose process has not been started after this time, or after its `timeout`.
+  Duration start_limit = seconds(60);
 };
 
 // A canceled run is given this long between TERM and KILL when its job names no `kill_grace`.

@@ -16,6 +16,9 @@ namespace {
 // While a group is given its grace after its leader ended, how often it is asked whether it is
 // gone.
 constexpr Duration kGroupCheckInterval = milliseconds(20);
+// How often a start that takes long is looked at. One that does not is never aborted, so that its
+// process ends as any other, with its grace and its status.
+constexpr Duration kStartCheckInterval = seconds(1);
 
 std::vector<std::string> make_environment(const std::vector<std::string>& inherited,
                                           const std::vector<std::string>& own,
@@ -58,20 +61,25 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
         command_(std::move(command)),
         events_(std::move(events)) {}
 
-  void start(process::Spawner& spawner, ShellPlan plan, process::Command command) {
+  void start(process::Spawner& spawner, ShellPlan plan, process::Command command,
+             Duration start_limit) {
     plan_ = std::move(plan);
     const std::weak_ptr<ShellProcess> weak = weak_from_this();
-    spawner.spawn(std::move(command), {[weak](Result<std::unique_ptr<process::Child>> started) {
-                                         if (const auto self = weak.lock()) {
-                                           self->on_started(std::move(started));
-                                         } else if (started) {
-                                           // Nobody has written down that it exists.
-                                           (*started)->signal_group(SIGKILL);
-                                         }
-                                       },
-                                       [weak](const process::Exit& exit) {
-                                         if (const auto self = weak.lock()) self->on_exited(exit);
-                                       }});
+    const std::uint64_t token =
+        spawner.spawn(std::move(command), {[weak](Result<std::unique_ptr<process::Child>> started) {
+                                             if (const auto self = weak.lock()) {
+                                               self->on_started(std::move(started));
+                                             } else if (started) {
+                                               // Nobody has written down that it exists.
+                                               (*started)->signal_group(SIGKILL);
+                                             }
+                                           },
+                                           [weak](const process::Exit& exit) {
+                                             if (const auto self = weak.lock())
+                                               self->on_exited(exit);
+                                           }});
+    timer_ = loop_.make_timer();
+    watch_start([&spawner, token] { spawner.abort(token); }, start_limit);
   }
 
   void adopt(ShellPlan plan, process::ProcessId id, const Path& output_path) {
@@ -104,11 +112,31 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
  private:
   enum class Ending { None, TimedOut, OverMemory, Canceled };
 
+  void watch_start(const Task& abort, Duration limit) {
+    timer_->start(kStartCheckInterval, [this, abort, limit] {
+      start_took_ += kStartCheckInterval;
+      is_aborted_ = ending_ == Ending::Canceled || start_took_ >= limit || has_start_timed_out();
+      is_aborted_ ? abort() : watch_start(abort, limit);
+    });
+  }
+
+  bool has_start_timed_out() const {
+    return plan_.timeout > Duration(0) && start_took_ >= plan_.timeout;
+  }
+
+  RunResult failed_start(const Error& error) const {
+    if (!is_aborted_) return {false, error.message, {}};
+    if (ending_ == Ending::Canceled) return {false, "canceled: " + cancel_reason_, {}};
+    RunResult result;
+    result.error = "the process was not started within " + format_duration(start_took_) +
+                   ": its program, its working directory or the database of users does not answer";
+    result.timed_out = has_start_timed_out();
+    return result;
+  }
+
   void on_started(Result<std::unique_ptr<process::Child>> started) {
-    if (!started) {
-      finish({false, started.error().message, {}});
-      return;
-    }
+    if (!started) return finish(failed_start(started.error()));
+    timer_.reset();
     child_ = std::move(*started);
     events_.started(child_->id());
     if (ending_ == Ending::Canceled) {
@@ -248,7 +276,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   Events events_;
   ShellPlan plan_;
   std::unique_ptr<process::Child> child_;
-  std::unique_ptr<net::Timer> timer_;  // The time limit, then the grace.
+  std::unique_ptr<net::Timer> timer_;  // The start, the time limit, then the grace.
   std::unique_ptr<net::Timer> group_timer_;
   std::unique_ptr<process::MemoryWatch::Handle> memory_watch_;
   std::uint64_t taken_bytes_ = 0;
@@ -256,6 +284,8 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   std::string cancel_reason_;
   process::ExitStatus status_;
   std::optional<Instant> exited_at_;
+  Duration start_took_{0};   // In whole kStartCheckInterval.
+  bool is_aborted_ = false;  // The start.
   bool has_exited_ = false;
   bool is_terminated_ = false;  // TERM was sent.
   bool was_signaled_ = false;   // TERM or KILL reached somebody.
@@ -336,7 +366,7 @@ class ShellExecutor final : public Executor {
     command.output_path = std::move(context.spool_path);
     command.spare_path = std::move(context.spare_path);
     command.discard_stderr = plan->discard_stderr;
-    process->start(spawner_, std::move(*plan), std::move(command));
+    process->start(spawner_, std::move(*plan), std::move(command), options_.start_limit);
     return std::make_unique<ShellRun>(std::move(process));
   }
 

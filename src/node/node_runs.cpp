@@ -156,6 +156,7 @@ void NodeRuns::launch(const RunKey& key) {
   if (found == runs_.end() || found->second.phase != Phase::Journaling) return;
   Run& run = found->second;
   run.phase = Phase::Starting;
+  run.is_in_lane = true;
   ++lane_of(run).starting;
   run.started_at = next_start();
   if (run.order.executor.empty()) {
@@ -219,8 +220,12 @@ void NodeRuns::on_began(const RunKey& key, std::optional<process::ProcessId> id)
 void NodeRuns::leave_start(Run* run) {
   if (run->phase != Phase::Journaling && run->phase != Phase::Starting) return;
   --waiting_;
-  if (run->phase == Phase::Starting) --lane_of(*run).starting;
+  leave_lane(run);
   if (callbacks_.on_room) callbacks_.on_room();
+}
+
+void NodeRuns::leave_lane(Run* run) {
+  if (std::exchange(run->is_in_lane, false)) --lane_of(*run).starting;
 }
 
 // The end of a run that an executor of this process had.
@@ -417,8 +422,10 @@ void NodeRuns::announce_long_runs() {
     const auto found = runs_.find(to_announce_.front().second);
     to_announce_.pop_front();
     if (found == runs_.end() || !is_seen(found->second)) continue;
+    leave_lane(&found->second);
     callbacks_.on_started(found->first, found->second.started_at);
   }
+  launch_next();
   if (to_announce_.empty()) return;
   announce_timer_->start(to_announce_.front().first - now, [this] { announce_long_runs(); });
 }

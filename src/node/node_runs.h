@@ -105,7 +105,7 @@ class NodeRuns {
   static constexpr std::size_t kResultsInMemory = 256;
   // Runs handed to one executor whose work has not begun. The others wait here, so that the start
   // that is recorded (and stands in the run's id and environment) is that of the process, not of a
-  // queue in front of it.
+  // queue in front of it. One that takes longer than kAnnounceAfter counts no more: it may hang.
   static constexpr std::size_t kStartsAtOnce = 16;
   // A run that lasts longer is announced as started.
   static constexpr Duration kAnnounceAfter = milliseconds(200);
@@ -201,6 +201,7 @@ class NodeRuns {
     Instant started_at;
     Instant finished_at;
     bool delivered = false;
+    bool is_in_lane = false;  // Counted in Lane::starting.
     // Taken up: that there is no spool file proves that it never began.
     bool file_tells_start = false;
     std::unique_ptr<executor::Run> handle;
@@ -236,6 +237,7 @@ class NodeRuns {
   Instant next_start();
   void on_began(const RunKey& key, std::optional<process::ProcessId> id);
   void leave_start(Run* run);
+  void leave_lane(Run* run);
   void finish(const RunKey& key, executor::RunResult result);
   void settle(const RunKey& key, Run& run, executor::RunResult result);
   void collect_next();
@@ -268,7 +270,7 @@ class NodeRuns {
   // The way to one executor, so that a slow one holds up its own runs only.
   struct Lane {
     std::deque<RunKey> waiting;  // Journalled.
-    std::size_t starting = 0;    // In phase Starting.
+    std::size_t starting = 0;    // See kStartsAtOnce.
   };
   std::map<std::string, Lane> lanes_;  // By executor; "" for runs that name none of ours.
   bool is_launching_ = false;

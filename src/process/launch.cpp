@@ -118,7 +118,7 @@ Result<Started> Launcher::start(const Prepared& prepared, int output, int errors
   if (prepared.identity) plan.identity = &*prepared.identity;
   if (open_files_) plan.open_files = &*open_files_;
   pid_t pid = 0;
-  if (const int error = start_process(plan, error_, &pid); error != 0)
+  if (const int error = start_process(plan, handshake_, &pid); error != 0)
     return fork_exec_error(prepared.path, error);
   // The child is not collected yet, so its number is still its own.
   UniqueFd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));

@@ -50,10 +50,13 @@ class Launcher {
   // With stdout and stderr on these descriptors. Hangs as long as the working directory or the
   // program does.
   Result<Started> start(const Prepared& prepared, int output, int errors);
+  // Any thread. What is being started is killed, and nothing is started any more.
+  void abort() { handshake_.abort(); }
+  bool is_aborted() { return handshake_.shared().is_aborted; }
 
  private:
   std::optional<rlimit> open_files_;
-  StartError error_;
+  Handshake handshake_;
   UniqueFd null_;
 };
 

@@ -89,7 +89,10 @@ class Spawner {
   // No more callbacks. What was ordered may still be started, and what runs goes on: adopt() takes
   // it up.
   ~Spawner();
-  void spawn(Command command, Callbacks callbacks);
+  // Gives a token for abort().
+  std::uint64_t spawn(Command command, Callbacks callbacks);
+  // For a start that hangs: `started` is called soon, with an error unless the process came first.
+  void abort(std::uint64_t token);
 
  private:
   struct Impl;

@@ -20,11 +20,15 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/time.h"
 
 namespace dkron::process {
 
 class Reaper {
  public:
+  // Behind the end of a connection; what has not been started by then is aborted.
+  static constexpr Duration kGuardLimit = seconds(2);
+
   // Only while this program has one thread. The reaper has its working directory, environment and
   // limits.
   static Result<Reaper> start();

@@ -15,14 +15,16 @@
 #include "base/open_files.h"
 #include "process/launch.h"
 #include "process/output_copier.h"
+#include "process/reaper.h"
 #include "process/reaper_link.h"
 #include "process/starters.h"
 
 namespace dkron::process {
 namespace {
 
-// How soon an exit that could not be written to its file (a full disk) is tried again.
-constexpr int kRetryMs = 1000;
+// How often it is looked at what nothing tells of: exits that could not be written to their files
+// (a full disk), and starts that outlast their connection.
+constexpr int kLookEveryMs = 250;
 constexpr int kEvents = 64;
 constexpr std::size_t kPassedFds = 2;
 
@@ -36,7 +38,8 @@ struct Connection {
   UniqueFd socket;
   UniqueFd guard;
   Inbox inbox;
-  std::size_t starting = 0;
+  std::set<std::uint64_t> starting;  // Tokens.
+  Duration over_since{0};            // Steady time.
   bool is_over = false;  // Nobody is at the other end; it stays for what is being started.
 };
 
@@ -73,8 +76,9 @@ class ReaperProcess {
   void run() {
     std::array<epoll_event, kEvents> events;
     while (control_.is_open() || !connections_.empty() || !children_.empty()) {
+      const bool must_look = abort_orphans() || !unwritten_.empty();
       const int count =
-          ::epoll_wait(epoll_.get(), events.data(), kEvents, unwritten_.empty() ? -1 : kRetryMs);
+          ::epoll_wait(epoll_.get(), events.data(), kEvents, must_look ? kLookEveryMs : -1);
       // It hears of nothing any more; who ordered the runs notices that it is gone.
       if (count < 0 && errno != EINTR) return;
       for (int i = 0; i < count; ++i) handle(events[static_cast<std::size_t>(i)].data.u64);
@@ -104,6 +108,7 @@ class ReaperProcess {
   bool is_heard(const OwnedChild& child) const;
   void tell(std::uint64_t number, const reaper::News& news);
   void close(std::uint64_t number);
+  bool abort_orphans();
   void on_exit(std::uint64_t token);
   void collect(std::uint64_t token);
   void leave_behind(std::uint64_t token);
@@ -150,8 +155,10 @@ void ReaperProcess::read(std::uint64_t number) {
   reaper::Order order;
   while (connection.inbox.take(&order)) {
     if (order.has_start()) {
-      ++connection.starting;
+      connection.starting.insert(order.start().token());
       starters_.put({number, order.start().token(), to_command(order.mutable_start())});
+    } else if (order.has_abort()) {
+      starters_.abort(order.abort());
     } else {
       collect(order.release());
     }
@@ -180,9 +187,9 @@ void ReaperProcess::on_started(Starters::Outcome outcome) {
     news.mutable_refusal()->set_code(static_cast<int>(started.error().code));
     news.mutable_refusal()->set_message(started.error().message);
   }
-  --connection.starting;
+  connection.starting.erase(outcome.token);
   if (!connection.is_over) return tell(outcome.connection, news);
-  if (connection.starting == 0) connections_.erase(outcome.connection);
+  if (connection.starting.empty()) connections_.erase(outcome.connection);
 }
 
 void ReaperProcess::tell(std::uint64_t number, const reaper::News& news) {
@@ -195,6 +202,7 @@ void ReaperProcess::tell(std::uint64_t number, const reaper::News& news) {
 void ReaperProcess::close(std::uint64_t number) {
   Connection& connection = connections_.at(number);
   connection.is_over = true;
+  connection.over_since = system_clock().steady();
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, connection.socket.get(), nullptr);
   std::set<std::uint64_t> over;
   for (const auto& [token, child] : children_) {
@@ -202,7 +210,19 @@ void ReaperProcess::close(std::uint64_t number) {
     child.exit ? static_cast<void>(over.insert(token)) : leave_id(child);
   }
   for (const std::uint64_t token : over) leave_behind(token);
-  if (connection.starting == 0) connections_.erase(number);  // Last, with the guard.
+  if (connection.starting.empty()) connections_.erase(number);  // Last, with the guard.
+}
+
+// The next agent waits for the guard. False: no start has outlasted its connection.
+bool ReaperProcess::abort_orphans() {
+  bool has_orphans = false;
+  for (const auto& [number, connection] : connections_) {
+    if (!connection.is_over) continue;
+    has_orphans = true;
+    if (system_clock().steady() - connection.over_since < Reaper::kGuardLimit) continue;
+    for (const std::uint64_t token : connection.starting) starters_.abort(token);
+  }
+  return has_orphans;
 }
 
 bool ReaperProcess::is_heard(const OwnedChild& child) const {

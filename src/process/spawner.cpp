@@ -30,7 +30,10 @@ struct Start {
 struct Release {
   std::uint64_t token = 0;
 };
-using Order = std::variant<Start, Release>;
+struct Abort {
+  std::uint64_t token = 0;
+};
+using Order = std::variant<Start, Release, Abort>;
 
 void fill(Command command, reaper::Start* start) {
   for (std::string& argument : command.argv) start->add_argv(std::move(argument));
@@ -48,6 +51,8 @@ reaper::Order to_message(Order order) {
   if (auto* start = std::get_if<Start>(&order)) {
     message.mutable_start()->set_token(start->token);
     fill(std::move(start->command), message.mutable_start());
+  } else if (const auto* abort = std::get_if<Abort>(&order)) {
+    message.set_abort(abort->token);
   } else {
     message.set_release(std::get<Release>(order).token);
   }
@@ -201,10 +206,15 @@ Spawner::~Spawner() {
   impl_->socket.reset();
 }
 
-void Spawner::spawn(Command command, Callbacks callbacks) {
+std::uint64_t Spawner::spawn(Command command, Callbacks callbacks) {
   const std::uint64_t token = next_token();
   impl_->callbacks.emplace(token, std::move(callbacks));
   impl_->sender->put(Start{token, std::move(command)});
+  return token;
+}
+
+void Spawner::abort(std::uint64_t token) {
+  impl_->sender->put(Abort{token});
 }
 
 }  // namespace dkron::process

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <new>
 
 #include "base/assert.h"
 
@@ -35,8 +36,13 @@ void reset_signals() {
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
-[[noreturn]] void run_child(const StartPlan& plan, int* error) {
-  ::setsid();
+[[noreturn]] void run_child(const StartPlan& plan, Handshake::Shared* shared) {
+  // In the opposite order of abort(), so that one of the two sees the other.
+  shared->pid = ::setsid();
+  if (shared->is_aborted) {
+    shared->errno_value = ECANCELED;
+    ::_exit(kFailed);
+  }
   std::array<int, 3> files = plan.files;
   for (int& file : files) {
     if (file <= STDERR_FILENO) file = ::fcntl(file, F_DUPFD, STDERR_FILENO + 1);
@@ -53,7 +59,7 @@ void reset_signals() {
     reset_signals();
     ::execve(plan.path, plan.argv, plan.environment);
   }
-  *error = errno;
+  shared->errno_value = errno;
   ::_exit(kFailed);
 }
 
@@ -65,28 +71,36 @@ pid_t fork_and_wait() {
 
 }  // namespace
 
-StartError::StartError() {
+Handshake::Handshake() {
   void* memory =
-      ::mmap(nullptr, sizeof(int), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+      ::mmap(nullptr, sizeof(Shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   DK_ASSERT(memory != MAP_FAILED);
-  errno_value_ = static_cast<int*>(memory);
-}
-StartError::~StartError() {
-  ::munmap(errno_value_, sizeof(int));
+  shared_ = new (memory) Shared();
 }
 
-int start_process(const StartPlan& plan, const StartError& error, pid_t* pid) {
+Handshake::~Handshake() {
+  ::munmap(shared_, sizeof(Shared));
+}
+
+void Handshake::abort() {
+  shared_->is_aborted = true;
+  if (const pid_t pid = shared_->pid; pid > 0) ::kill(-pid, SIGKILL);
+}
+
+int start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, &before);  // A handler of ours must not run in the child.
-  *error.get() = 0;
+  Handshake::Shared& shared = handshake.shared();
+  shared.errno_value = 0;
   const pid_t child = plan.identity != nullptr ? fork_and_wait() : ::vfork();
-  if (child == 0) run_child(plan, error.get());
+  if (child == 0) run_child(plan, &shared);
   const int fork_error = child < 0 ? errno : 0;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (fork_error != 0) return fork_error;
-  const int reason = *static_cast<volatile int*>(error.get());
+  shared.pid = 0;
+  const int reason = shared.errno_value;
   if (reason == 0) {
     *pid = child;
     return 0;

@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include <array>
+#include <atomic>
 #include <vector>
 
 namespace dkron::process {
@@ -26,22 +27,32 @@ struct StartPlan {
   const rlimit* open_files = nullptr;
 };
 
-// Memory in which a new process tells why it has no program.
-class StartError {
+// Memory that a new process shares with who starts it, until its program begins. For one start
+// after the other.
+class Handshake {
  public:
-  StartError();
-  ~StartError();
-  StartError(const StartError&) = delete;
-  StartError& operator=(const StartError&) = delete;
-  int* get() const { return errno_value_; }
+  struct Shared {
+    std::atomic<pid_t> pid{0};  // 0: there is no process.
+    std::atomic<bool> is_aborted{false};
+    std::atomic<int> errno_value{0};  // Why it has no program.
+  };
+
+  Handshake();
+  ~Handshake();
+  Handshake(const Handshake&) = delete;
+  Handshake& operator=(const Handshake&) = delete;
+  Shared& shared() { return *shared_; }
+
+  // Any thread. Kills the process that is being started; later starts fail with ECANCELED.
+  void abort();
 
  private:
-  int* errno_value_;
+  Shared* shared_;
 };
 
 // Returns when the program has begun; 0, or the errno of what failed. The process leads a session,
 // has default signal dispositions, an empty signal mask, and no descriptor but the three. It is
 // somebody else before it enters the directory and before its environment has any effect.
-int start_process(const StartPlan& plan, const StartError& error, pid_t* pid);
+int start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid);
 
 }  // namespace dkron::process

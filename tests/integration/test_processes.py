@@ -1,6 +1,7 @@
 """Where runs have their processes: a job that kills its parent, dkron as process 1, nodes that come back."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import re
@@ -74,6 +75,50 @@ class Processes(ServerTest):
         first, = pathlib.Path(f"/proc/{s.process.pid}/task/{s.process.pid}/children").read_text().split()
         os.kill(int(first), signal.SIGTERM)
         self.assertEqual(s.wait_exit(), 0)
+
+
+class StartsThatHang(ServerTest):
+    """As on a dead network's file system: the kernel has an exec wait while somebody has a lease on the program."""
+
+    def setUp(self):
+        self.s = self.server().start()
+        program = self.s.directory / "far"
+        program.write_text("#!/bin/sh\n")
+        program.chmod(0o700)
+        lease = self.enterContext(open(program))
+        fcntl.fcntl(lease, fcntl.F_SETSIG, signal.SIGURG)
+        fcntl.fcntl(lease, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+        self.program = str(program)
+
+    def hang(self, count, **config):
+        self.s.set_job("far", executor_config={"command": self.program, **config})
+        for _ in range(count):
+            self.s.run("far", wait=False)
+
+    def ends(self, count):
+        return self.s.wait_finished("far", count, deadline_s=20)  # After 45 s the kernel takes the lease away.
+
+    def test_they_hold_up_no_other_job_and_can_be_canceled(self):
+        self.hang(20)
+        self.s.set_job("near")
+        self.s.run("near")
+        self.assertEqual(self.s.finished("far"), [])
+        self.assertEqual(self.s.call("POST", "/v1/jobs/far/cancel?by=anna").status, 202)
+        self.assertEqual({run["status"] for run in self.ends(20)}, {"cancelled"})
+
+    def test_the_timeout_of_the_job_ends_them(self):
+        self.hang(1, timeout="1s")
+        run, = self.ends(1)
+        self.assertIn("the process was not started within 1s", run["output"])
+        self.assertTrue(run["timed_out"], run)
+
+    def test_they_keep_no_agent_from_starting_again(self):
+        self.hang(1)
+        eventually(lambda: self.s.executions("far"), "it is under way")
+        self.s.kill()
+        self.s.start()
+        run, = self.ends(1)
+        self.assertTrue(run["lost"], run)
 
 
 class ComingBack(ClusterTest):
