@@ -196,6 +196,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   }
 
   void on_adopted_end(const std::optional<process::Exit>& exit) {
+    if (is_finished_) return;
     if (exit) return on_exited(*exit);
     RunResult result;
     result.error = ending_ == Ending::Canceled ? "canceled: " + cancel_reason_ : kLostText;
@@ -204,6 +205,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   }
 
   void on_exited(const process::Exit& exit) {
+    if (is_finished_) return;  // It outlasted its KILL for too long.
     has_exited_ = true;
     status_ = exit.status;
     exited_at_ = exit.at;

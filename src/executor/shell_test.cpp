@@ -371,6 +371,9 @@ TEST_F(ShellTest, a_process_that_kill_does_not_end_does_not_keep_its_run_open) {
   ::kill(reaper, SIGCONT);
   EXPECT_TRUE(result.lost);
   EXPECT_EQ(result.error, "the process does not end though it was killed");
+  // Its end comes after all, before that of the next one, and is no second result.
+  const auto given_up = std::move(run_);
+  EXPECT_TRUE(run({{"command", "true"}}).success);
 }
 
 TEST_F(ShellTest, a_run_that_is_dropped_before_its_process_is_known_leaves_none_behind) {
