@@ -9,7 +9,6 @@
 
 #include <array>
 #include <cerrno>
-#include <csignal>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -92,10 +91,20 @@ class Output {
   bool has_gap_ = false;
 };
 
+struct flock whole_file(short type) {
+  struct flock lock {};
+  lock.l_type = type;
+  lock.l_whence = SEEK_SET;
+  return lock;
+}
+
+// With a shared lock, for has_writer().
 Result<UniqueFd> open_output(const Path& path, const Path& spare, std::uint64_t* size_bytes) {
   use_spare(spare, path);
   auto file = open_file(path, O_RDWR | O_CREAT);
   if (!file) return file;
+  struct flock lock = whole_file(F_RDLCK);
+  ::fcntl(file->get(), F_OFD_SETLK, &lock);
   const off_t end = ::lseek(file->get(), 0, SEEK_END);
   if (end < 0) return fail_errno(path.string(), errno);
   *size_bytes = static_cast<std::uint64_t>(end);
@@ -172,10 +181,8 @@ bool has_gap(const Path& output_path) {
 bool has_writer(const Path& output_path) {
   auto fd = open_file(output_path, O_RDONLY);
   if (!fd) return false;
-  // A read lease is refused exactly when somebody has the file open for writing. The signal that
-  // would announce its break is one that is ignored unless asked for.
-  ::fcntl(fd->get(), F_SETSIG, SIGURG);
-  return ::fcntl(fd->get(), F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+  struct flock lock = whole_file(F_WRLCK);
+  return ::fcntl(fd->get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
 }  // namespace dkron::process

@@ -114,8 +114,7 @@ std::optional<Exit> read_exit(const Path& output_path);
 std::optional<ProcessId> read_process(const Path& output_path);
 Path exit_path(const Path& output_path);
 
-// Whether some process still has the file open for writing; never on file systems without leases
-// (some network ones).
+// Whether a reaper may still copy something into the file.
 bool has_writer(const Path& output_path);
 // Whether a part is missing, since the disk did not take it.
 bool has_gap(const Path& output_path);
