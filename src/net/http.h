@@ -70,7 +70,9 @@ class BodyStream {
   bool is_open() const { return is_open_; }
   // Called once, when the connection takes what waits by then, to write no faster than the client
   // reads. Not when the client goes.
-  void when_taken(std::function<void()> callback) { on_taken_ = std::move(callback); }
+  void when_taken(std::function<void()> callback) {
+    if (is_open_) on_taken_ = std::move(callback);
+  }
 
   // For the connection that sends it.
   struct Sender {

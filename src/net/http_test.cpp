@@ -114,5 +114,13 @@ TEST(RequestParser, takes_lines_that_end_with_a_line_feed_alone) {
             "request headers are too large");
 }
 
+TEST(BodyStream, keeps_no_writer_alive_when_its_client_is_gone) {
+  BodyStream stream;
+  stream.close();
+  const auto writer = std::make_shared<int>();
+  stream.when_taken([writer] {});
+  EXPECT_EQ(writer.use_count(), 1);
+}
+
 }  // namespace
 }  // namespace dkron::net
