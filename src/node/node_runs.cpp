@@ -248,7 +248,7 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
   run.result = std::move(result);
   // The handle, which is on the stack of this call, goes when the end is written down.
   journal_->append(
-      finished_record(key, run.started_at, run.finished_at, run.result), false,
+      finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by), false,
       [handle = std::shared_ptr<executor::Run>(std::move(run.handle))](const auto&) {});
   to_collect_.push_back(key);
 }
@@ -401,7 +401,8 @@ void NodeRuns::compact_journal() {
     if (run.process.pid != 0)
       open.push_back(process_record(key, run.process, boot_, run.started_at));
     if (run.phase != Phase::Collecting && run.phase != Phase::Finished) continue;
-    open.push_back(finished_record(key, run.started_at, run.finished_at, run.result));
+    open.push_back(
+        finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by));
   }
   std::vector<std::pair<RunKey, EndedRun>> ended;
   ended.reserve(ended_order_.size());

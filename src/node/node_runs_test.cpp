@@ -300,6 +300,22 @@ TEST_F(NodeRunsTest, tells_who_orders_a_run_that_was_canceled_before_that_it_nev
   EXPECT_FALSE(execution.success);
 }
 
+TEST_F(NodeRunsTest, knows_behind_a_restart_that_it_has_ended_a_run_for_its_time) {
+  {
+    Node node(runs_directory(), nullptr, Duration(0));
+    node.acknowledges = false;
+    node.runs->resume();
+    RunOrder limited = order(1, "sleep 1000");
+    limited.max_run_time = milliseconds(50);
+    node.runs->start(limited);
+    node.wait_for_results(1);
+  }
+  Node node(runs_directory());
+  node.runs->resume();
+  node.wait_for_results(1);
+  EXPECT_EQ(node.finished[0].second.canceled_by, "its max_run_time of 50ms");
+}
+
 TEST_F(NodeRunsTest, ends_a_run_over_its_time_that_no_leader_ends) {
   {
     Node node(runs_directory(), nullptr, Duration(0));

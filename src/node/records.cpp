@@ -77,7 +77,7 @@ journal::Record process_record(const RunKey& key, process::ProcessId id, std::ui
 }
 
 journal::Record finished_record(const RunKey& key, Instant started_at, Instant finished_at,
-                                const executor::RunResult& result) {
+                                const executor::RunResult& result, const std::string& canceled_by) {
   journal::Record record;
   journal::Finished* finished = record.mutable_finished();
   *finished->mutable_key() = to_message(key);
@@ -89,6 +89,7 @@ journal::Record finished_record(const RunKey& key, Instant started_at, Instant f
   finished->set_trailer(result.trailer.substr(0, executor::kOutputLimitBytes));
   if (result.exit_code) finished->set_exit_code(*result.exit_code);
   finished->set_timed_out(result.timed_out);
+  finished->set_canceled_by(canceled_by);
   return record;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "node/node_runs.h"
@@ -21,7 +22,7 @@ journal::Record starting_record(const RunOrder& order, const executor::Config& c
 journal::Record process_record(const RunKey& key, process::ProcessId id, std::uint64_t boot,
                                Instant started_at);
 journal::Record finished_record(const RunKey& key, Instant started_at, Instant finished_at,
-                                const executor::RunResult& result);
+                                const executor::RunResult& result, const std::string& canceled_by);
 journal::Record ended_record(const RunKey& key, const EndedRun& run);
 EndedRun to_ended(const journal::Ended& record);
 // 0 is no time.

@@ -84,6 +84,7 @@ void NodeRuns::take_up(const journal::Record& record) {
                     record.finished().trailer(), record.finished().lost()};
       if (record.finished().has_exit_code()) run.result.exit_code = record.finished().exit_code();
       run.result.timed_out = record.finished().timed_out();
+      run.canceled_by = record.finished().canceled_by();
       break;
     }
     case journal::Record::kEnded: remember_end(key, to_ended(record.ended())); break;
