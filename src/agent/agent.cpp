@@ -95,7 +95,7 @@ class Agent {
   Result<int> run();
 
  private:
-  Result<int> begin_anew();
+  Result<int> begin_anew(const rlimit& open_files);
   // One daemon's life.
   Result<void> run_daemon(const config::Config& config);
   void on_signal(int signal);
@@ -139,25 +139,27 @@ Result<int> Agent::run() {
   process::leave_init_behind();
   auto reaper = process::Reaper::start();
   if (!reaper) return fail(reaper.error());
-  raise_open_files_limit();  // Behind the reaper, whose jobs have the limit that we were given.
+  // Behind the reaper, whose jobs have the limit that we were given.
+  const rlimit open_files = raise_open_files_limit();
   reaper_ = std::move(*reaper);
   do {
     is_replaced_ = false;
     if (auto ran = run_daemon(config); !ran) return fail(ran.error());
   } while (is_replaced_ && !is_stopping_);
-  if (begins_anew_ && !is_stopping_) return begin_anew();
+  if (begins_anew_ && !is_stopping_) return begin_anew(open_files);
   return exit_status_;
 }
 
-// A job may have killed its parent. The runs under way go on, and are taken up; how they end only
-// their parent would have heard.
-Result<int> Agent::begin_anew() {
+// A job may have killed its parent. The runs under way are taken up, but their outputs are broken
+// pipes, and how they end only their parent would have heard.
+Result<int> Agent::begin_anew(const rlimit& open_files) {
   log::error("agent: the process that starts runs was killed, this program begins anew");
   loop_.reset();
   std::vector<char*> arguments{program_invocation_name};
   for (std::string& argument : command_line_) arguments.push_back(argument.data());
   arguments.push_back(nullptr);
   ::close_range(STDERR_FILENO + 1, ~0U, 0);
+  ::setrlimit(RLIMIT_NOFILE, &open_files);
   ::execv("/proc/self/exe", arguments.data());
   return fail_errno("/proc/self/exe", errno);
 }

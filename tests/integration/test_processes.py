@@ -23,9 +23,16 @@ class Contained(Server):
         return [*ALONE, *super().command()]
 
 
+class WithFewFiles(Server):
+    def command(self):
+        return ["prlimit", "--nofile=777:", *super().command()]
+
+
 class Processes(ServerTest):
     def test_a_job_that_kills_its_parent_does_not_end_the_node(self):
-        s = self.server().start()
+        s = WithFewFiles()
+        self.addCleanup(s.close)
+        s.start()
         s.set_job("murder", executor_config={"command": "kill -9 $PPID; sleep 1", **SHELL})
         with contextlib.suppress(ConnectionError):  # The program may begin anew before it answers.
             s.run("murder", wait=False)
@@ -34,9 +41,9 @@ class Processes(ServerTest):
         s.address = "http://" + re.findall(r'Running HTTP server" address="?([^" ]+)', "\n".join(s.lines))[-1]
         run, = s.wait_finished("murder")
         self.assertTrue(run["lost"], run)
-        s.set_job("after", "echo well")
+        s.set_job("after", executor_config={"command": "ulimit -n", **SHELL})
         s.run("after")
-        self.assertEqual(s.finished("after")[0]["output"], "well\n")
+        self.assertEqual(s.finished("after")[0]["output"], "777\n")  # What dkron was given, not what it took.
         self.assertEqual(s.stop(), 0)
 
     def test_a_job_that_closes_its_output_is_followed_to_its_end(self):
