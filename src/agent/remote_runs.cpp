@@ -37,6 +37,7 @@ struct RemoteRuns::Attempt {
   std::string trouble;
   bool is_waiting = true;  // Counted in waiting_.
   bool may_run = false;    // Its node has answered once: it may have started.
+  bool is_moving = false;  // It may be another node's by now.
   model::Execution last;   // What the node told last.
   Duration ordered_at{0};
   std::string stop_because;  // Not empty: the node is to end it.
@@ -88,7 +89,7 @@ void RemoteRuns::order_next() {
 }
 
 void RemoteRuns::order(Attempt& attempt) {
-  if (attempt.stream != nullptr || attempt.has_ended) return;
+  if (attempt.stream != nullptr || attempt.has_ended || attempt.is_moving) return;
   const std::string node = attempt.opened.node;
   const Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty()) return;
@@ -235,10 +236,17 @@ void RemoteRuns::order_later(Attempt& attempt) {
 }
 
 // A stream that has not ended yet may have brought it there.
-void RemoteRuns::offer_elsewhere(const Attempt& attempt) {
+void RemoteRuns::offer_elsewhere(Attempt& attempt) {
   const bool never_got_it = !attempt.may_run && attempt.stream == nullptr && !attempt.has_ended &&
                             attempt.stop_because.empty();
-  if (never_got_it) services_.on_unbegun(attempt.opened);
+  if (!never_got_it || std::exchange(attempt.is_moving, true)) return;
+  services_.on_unbegun(attempt.opened,
+                       [this, node = attempt.opened.node, key = key_of(attempt.opened)] {
+                         Attempt* staying = find(node, key);
+                         if (staying == nullptr) return;
+                         staying->is_moving = false;
+                         order(*staying);
+                       });
 }
 
 void RemoteRuns::answered(Attempt& attempt) {

@@ -57,8 +57,9 @@ class RemoteRuns {
     // is not committed.
     std::function<void(std::uint64_t uid, model::Execution, std::function<void()> answered)>
         on_result;
-    // Its node is gone and never got it: for another one. Called again until it is moved.
-    std::function<void(const state::AttemptOpened&)> on_unbegun;
+    // Its node is gone and never got it: for another one. `stays` is called when it is certain
+    // that it was not moved; only then is it offered again, or ordered.
+    std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
     std::function<void()> on_room;  // Fewer wait than before.
     config::RunOffers offers{};
   };
@@ -98,7 +99,7 @@ class RemoteRuns {
   void on_end(const std::string& node, const node::RunKey& key, const Result<void>& end);
   void order_later(Attempt& attempt);
   bool may_offer_again(const Attempt& attempt) const;
-  void offer_elsewhere(const Attempt& attempt);
+  void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);
   void stop_orphans();

@@ -58,6 +58,7 @@ class RemoteRunsTest : public testing::Test {
   std::vector<Report> started_;
   std::vector<Report> results_;
   std::vector<std::int64_t> unbegun_;
+  Task stays_;
   int rooms_ = 0;
   int begun_ = 0;
   RemoteRuns runs_{{loop_, clock_, peers_, client_,
@@ -71,7 +72,10 @@ class RemoteRunsTest : public testing::Test {
                     [this](std::uint64_t uid, model::Execution e, auto answered) {
                       results_.push_back({uid, std::move(e), std::move(answered)});
                     },
-                    [this](const state::AttemptOpened& a) { unbegun_.push_back(a.group); },
+                    [this](const state::AttemptOpened& a, Task stays) {
+                      unbegun_.push_back(a.group);
+                      stays_ = std::move(stays);
+                    },
                     [this] { ++rooms_; }}};
 };
 
@@ -256,6 +260,7 @@ TEST_F(RemoteRunsTest, what_a_node_that_is_gone_never_got_is_for_another_one) {
     return unbegun_ == std::vector<std::int64_t>{group};
   };
   EXPECT_TRUE(lose(1, true, ErrorCode::Unavailable));
+  stays_();
   loop_.pass(seconds(1));
   EXPECT_EQ(unbegun_.size(), 2U);  // Until it is moved.
   runs_.on_change(state::AttemptMoved{5, 1, "n1", 1});
@@ -265,6 +270,19 @@ TEST_F(RemoteRunsTest, what_a_node_that_is_gone_never_got_is_for_another_one) {
   EXPECT_FALSE(lose(3, true, ErrorCode::Ok));
   EXPECT_FALSE(lose(4, false, ErrorCode::Unavailable));
   EXPECT_TRUE(results_.empty());
+}
+
+TEST_F(RemoteRunsTest, a_node_that_comes_back_gets_no_run_that_is_being_moved) {
+  peers_.apply(failed(member("n1")));
+  runs_.dispatch(first_order());
+  loop_.pass(seconds(1));
+  ASSERT_EQ(unbegun_.size(), 1U);
+  peers_.apply(member("n1"));
+  runs_.on_peer_change("n1");
+  loop_.pass(seconds(5));
+  EXPECT_TRUE(client_.runs.empty());
+  stays_();
+  EXPECT_EQ(client_.runs.size(), 1U);
 }
 
 TEST_F(RemoteRunsTest, a_lost_run_that_is_tried_again_ends_when_its_node_comes_back) {

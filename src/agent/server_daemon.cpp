@@ -65,7 +65,9 @@ RemoteRuns::Services ServerDaemon::remote_services() {
         take_result({std::move(execution), uid},
                     [answered = std::move(answered)](const auto&) { answered(); });
       },
-      [this](const state::AttemptOpened& attempt) { runner_->move(attempt); },
+      [this](const state::AttemptOpened& attempt, Task stays) {
+        runner_->move(attempt, std::move(stays));
+      },
       [this] {
         core_.loop().post([this] {
           if (launcher_->held_back() > 0) launcher_->pump();

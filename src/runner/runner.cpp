@@ -212,10 +212,10 @@ void Runner::propose_retry(const Retry& retry) {
   if (!accepted) propose_retry_later(retry);
 }
 
-void Runner::move(const state::AttemptOpened& attempt) {
+void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job);
-  if (!running_ || others.empty()) return;
+  if (!running_ || others.empty()) return stays();
   store::RetryCommand command;
   command.set_uid(attempt.job->uid);
   command.set_group(attempt.group);
@@ -225,7 +225,11 @@ void Runner::move(const state::AttemptOpened& attempt) {
   state::add_others(&command, others);
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
-      [](const Result<std::vector<raft::Outcome>>&) {}, false);
+      [stays = std::move(stays)](const Result<std::vector<raft::Outcome>>& outcomes) {
+        const ErrorCode code = outcomes ? outcomes->front().code : outcomes.error().code;
+        if (code != ErrorCode::Ok && code != ErrorCode::OutcomeUnknown) stays();
+      },
+      false);
 }
 
 void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others) {

@@ -31,11 +31,12 @@ class Runner {
   // Goes on with `work`. Jobs are read on the workers, in pages; `done` is called when every run of
   // it was handed to its node, or with the error that came in between: then take over anew, since
   // doing a part twice is harmless. After stop() the rest is left out.
-  // The attempt never came to its node, which is gone: another one that matches takes it.
-  void move(const state::AttemptOpened& attempt);
   using OnTakenOver = std::function<void(const Result<void>&)>;
   void take_over(state::OpenWork work, OnTakenOver done);
   void stop();
+  // The attempt never came to its node, which is gone: another one that matches takes it. `stays`
+  // is called, maybe at once, when it is certain that none does.
+  void move(const state::AttemptOpened& attempt, Task stays);
 
   void on_change(const state::AttemptOpened& change);
   void on_change(const state::CancelOrdered& change);
