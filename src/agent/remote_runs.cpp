@@ -394,6 +394,7 @@ void RemoteRuns::on_peer_change(const std::string& name) {
   if (found == nodes_.end()) return;
   for (auto& [key, attempt] : found->second) {
     // It was gone for a while; what counts from now on is whether it answers.
+    attempt->ordered_at = services_.clock.steady();
     attempt->troubled_since.reset();
     if (attempt->stream == nullptr) attempt->troubled_since = services_.clock.steady();
     order(*attempt);

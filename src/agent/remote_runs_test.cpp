@@ -285,6 +285,17 @@ TEST_F(RemoteRunsTest, a_node_that_comes_back_gets_no_run_that_is_being_moved) {
   EXPECT_EQ(client_.runs.size(), 1U);
 }
 
+TEST_F(RemoteRunsTest, a_node_that_comes_back_has_its_time_to_answer) {
+  runs_.dispatch(attempt());  // Of an earlier leader: it may have been running for hours.
+  for (int i = 0; i < 20; ++i) loop_.pass(seconds(1));
+  peers_.apply(failed(member("n1")));
+  for (int i = 0; i < 50; ++i) loop_.pass(seconds(1));
+  peers_.apply(member("n1"));
+  runs_.on_peer_change("n1");
+  for (int i = 0; i < 5; ++i) loop_.pass(seconds(1));
+  EXPECT_TRUE(client_.stops.empty());
+}
+
 TEST_F(RemoteRunsTest, a_lost_run_that_is_tried_again_ends_when_its_node_comes_back) {
   for (const bool has_retry : {false, true}) {
     peers_.apply(member("n1"));
