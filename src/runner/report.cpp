@@ -5,6 +5,7 @@
 #include "model/rows.h"
 #include "model/twin_messages.h"
 #include "state/commands.h"
+#include "state/transaction.h"
 
 namespace dkron::runner {
 
@@ -29,6 +30,11 @@ raft::Command started_command(std::uint64_t uid, const model::Execution& executi
 
 raft::Command done_command(std::uint64_t uid, model::Execution execution, Instant now,
                            Random& random) {
+  if (const std::size_t size = execution.output.size(); size > kReportedOutputBytes) {
+    execution.output.erase(0, size - kReportedOutputBytes);
+    execution.output_bytes = std::max<std::uint64_t>(execution.output_bytes, size);
+    execution.output_truncated = true;
+  }
   store::DoneCommand command;
   command.set_uid(uid);
   command.set_group(execution.group);
@@ -38,7 +44,7 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
   set_time(command.mutable_finished_at(), execution.finished_at);
   command.set_success(execution.success);
   command.set_lost(execution.lost);
-  command.set_canceled_by(execution.canceled_by);
+  command.set_canceled_by(state::caller_text(execution.canceled_by));
   model::set_ending(execution, &command);
   command.set_output(std::move(execution.output));
   command.set_output_bytes(execution.output_bytes);

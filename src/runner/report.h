@@ -4,6 +4,7 @@
 // thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include "base/random.h"
@@ -14,6 +15,10 @@ namespace dkron::runner {
 
 inline constexpr Duration kRetryBase = milliseconds(500);
 inline constexpr Duration kRetryCap = minutes(5);
+
+// Of an output in the log. Nodes send half of it at most; the result of one that sends more must
+// fit into an entry all the same, or its run would never end.
+inline constexpr std::size_t kReportedOutputBytes = 512'000;
 
 // Pause before attempt `attempt` + 1: exponential, with 20 % jitter (spec engine 5.9).
 Duration retry_delay(std::uint32_t attempt, Random& random);
