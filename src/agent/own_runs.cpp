@@ -161,6 +161,11 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
                                          std::to_string(options_.cluster_id) + ", not to cluster " +
                                          std::to_string(launch.cluster_id));
   }
+  // This node may have the address of one that is not known to be dead yet.
+  if (const std::string& name = options_.environment.node_name;
+      request.execution.node_name != name) {
+    return fail(ErrorCode::Unavailable, "the node at this address is " + name);
+  }
   if (launch.uid == 0 || (launch.uid & kForeignBit) != 0) {
     return fail(ErrorCode::InvalidArgument, "the launch names no job");
   }

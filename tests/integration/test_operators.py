@@ -1,0 +1,163 @@
+"""What operators do to a cluster: moving the leadership, stopping and removing servers, giving nodes other addresses."""
+
+import json
+import signal
+import time
+import unittest
+
+from cluster import ClusterTest, start_together
+from harness import eventually
+
+
+class Operators(ClusterTest):
+    def test_every_server_tells_how_the_others_keep_up(self):
+        c = self.cluster(servers=3).start()
+        leader = c.wait_leader()
+        gone = c.followers()[0]
+        for server in c.servers:
+            peers = server.get("/v1/peers")
+            self.assertEqual(peers["answered_by"], leader.name)
+            for peer in peers["servers"]:
+                self.assertEqual(peer["state"] == "leader", "last_contact_ms" not in peer, peer)
+                self.assertLess(peer.get("last_contact_ms", 0), 2000)
+        gone.kill()
+        for i in range(20):
+            leader.set_job(f"job{i}")
+
+        def is_behind():
+            peer = next(p for p in c.followers()[-1].get("/v1/peers")["servers"] if p["node"] == gone.name)
+            return peer["last_contact_ms"] > 1000 and peer["lag_entries"] >= 20
+        eventually(is_behind, "the dead server falls behind")
+
+    def test_leadership_is_handed_over_on_request(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        leader = cluster.wait_leader()
+        wanted = cluster.followers()[0]
+        result = cluster.followers()[1].dkron("raft", "transfer-leadership", "--to", wanted.name)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIs(cluster.wait_leader(), wanted)
+        self.assertIsNot(leader, wanted)
+
+    def test_a_leader_that_stops_hands_over_first(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        leader = cluster.wait_leader()
+        began = time.monotonic()
+        leader.signal(15)
+        others = [n for n in cluster.servers if n is not leader]
+        eventually(lambda: {n.leader() for n in others} < {n.name for n in others}, "another leads")
+        took = time.monotonic() - began
+        self.assertEqual(leader.wait_exit(40), 0)
+        leader.start()
+        cluster.wait_voters({"server1", "server2", "server3"})
+        print(f"another leads {took:.2f} s after SIGTERM")
+
+    def test_servers_that_stop_together_do_not_pass_the_leadership_round(self):
+        cluster = self.cluster(servers=3).start()
+        cluster.wait_leader()
+        for node in cluster.servers:
+            node.signal(signal.SIGTERM)
+        self.assertEqual([node.wait_exit() for node in cluster.servers], [0, 0, 0])
+        terms = sum("cluster leadership acquired" in line for node in cluster.servers for line in node.lines)
+        self.assertLess(terms, 8)  # Each has handed it over once, and one keeps it.
+
+    def test_a_server_that_leaves_gives_up_its_vote_and_ends(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        for leaver in (cluster.followers()[0], cluster.wait_leader()):
+            result = leaver.dkron("leave")
+            self.assertEqual(result.returncode, 0, result.stderr)
+            self.assertIn("Left the cluster successfully", result.stderr)
+            self.assertEqual(leaver.wait_exit(40), 0)
+            cluster.wait_voters({n.name for n in cluster.servers if n.is_running()})
+        self.assertEqual(sum(n.is_running() for n in cluster.servers), 1)
+
+    def test_no_server_leaves_that_is_needed_unless_it_is_forced_to(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        leader, (dead, needed) = cluster.wait_leader(), cluster.followers()
+        dead.kill()  # Its membership lasts some seconds longer.
+        result = needed.dkron("leave")
+        self.assertEqual(result.returncode, 1, result.stderr)
+        self.assertIn("the cluster would lose its quorum", result.stderr)
+        leader.set_job("after")
+        forced = needed.dkron("leave", "--force")
+        self.assertEqual(forced.returncode, 0, forced.stderr)
+        self.assertEqual(needed.wait_exit(40), 0)
+        leader.wait_log(f"no leader: 2 of 2 voting servers are needed, 1 are there; missing: {dead.name} ")
+        dead.start()
+        cluster.wait_voters({leader.name, dead.name})
+        leader.set_job("later")
+
+    def test_a_dead_server_is_made_to_leave_from_afar(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        dead, other = cluster.followers()
+        alive = other.dkron("leave", "--node", dead.name)
+        self.assertEqual(alive.returncode, 1)
+        self.assertIn("is alive", alive.stderr)
+        dead.kill()
+        for node in (other, cluster.wait_leader([n for n in cluster.servers if n is not dead])):
+            eventually(lambda: node.members()[dead.name]["Status"] == 4, "seen as failed")
+        result = other.dkron("leave", "--node", dead.name)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        cluster.wait_voters({n.name for n in cluster.servers if n.is_running()})
+        eventually(lambda: other.members().get(dead.name, {"Status": 3})["Status"] == 3, "it has left")
+
+    def test_a_server_that_comes_back_elsewhere_after_a_crash_is_found_at_once(self):
+        """Gossip holds its earlier life for alive, and the third server is gone."""
+        cluster = self.cluster(servers=3).start()
+        leader = cluster.wait_leader()
+        moved, lost = cluster.followers()
+        moved.kill()
+        lost.kill()
+        moved.ip = moved.api_address = cluster.prefix + "50"
+        begin = time.monotonic()
+        moved.start()
+        cluster.wait_leader([leader, moved])
+        self.assertLess(time.monotonic() - begin, 20)  # It was 40.
+
+    def test_servers_that_all_come_back_elsewhere_find_each_other_at_once(self):
+        """An agent that stayed up tells each of them where the others were."""
+        cluster = self.cluster(servers=3, agents=1).start()
+        for node in cluster.servers:
+            node.kill()
+        for i, node in enumerate(cluster.servers):
+            node.ip = node.api_address = cluster.prefix + str(50 + i)
+        begin = time.monotonic()
+        start_together(cluster.servers)
+        cluster.wait_leader()
+        self.assertLess(time.monotonic() - begin, 20)  # It was 40.
+
+    def test_who_takes_the_address_of_a_dead_node_takes_none_of_its_orders(self):
+        cluster = self.cluster_with_worker(servers=1, arguments=["--profile=lan"])
+        server, dead = cluster["server1"], cluster["agent1"]
+        server.set_job("job", tags={"kind": "worker:1"})
+        dead.kill()
+        server.run("job", wait=False)
+        heir = cluster.add("heir", False, arguments=["--tag=kind=worker"])
+        heir.ip = dead.ip
+        heir.start()
+        run, = server.wait_finished("job", deadline_s=40)
+        self.assertEqual((run["node_name"], run["success"]), ("heir", True))
+
+    def test_a_dead_server_is_removed_by_hand(self):
+        cluster = self.cluster(servers=3)
+        cluster.start()
+        dead = cluster.followers()[0]
+        dead.kill()
+        other = next(n for n in cluster.followers())
+        for server in (other, cluster.wait_leader()):
+            eventually(lambda: server.members()[dead.name]["Status"] == 4, "seen as failed")
+        result = other.dkron("raft", "remove-peer", "--peer-id", dead.name)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("Peer removed", result.stderr)
+        cluster.wait_voters({n.name for n in cluster.servers if n.is_running()})
+        unknown = other.dkron("raft", "remove-peer", "--peer-id", "nobody")
+        self.assertEqual(unknown.returncode, 1)
+        self.assertIn('id "nobody" was not found in the Raft configuration', unknown.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
