@@ -438,9 +438,7 @@ void ServerDaemon::on_change(const state::PauseChanged& change) {
 // At the start the index is loaded behind the restore, so it has everything already.
 void ServerDaemon::on_change(const state::StateReplaced& change) {
   log::info("dkron: the state was replaced by that of a snapshot");
-  auto loaded = state::load_index(store_->reader(), &index_);
-  if (loaded) loaded = read_recoveries();
-  if (!loaded) core_.options().on_fatal(loaded.error());
+  if (auto read = read_state(); !read) core_.options().on_fatal(read.error());
   control_->on_change(change);
   office_->on_state_replaced();
 }

@@ -60,6 +60,7 @@ class ServerDaemon final : public Daemon {
   Result<void> recover();
   Result<void> open_state();
   Result<void> open_raft();
+  Result<void> read_state();
   Result<void> read_recoveries();
   void open_leader();
   rpc::Standing standing() const;

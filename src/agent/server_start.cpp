@@ -53,11 +53,7 @@ Result<void> ServerDaemon::open_all() {
     return fail(opened.error().code, "");
   }
   open_leader();
-  if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) return loaded;
-  auto cluster = state::read_cluster(store_->reader());
-  if (!cluster) return fail(cluster.error());
-  is_paused_ = cluster->paused();
-  if (opened = read_recoveries(); !opened) return opened;
+  if (opened = read_state(); !opened) return opened;
   if (opened = open_calls(); !opened) return opened;
   if (opened = open_api(); !opened) return opened;
   auto left_behind = recover::read_left_behind(config().data_dir / "raft");
@@ -99,6 +95,15 @@ Result<void> ServerDaemon::open_state() {
 }
 
 // What was decided by force is told at every start, for as long as the cluster lives.
+// All that is kept of it in memory.
+Result<void> ServerDaemon::read_state() {
+  if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) return loaded;
+  auto cluster = state::read_cluster(store_->reader());
+  if (!cluster) return fail(cluster.error());
+  is_paused_ = cluster->paused();
+  return read_recoveries();
+}
+
 Result<void> ServerDaemon::read_recoveries() {
   auto recoveries = state::read_recoveries(store_->reader());
   if (!recoveries) return fail(recoveries.error());

@@ -142,6 +142,20 @@ class Operators(ClusterTest):
         run, = server.wait_finished("job", deadline_s=40)
         self.assertEqual((run["node_name"], run["success"]), ("heir", True))
 
+    def test_a_server_that_was_away_for_long_fetches_a_snapshot_and_knows_all_of_it(self):
+        cluster = self.cluster(servers=3).start()
+        leader, away = cluster.wait_leader(), cluster.followers()[0]
+        self.assertEqual(away.call("POST", "/v1/pause").status, 200)
+        self.assertEqual(away.stop(), 0)
+        self.assertEqual(leader.call("POST", "/v1/unpause").status, 200)
+        for i in range(300):  # More bytes than the log keeps.
+            leader.set_job(f"job{i}", metadata={"ballast": "x" * 200_000})
+        away.start()
+        away.wait_log("raft snapshot: the files are here")
+        away.wait_log("the state was replaced by that of a snapshot")
+        self.assertEqual(away.get("/v1/jobs/job0?consistent=true")["name"], "job0")
+        self.assertEqual(away.get("/v1/pause"), {"paused": False})
+
     def test_a_dead_server_is_removed_by_hand(self):
         cluster = self.cluster(servers=3)
         cluster.start()
