@@ -98,6 +98,7 @@ void ServerDaemon::hand_over() {
   const auto next = once([this] {
     stop_timer_->cancel();
     office_->stop_launching();
+    hand_on();
     core_.drain([this](std::size_t left) {
       runs_left_ = left;
       give_up_vote();
@@ -118,17 +119,21 @@ void ServerDaemon::hand_over() {
   });
 }
 
-// Elected while it goes down: it launches nothing any more, so another must lead. When all servers
-// go down together each would give the leadership to the next, so who has it again first lets them
-// tell.
+// Still the leader while it goes down, or again: it launches nothing any more, so another must
+// lead, as soon as there is one. When all servers go down together each would give the leadership
+// to the next, so who has tried it before first lets them tell.
 void ServerDaemon::hand_on() {
+  if (!office_->is_held()) return;
   const bool is_again = std::exchange(has_handed_over_, true);
   hand_on_timer_ = core_.loop().make_timer();
   hand_on_timer_->start(is_again ? Core::kTellTime : Duration(0), [this] {
     if (!office_->is_held()) return;
-    hand_over_->start("", [](const Result<void>& transferred) {
+    const std::string& name = config().node_name;
+    if (count_voters(raft_->status(), core_.peers(), name, name).alive == 0) return hand_on();
+    hand_over_->start("", [this](const Result<void>& transferred) {
       if (transferred) return;
-      log::warning("dkron: no other server took the leadership", {{"error", transferred.error()}});
+      log::debug("dkron: no other server took the leadership", {{"error", transferred.error()}});
+      hand_on();
     });
   });
 }

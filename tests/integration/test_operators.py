@@ -53,6 +53,19 @@ class Operators(ClusterTest):
         cluster.wait_voters({"server1", "server2", "server3"})
         print(f"another leads {took:.2f} s after SIGTERM")
 
+    def test_a_leader_that_drains_tries_again_when_its_successor_has_just_died(self):
+        for victim in (0, 1):  # One of them is the one that it chooses.
+            cluster = self.cluster(servers=3, arguments=["--drain-timeout=0"]).start()
+            leader, followers = cluster.wait_leader(), cluster.followers()
+            leader.set_job("long", "sleep 1000")
+            leader.run("long", wait=False)
+            eventually(lambda: len(leader.executions("long")) == 3, "it runs on all")
+            eventually(lambda: not any(p.get("lag_entries") for p in leader.get("/v1/peers")["servers"]), "calm")
+            followers.pop(victim).kill()
+            leader.signal(signal.SIGTERM)
+            eventually(lambda: followers[0].leader() == followers[0].name, "the third one leads", 30)
+            cluster.close()
+
     def test_servers_that_stop_together_do_not_pass_the_leadership_round(self):
         cluster = self.cluster(servers=3).start()
         cluster.wait_leader()
