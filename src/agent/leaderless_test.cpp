@@ -40,6 +40,18 @@ TEST_F(LeaderlessTest, a_server_that_finds_no_leader_behind_its_start_tells_it_o
   EXPECT_TRUE(told_[0].starts_with("no leader: 2 of 3 voting servers are needed")) << told_[0];
 }
 
+TEST_F(LeaderlessTest, the_log_says_why_every_thirty_seconds) {
+  know_group();
+  leaderless_.start();
+  for (int i = 0; i < 60; ++i) loop_.pass(seconds(1));
+  testing::internal::CaptureStderr();
+  for (int i = 0; i < 300; ++i) loop_.pass(seconds(1));
+  const std::string lines = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 10) << lines;
+  EXPECT_NE(lines.find("level=warning"), std::string::npos);
+  EXPECT_NE(lines.find("missing: s2"), std::string::npos) << lines;
+}
+
 TEST_F(LeaderlessTest, a_server_that_waits_for_its_first_cluster_misses_nobody) {
   leaderless_.start();
   for (int i = 0; i < 10; ++i) loop_.pass(Leaderless::kTellAfter);

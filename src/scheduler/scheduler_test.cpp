@@ -38,6 +38,19 @@ TEST_F(SchedulerTest, gives_due_jobs_once_and_in_order) {
   EXPECT_TRUE(tick().empty());
 }
 
+TEST_F(SchedulerTest, a_tick_that_comes_late_says_so) {
+  scheduler_.start();
+  scheduler_.set(1, clock_.wall() + seconds(1));
+  const auto log_behind = [this](Duration pause) {
+    clock_.advance(pause);
+    testing::internal::CaptureStderr();
+    tick();
+    return testing::internal::GetCapturedStderr();
+  };
+  EXPECT_EQ(log_behind(milliseconds(500)), "");
+  EXPECT_NE(log_behind(seconds(10)).find("the loop was late"), std::string::npos);
+}
+
 TEST_F(SchedulerTest, a_moved_job_is_due_at_its_new_time_only) {
   scheduler_.start();
   const Instant now = clock_.wall();

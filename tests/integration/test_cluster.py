@@ -55,6 +55,7 @@ class BringUp(ClusterTest):
             cluster.close()
         times.sort()
         print(f"{ROUNDS} starts: leader known to all after {times[ROUNDS // 2]:.2f} s (median), {times[-1]:.2f} s (worst)")
+        self.assertLess(times[ROUNDS // 2], 3)  # The worst is that of the machine.
 
     def test_a_server_that_comes_later_is_added_and_votes(self):
         cluster = self.cluster(servers=1)

@@ -146,6 +146,16 @@ class News(ServerTest):
         self.assertEqual(ends[0][1]["Content-Type"], "application/json")
         self.assertEqual(json.loads(ends[0][2]), {"text": 'exit status 1\na "b"\n', "ok": False, "try": 2})
 
+    def test_a_template_that_does_not_parse_is_told_at_the_start_and_in_place_of_its_text(self):
+        web = self.web()
+        s = self.server(arguments=[f"--webhook-endpoint=http://127.0.0.1:{web.port}/end",
+                                   "--webhook-payload={{.JobName"]).start()
+        s.wait_log("a template is wrong.*webhook-payload")
+        s.set_job("job")
+        s.run("job")
+        self.assertTrue(s.finished("job")[0]["success"])
+        self.assertIn("Failed to parse template", web.get()[2])
+
     def test_a_job_has_its_own_webhook_and_calls_are_signed(self):
         web = self.web()
         s = self.server(arguments=["--webhook-secret=s3cret"]).start()

@@ -49,6 +49,7 @@ class Operators(ClusterTest):
         eventually(lambda: {n.leader() for n in others} < {n.name for n in others}, "another leads")
         took = time.monotonic() - began
         self.assertEqual(leader.wait_exit(40), 0)
+        leader.wait_log("raft leadership is handed over")
         leader.start()
         cluster.wait_voters({"server1", "server2", "server3"})
         print(f"another leads {took:.2f} s after SIGTERM")
@@ -168,6 +169,25 @@ class Operators(ClusterTest):
         away.wait_log("the state was replaced by that of a snapshot")
         self.assertEqual(away.get("/v1/jobs/job0?consistent=true")["name"], "job0")
         self.assertEqual(away.get("/v1/pause"), {"paused": False})
+
+    def test_no_server_is_removed_that_is_needed(self):
+        cluster = self.cluster(servers=3).start()
+        leader, (dead, needed) = cluster.wait_leader(), cluster.followers()
+        dead.kill()
+        eventually(lambda: leader.members()[dead.name]["Status"] == 4, "seen as failed")
+        result = leader.dkron("raft", "remove-peer", "--peer-id", needed.name)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("is alive and would be added again", result.stderr)
+        peers = json.loads(needed.dkron("raft", "list-peers", "--format", "json").stdout)
+        self.assertEqual({p["node"] for p in peers["servers"] if p["voter"]}, set(cluster.nodes))
+
+    def test_a_living_server_that_is_removed_by_force_ends(self):
+        cluster = self.cluster(servers=3).start()
+        removed, other = cluster.followers()
+        result = other.dkron("raft", "remove-peer", "--peer-id", removed.name, "--force")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertEqual(removed.wait_exit(40), 0)
+        cluster.wait_voters(set(cluster.nodes) - {removed.name})
 
     def test_a_dead_server_is_removed_by_hand(self):
         cluster = self.cluster(servers=3)

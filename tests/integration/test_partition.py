@@ -53,6 +53,8 @@ class Splits(TroubleTest):
         writers.start()
         ticking.wait_new(2)
         cluster.split([*others, *agents], [leader])
+        # It still takes itself for the leader, but cannot know that it has the newest.
+        self.assertEqual(leader.call("GET", "/v1/jobs/tick0?consistent=true").status, 503)
         cluster.wait_successor(leader)
         ticking.wait_new(4)
         self.refused(leader)
@@ -84,6 +86,8 @@ class Splits(TroubleTest):
         ticking.wait_new(4)
         leader.set_job("meanwhile")
         self.refused(follower)
+        self.assertEqual(follower.call("GET", "/v1/jobs/meanwhile").status, 404)
+        self.assertEqual(follower.call("GET", "/v1/jobs/meanwhile?consistent=true").status, 503)
         cluster.heal()
         eventually(lambda: follower.call("GET", "/v1/jobs/meanwhile").status == 200, "it catches up")
         self.assertIs(self.converged(cluster), leader)  # Its return costs nobody the office.
