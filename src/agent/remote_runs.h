@@ -47,7 +47,7 @@ class RemoteRuns {
     TaskLoop& loop;
     const Clock& clock;
     const PeerTable& peers;
-    rpc::Client& client;
+    rpc::RunClient& client;
     std::function<raft::Identity()> identity;  // Of this server's group.
     Duration lost_after{0};
     std::function<void(std::uint64_t uid, const model::Execution&)> on_began;

@@ -24,7 +24,26 @@ class RemoteRun {
   virtual ~RemoteRun() = default;  // Ends listening; the run itself goes on.
 };
 
-class Client {
+// The calls by which a leader has other nodes run something.
+class RunClient {
+ public:
+  virtual ~RunClient() = default;
+
+  struct RunHandlers {
+    std::function<void(model::Execution)> on_message;
+    // Once, last. Ok: the node ended the stream in order. Unavailable: not reached, or refused
+    // before anything was started (safe to order again). OutcomeUnknown: broken afterwards.
+    std::function<void(Result<void>)> on_end;
+  };
+  virtual std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
+                                         RunHandlers handlers) = 0;
+
+  using OnStopped = std::function<void(Result<bool>)>;  // See NodeService::stop_run.
+  virtual void stop_run(const std::string& address, const model::RunKey& run, std::string why,
+                        OnStopped done) = 0;
+};
+
+class Client : public RunClient {
  public:
   static constexpr Duration kConnectLimit = seconds(10);
   static constexpr Duration kCallLimit = seconds(30);  // Unless a call says otherwise.
@@ -47,7 +66,7 @@ class Client {
     } tls;
   };
   static std::unique_ptr<Client> make(TaskLoop& loop, Options options);
-  virtual ~Client() = default;  // Calls under way are not answered any more.
+  ~Client() override = default;  // Calls under way are not answered any more.
 
   virtual void set_tls(Options::Tls tls) = 0;  // For calls from now on.
   // Inside a callback: up to where the server that answered had applied the log; 0: it did not say.
@@ -95,9 +114,6 @@ class Client {
                            state::Control::OnCount done) = 0;
   virtual void change_calendar(const std::string& address, state::CalendarChange change,
                                OnDone done) = 0;
-  using OnStopped = std::function<void(Result<bool>)>;  // See NodeService::stop_run.
-  virtual void stop_run(const std::string& address, const model::RunKey& run, std::string why,
-                        OnStopped done) = 0;
   virtual void read_output(const std::string& address, const model::RunKey& run,
                            std::uint64_t offset, std::uint64_t newest_bytes,
                            NodeService::OnOutput done) = 0;
@@ -106,15 +122,6 @@ class Client {
                              std::vector<model::RunKey> runs, ServerService::OnUnwanted done) = 0;
   using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
   virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
-
-  struct RunHandlers {
-    std::function<void(model::Execution)> on_message;
-    // Once, last. Ok: the node ended the stream in order. Unavailable: not reached, or refused
-    // before anything was started (safe to order again). OutcomeUnknown: broken afterwards.
-    std::function<void(Result<void>)> on_end;
-  };
-  virtual std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
-                                         RunHandlers handlers) = 0;
 };
 
 }  // namespace dkron::rpc

@@ -1,175 +1,69 @@
-// Fleet: the nodes that execute runs, with the contract of node/node_runs.h; SimNodes: a server's
-// view.
+// SimNodes: the nodes as one life of a server sees them: the program's RemoteRuns and PeerTable,
+// over calls to the Fleet.
 //
-// A node starts each run (job, group, attempt) at most once, however often it is ordered, and keeps
-// its result until that is committed; it tries to deliver it to whoever leads, as far as the
-// network lets it. Orders and results survive a crash of the node (its journal), processes do not:
-// those runs end as lost. Servers come and go without the nodes noticing.
+// In place of gossip the server looks at a node now and then, so that what it believes is late, and
+// differs from what other servers believe. With Faults::suspicion_permille it is also wrong.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
+#include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "raft/node.h"
+#include "agent/remote_runs.h"
 #include "runner/services.h"
-#include "sim_network.h"
+#include "sim_run_client.h"
 
 namespace dkron::sim {
 
-struct RunKey {
-  std::uint64_t uid = 0;
-  std::int64_t group = 0;
-  std::uint32_t attempt = 1;
-  friend auto operator<=>(const RunKey&, const RunKey&) = default;
-};
-
-struct Order {
-  RunKey key;
-  std::string node;
-  std::string job_name;
-  Instant scheduled_at;
-  // What the launcher started, and so must hold back when too much waits.
-  bool is_first_of_scheduled() const { return !scheduled_at.is_zero() && key.attempt == 1; }
-};
-
-// Where a node reports to: the server that holds office, or nobody.
-class Headquarters {
- public:
-  virtual ~Headquarters() = default;
-  virtual const std::string& name() const = 0;
-  virtual std::uint64_t life() const = 0;  // Tells the lives of servers apart.
-  // Proposes the result; the callback says whether it needs no further delivery.
-  virtual void report(std::uint64_t uid, model::Execution execution,
-                      std::function<void(bool)> done) = 0;
-  virtual void report_start(std::uint64_t uid, const model::Execution& execution) = 0;
-};
-
-class Fleet {
- public:
-  static constexpr Duration kAgain = milliseconds(500);
-
-  // `limit`: of scheduled runs that wait at the same time.
-  Fleet(SimTime& time, Random& random, const Clock& clock, const SimNetwork& network,
-        std::size_t nodes, std::size_t limit);
-
-  // Null: that node reaches nobody who leads.
-  std::function<Headquarters*(const std::string& node)> find_headquarters;
-
-  std::vector<std::string> names() const;
-  // False when the node is down: order again.
-  bool order(const Order& order);
-  // Ends it when it runs.
-  void cancel(const std::string& node, const RunKey& key);
-  void crash(std::size_t node);
-  void start(std::size_t node);
-  void start_all();
-  bool is_up(std::size_t node) const { return nodes_[node].up; }
-  // Time between two process starts of a node.
-  void set_pace(std::size_t node, Duration pace) { nodes_[node].pace = pace; }
-  // A new leader is there.
-  void deliver();
-
-  std::size_t waiting() const { return waiting_; }
-  std::size_t size() const { return nodes_.size(); }
-  std::uint64_t started() const { return started_; }
-  std::uint64_t lost() const { return lost_; }
-  std::size_t most_waiting() const { return most_waiting_; }
-  // Nothing waits, runs, or has a result to deliver.
-  bool is_idle() const { return waiting_ == 0 && active_ == 0; }
-
- private:
-  enum class Phase { Waiting, Running, Finished, Acknowledged };
-  struct Run {
-    Order order;
-    Phase phase = Phase::Waiting;
-    Instant started_at;
-    Instant finished_at;
-    bool success = false;
-    bool lost = false;
-    std::uint64_t delivering_to = 0;  // Life of the server that proposes it now.
-  };
-  struct Node {
-    std::string name;
-    bool up = true;
-    std::uint64_t boot = 1;
-    Duration pace{0};
-    bool is_starting = false;
-    std::map<RunKey, Run> runs;
-    std::vector<RunKey> queue;  // Waiting, in order; from `queue_at`.
-    std::size_t queue_at = 0;
-    std::vector<RunKey> open;  // Finished, not acknowledged.
-  };
-  void count_waiting(const Order& order);
-  void start_next(std::size_t node);
-  void launch(std::size_t node, Run& run);
-  void finish(std::size_t node, const RunKey& key, bool success, bool lost);
-  void deliver(std::size_t node);
-  void deliver(std::size_t node, Run& run, Headquarters& headquarters);
-  Duration any_run_time();
-  void tick();
-  static model::Execution describe(const Node& node, const Run& run);
-
-  SimTime& time_;
-  Random& random_;
-  const Clock& clock_;
-  const SimNetwork& network_;
-  std::vector<Node> nodes_;
-  const std::size_t limit_;
-  std::size_t waiting_ = 0;
-  std::size_t scheduled_waiting_ = 0;
-  std::size_t most_waiting_ = 0;
-  std::size_t active_ = 0;
-  std::uint64_t started_ = 0;
-  std::uint64_t lost_ = 0;
-};
-
-// Lives with a server's process. Orders go out until the node took them.
 class SimNodes final : public runner::Nodes {
  public:
-  using OnDispatch = std::function<void(const state::AttemptOpened&)>;
+  // Shorter than many crashes and partitions last.
+  static constexpr Duration kLostAfter = seconds(20);
+
+  // What the server does for it, see RemoteRuns::Services.
+  class Leader {
+   public:
+    virtual ~Leader() = default;
+    virtual void on_dispatch(const state::AttemptOpened& attempt) = 0;
+    virtual void on_started(std::uint64_t uid, const model::Execution& execution) = 0;
+    virtual void on_result(std::uint64_t uid, model::Execution execution, Task answered) = 0;
+    virtual void on_unbegun(const state::AttemptOpened& attempt, Task stays) = 0;
+    virtual void on_room() = 0;
+  };
   // `spare`: how many runs may wait before the launcher holds instants back.
-  SimNodes(SimLoop& loop, Random& random, const SimNetwork& network, std::string server,
-           Fleet& fleet, std::size_t spare, OnDispatch on_dispatch)
-      : loop_(loop),
-        random_(random),
-        network_(network),
-        server_(std::move(server)),
-        fleet_(fleet),
-        spare_(spare),
-        on_dispatch_(std::move(on_dispatch)) {}
+  SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
+           SimRunClient::Surroundings world, std::size_t spare, Leader& leader);
 
   // The tag `on` says where a job runs: `all`, `none`; without it on one node.
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override;
   std::uint64_t journal_of(const std::string&) const override { return 0; }
-  // A retry stays with its node here: what moves it is gossip's word, which the simulation leaves
-  // out.
-  bool is_alive(const std::string&) const override { return true; }
+  bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
   void dispatch(const state::AttemptOpened& attempt) override;
-  void cancel(const state::CancelOrdered& order) override {
-    if (!network_.is_open(server_, order.node)) return;
-    fleet_.cancel(order.node, {order.uid, order.group, order.attempt});
-  }
+  void cancel(const state::CancelOrdered& order) override;
   std::size_t waiting() const override;
-  std::size_t really_waiting() const { return fleet_.waiting() + under_way_; }
+
+  void on_change(const state::AttemptFinished& change);
+  void on_change(const state::AttemptMoved& change);
+  void on_change(const state::JobDeleted& change);
+  void stop();  // Leadership is over.
 
  private:
-  void send(const Order& order);
-  bool hand_over(const Order& order);
+  void watch(const std::string& node);
+  void believe(const std::string& node, bool alive);
 
   SimLoop& loop_;
-  Random& random_;
-  const SimNetwork& network_;
-  const std::string server_;
-  Fleet& fleet_;
+  const Faults& faults_;
+  const SimRunClient::Surroundings world_;
   const std::size_t spare_;
-  OnDispatch on_dispatch_;
-  std::size_t under_way_ = 0;
+  Leader& leader_;
+  agent::PeerTable peers_;
+  SimRunClient client_;
+  agent::RemoteRuns remote_;
+  std::set<std::pair<std::string, RunKey>> under_way_;  // To their nodes.
 };
 
 }  // namespace dkron::sim

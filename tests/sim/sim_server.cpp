@@ -28,9 +28,9 @@ SimServer::SimServer(Environment environment)
       loop_(env_.time),
       workers_(loop_, env_.random, env_.faults),
       groups_(env_.clock) {
-  nodes_ = std::make_unique<SimNodes>(
-      loop_, env_.random, env_.network, env_.name, env_.fleet, env_.spare,
-      [this](const state::AttemptOpened& attempt) { env_.witness.on_dispatch(attempt); });
+  const SimRunClient::Surroundings world{env_.time,  env_.random, env_.network,
+                                         env_.fleet, env_.name,   loop_.poster()};
+  nodes_ = std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare, *this);
   auto machine = state::Machine::open(env_.store, [this](state::Changes changes, std::uint64_t) {
     loop_.post([this, changes = std::make_shared<state::Changes>(std::move(changes))] {
       on_changes(*changes);
@@ -43,8 +43,9 @@ SimServer::SimServer(Environment environment)
   raft_->start();
   launcher_ = std::make_unique<runner::Launcher>(services(), groups_);
   runner_ = std::make_unique<runner::Runner>(services(), groups_);
-  office_ = std::make_unique<agent::Office>(agent::Office::Services{
-      *raft_, services(), *launcher_, *runner_, [this] { env_.fleet.deliver(); }, [] {}});
+  office_ = std::make_unique<agent::Office>(
+      agent::Office::Services{*raft_, services(), *launcher_, *runner_,
+                              [this] { env_.fleet.deliver(); }, [this] { nodes_->stop(); }});
   load_index();
   control_ = std::make_unique<agent::LeaderControl>(
       agent::LeaderControl::Services{services(),
@@ -136,6 +137,7 @@ void SimServer::on_change(const state::JobDeleted& change) {
   index_.apply(change);
   launcher_->on_change(change);
   control_->on_change(change);
+  nodes_->on_change(change);
 }
 
 void SimServer::report(std::uint64_t uid, model::Execution execution,
@@ -146,10 +148,26 @@ void SimServer::report(std::uint64_t uid, model::Execution execution,
         done(outcomes.has_value());
       },
       true);
-  if (launcher_->held_back() > 0) launcher_->pump();
+  on_room();
 }
 
-void SimServer::report_start(std::uint64_t uid, const model::Execution& execution) {
+void SimServer::on_dispatch(const state::AttemptOpened& attempt) {
+  env_.witness.on_dispatch(attempt);
+}
+
+void SimServer::on_result(std::uint64_t uid, model::Execution execution, Task answered) {
+  report(uid, std::move(execution), [answered = std::move(answered)](bool) { answered(); });
+}
+
+void SimServer::on_unbegun(const state::AttemptOpened& attempt, Task stays) {
+  runner_->move(attempt, std::move(stays));
+}
+
+void SimServer::on_room() {
+  if (launcher_->held_back() > 0) loop_.post([this] { launcher_->pump(); });
+}
+
+void SimServer::on_started(std::uint64_t uid, const model::Execution& execution) {
   raft_->propose(
       {runner::started_command(uid, execution)}, [](const Result<std::vector<raft::Outcome>>&) {},
       true);

@@ -18,7 +18,7 @@
 
 namespace dkron::sim {
 
-class SimServer final : public Headquarters {
+class SimServer final : public Headquarters, public SimNodes::Leader {
  public:
   struct Environment {
     SimTime& time;
@@ -58,7 +58,12 @@ class SimServer final : public Headquarters {
   std::uint64_t life() const override { return env_.life; }
   void report(std::uint64_t uid, model::Execution execution,
               std::function<void(bool)> done) override;
-  void report_start(std::uint64_t uid, const model::Execution& execution) override;
+
+  void on_dispatch(const state::AttemptOpened& attempt) override;
+  void on_started(std::uint64_t uid, const model::Execution& execution) override;
+  void on_result(std::uint64_t uid, model::Execution execution, Task answered) override;
+  void on_unbegun(const state::AttemptOpened& attempt, Task stays) override;
+  void on_room() override;
 
  private:
   SimRaft::Surroundings raft_surroundings();
@@ -68,7 +73,10 @@ class SimServer final : public Headquarters {
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
   void on_change(const state::AttemptOpened& change) { runner_->on_change(change); }
-  void on_change(const state::AttemptMoved& change) { runner_->on_change(change); }
+  void on_change(const state::AttemptMoved& change) {
+    nodes_->on_change(change);
+    runner_->on_change(change);
+  }
   void on_change(const state::AttemptStarted&) {}
   void on_change(const state::RunTooLong&) {}
   void on_change(const state::CancelOrdered& change) { runner_->on_change(change); }
@@ -76,6 +84,7 @@ class SimServer final : public Headquarters {
   void on_change(const state::FollowUpOpened& change) { runner_->on_change(change); }
   void on_change(const state::AttemptFinished& change) {
     control_->on_change(change);
+    nodes_->on_change(change);
     runner_->on_change(change);
   }
   void on_change(const state::InstantsSkipped&) {}

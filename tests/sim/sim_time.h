@@ -91,6 +91,7 @@ struct Faults {
   std::uint64_t unavailable_permille = 0;  // Of proposals: refused, nothing happens.
   std::uint64_t overloaded_permille = 0;
   std::uint64_t busy_permille = 0;          // Of worker tasks: refused.
+  std::uint64_t suspicion_permille = 0;     // Of looks at a node: taken for dead.
   Duration work_latency = milliseconds(2);  // Up to that, for a worker's task.
 };
 

@@ -18,6 +18,9 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled)
              scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
       client_(random_, node_clock_, scenario_.jobs) {
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
+  fleet_.on_process = [this](const Order& order) {
+    witness_.on_used({order.key.uid, order.key.group, order.node, order.key.attempt, order.fence});
+  };
   for (std::size_t i = 0; i < scenario_.servers; ++i) {
     auto seat = std::make_unique<Seat>("server" + std::to_string(i + 1), time_, random_);
     seat->disk.on_stored = [this, name = seat->name](std::uint64_t index, const DiskEntry& entry) {
@@ -147,6 +150,7 @@ void Simulation::summarise() {
   summary_.misses = witness_.misses();
   summary_.refusals = witness_.refusals();
   summary_.runs = fleet_.started();
+  summary_.moves = witness_.moves();
   summary_.lost = fleet_.lost();
   summary_.most_waiting = fleet_.most_waiting();
   summary_.requests = client_.requests();

@@ -12,6 +12,7 @@ Summary& Summary::operator+=(const Summary& o) {
   misses += o.misses;
   refusals += o.refusals;
   runs += o.runs;
+  moves += o.moves;
   lost += o.lost;
   most_waiting = std::max(most_waiting, o.most_waiting);
   requests += o.requests;
@@ -35,6 +36,7 @@ std::string describe(const Summary& s) {
   add(s.misses, "misses");
   add(s.refusals, "refused");
   add(s.runs, "runs");
+  add(s.moves, "moved");
   add(s.lost, "lost");
   add(s.most_waiting, "waiting at most");
   add(s.requests, "requests");

@@ -16,6 +16,7 @@ struct Summary {
   std::uint64_t misses = 0;
   std::uint64_t refusals = 0;
   std::uint64_t runs = 0;
+  std::uint64_t moves = 0;
   std::uint64_t lost = 0;
   std::uint64_t most_waiting = 0;
   std::uint64_t requests = 0;

@@ -157,6 +157,7 @@ void Simulation::step_clocks(Duration by) {
 }
 
 void Simulation::trouble_nodes(std::size_t node) {
+  if (scenario_.node_crashes) faults_.suspicion_permille = random_.below(2) * 400;
   if (scenario_.slow_nodes) {
     fleet_.set_pace(node, random_.below(3) == 0
                               ? any_duration(random_, milliseconds(100), seconds(4))

@@ -89,6 +89,8 @@ void Witness::read_entry(const Entry& entry) {
       groups_.insert(opened->group);
       opened_.emplace(opened->job->uid, opened->group, opened->node, opened->attempt,
                       opened->fence);
+    } else if (const auto* moved = std::get_if<state::AttemptMoved>(&change)) {
+      on_move(*moved);
     } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
       jobs_.erase(deleted->uid);
     } else if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
@@ -362,6 +364,18 @@ void Witness::on_dispatch(const state::AttemptOpened& a) const {
   if (opened_.count({a.job->uid, a.group, a.node, a.attempt, a.fence}) == 0) {
     fail_simulation("a run of " + a.job->name + " was dispatched that is not committed");
   }
+}
+
+void Witness::on_move(const state::AttemptMoved& moved) {
+  ++moves_;
+  const Attempt behind{moved.uid, moved.group, moved.node, moved.attempt, UINT64_MAX};
+  on_used(*std::prev(opened_.upper_bound(behind)));
+}
+
+void Witness::on_used(const Attempt& attempt) {
+  if (used_.insert(attempt).second) return;
+  fail_simulation("run " + std::to_string(std::get<1>(attempt)) + " happens twice: on " +
+                  std::get<2>(attempt) + ", and where it was moved to");
 }
 
 void Witness::check_open_runs(std::uint64_t uid) const {

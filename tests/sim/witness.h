@@ -49,6 +49,11 @@ class Witness {
   // A proposer was told that these are committed.
   void on_confirmed(const std::vector<raft::Command>& commands) const;
   void on_dispatch(const state::AttemptOpened& attempt) const;
+  // Job, group, node, attempt, fence.
+  using Attempt =
+      std::tuple<std::uint64_t, std::int64_t, std::string, std::uint32_t, std::uint64_t>;
+  // It has got a process, or was moved to another node: never both.
+  void on_used(const Attempt& attempt);
 
   // A write with this mark in `displayname` took effect.
   bool has_written(const std::string& mark) const { return written_.count(mark) != 0; }
@@ -73,6 +78,7 @@ class Witness {
   std::uint64_t launches() const { return launches_; }
   std::uint64_t skips() const { return skips_; }
   std::uint64_t misses() const { return misses_; }
+  std::uint64_t moves() const { return moves_; }
   std::uint64_t refusals() const { return refusals_; }
 
  private:
@@ -105,6 +111,7 @@ class Witness {
   void define(const std::string& server, std::uint64_t before, std::uint64_t index,
               std::span<const raft::CommandView> commands);
   void read_entry(const Entry& entry);
+  void on_move(const state::AttemptMoved& moved);
   void trace_entry(const Entry& entry) const;
   void read_command(const raft::Command& command, const raft::Outcome& outcome);
   void on_launch(const store::LaunchCommand& command, const raft::Outcome& outcome);
@@ -143,13 +150,14 @@ class Witness {
   std::set<std::uint64_t> requests_;
   std::set<std::string> written_;
   std::set<std::int64_t> groups_;
-  std::set<std::tuple<std::uint64_t, std::int64_t, std::string, std::uint32_t, std::uint64_t>>
-      opened_;
+  std::set<Attempt> opened_;
+  std::set<Attempt> used_;
   std::string traced_;
   bool traces_raft_ = false;
   std::uint64_t launches_ = 0;
   std::uint64_t skips_ = 0;
   std::uint64_t misses_ = 0;
+  std::uint64_t moves_ = 0;
   std::uint64_t refusals_ = 0;
 };
 
