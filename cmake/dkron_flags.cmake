@@ -2,8 +2,9 @@
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-# The same for libraries and programs, so that they can share precompiled headers.
-add_compile_options(-fPIC)
+# The same for libraries and programs, so that they can share precompiled headers. Not -fPIC, under which the
+# compiler inlines no function that has a public name.
+add_compile_options(-fPIE)
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -19,10 +20,11 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
 endif()
 find_program(MOLD mold)
 if(MOLD)
-  add_link_options(-fuse-ld=mold)
+  add_link_options(-fuse-ld=mold LINKER:--gc-sections)
 endif()
 
-set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+# NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
 set(CMAKE_C_FLAGS_RELEASE "-O2")
 if(DKRON_SANITIZE)
   # What a report needs are the lines of its stacks; compiles in 60 % of the time of -O2 -g.
