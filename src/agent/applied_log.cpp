@@ -6,7 +6,8 @@ namespace dkron::agent {
 
 void AppliedLog::wait(std::uint64_t index, Duration limit, std::function<void(bool)> done) {
   waiting_.push_back({index, clock_.steady() + limit, std::move(done)});
-  look();
+  const bool is_timer_running = waiting_.size() > 1;
+  if (!is_timer_running || index <= applied_index_()) look();
 }
 
 void AppliedLog::look() {

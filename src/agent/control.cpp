@@ -98,10 +98,10 @@ void LeaderControl::give_up_overdue() {
 
 void LeaderControl::propose_pending(const std::shared_ptr<Pending>& pending) {
   services_.runner.propose(
-      {pending->command},
-      [this, pending](const Result<std::vector<raft::Outcome>>& outcomes) {
+      std::vector(1, pending->command),
+      [this, pending](Result<std::vector<raft::Outcome>> outcomes) {
         if (outcomes) {
-          answer(*pending, outcomes->front());
+          answer(*pending, std::move(outcomes->front()));
           return;
         }
         // Once an attempt may have been committed, a refusal of the next one says nothing about it.

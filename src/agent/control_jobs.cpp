@@ -83,14 +83,15 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
 
 void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
   if (auto valid = validate(job); !valid) return done(fail(valid.error()));
-  const std::string name = job.name;
-  make_set_commands({std::move(job)}, options.is_restore, options.write.by,
-                    [this, name, options, done = std::move(done)](Result<Commands> commands) {
-                      if (!commands) return done(fail(commands.error()));
-                      propose_for_job(
-                          state::with_options(std::move(commands->front()), name, options.write),
-                          name, done);
-                    });
+  OnCommands propose = [this, name = job.name, write = options.write,
+                        done = std::move(done)](Result<Commands> commands) mutable {
+    if (!commands) return done(fail(commands.error()));
+    propose_for_job(state::with_options(std::move(commands->front()), name, write), name,
+                    std::move(done));
+  };
+  std::vector<model::Job> jobs;
+  jobs.push_back(std::move(job));
+  make_set_commands(std::move(jobs), options.is_restore, options.write.by, std::move(propose));
 }
 
 void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
@@ -113,17 +114,17 @@ void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable
 // What is stored of the jobs decides about their activations; new ones cost no look at the store.
 void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_restore,
                                       const std::string& by, OnCommands callback) {
-  const auto finish = [this, is_restore, by, callback](std::vector<model::Job> all,
-                                                       const StoredJobs& stored) {
+  const auto make = [this, is_restore, by](std::vector<model::Job> all,
+                                           const StoredJobs& stored) -> Result<Commands> {
     Commands commands;
     for (model::Job& job : all) {
       const auto known = stored.find(job.name);
       auto command = make_set_command(
           std::move(job), known == stored.end() ? nullptr : &known->second, is_restore, by);
-      if (!command) return callback(fail(command.error()));
+      if (!command) return fail(command.error());
       commands.push_back(std::move(*command));
     }
-    callback(std::move(commands));
+    return commands;
   };
   std::vector<std::string> known;
   state::JobRef ref;
@@ -132,7 +133,7 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
     if (services_.runner.index.find(job.name, &ref)) known.push_back(job.name);
     has_calendars = has_calendars || !job.only_on.empty() || !job.not_on.empty();
   }
-  if (known.empty() && !has_calendars) return finish(std::move(jobs), {});
+  if (known.empty() && !has_calendars) return callback(make(std::move(jobs), {}));
   struct Found {
     std::vector<model::Job> jobs;
     StoredJobs stored;
@@ -148,9 +149,9 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
         found.stored = std::move(*stored);
         return found;
       },
-      [finish, callback](Result<Found> found) {
+      [make, callback = std::move(callback)](Result<Found> found) {
         if (!found) return callback(fail(found.error()));
-        finish(std::move(found->jobs), found->stored);
+        callback(make(std::move(found->jobs), found->stored));
       });
 }
 

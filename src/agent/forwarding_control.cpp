@@ -9,7 +9,7 @@ using state::Control;
 using state::OnDone;
 using state::OnJob;
 
-// What this server does itself needs no id, which would cost the state a row.
+// What this server does itself gets its id where it is proposed.
 state::Repeatable ForwardingControl::identified(state::Repeatable repeatable) const {
   if (repeatable.request_id != 0 || services_.local.is_leader()) return repeatable;
   const std::uint64_t id = system_random().next() | 1;
@@ -32,9 +32,10 @@ void ForwardingControl::make(std::function<void(Control&, Done)> local,
 template <class Done>
 void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
   const std::uint64_t turn = ++call->turn;
-  const Done done = [this, call, turn](auto result) {
+  Done done = [this, call, turn](auto&& result) {
     if (call->turn != turn) return;
     ++call->turn;
+    call->again_timer.reset();
     const ErrorCode code = result ? ErrorCode::Ok : result.error().code;
     const Duration now = services_.clock.steady();
     const bool is_known = call->has_id && now - call->sent_at < kResendLimit;
@@ -49,7 +50,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
     call->again_timer->start(kAgainPause, [this, call] { attempt(call); });
   };
   if (services_.local.is_leader()) {
-    call->local(services_.local, done);
+    call->local(services_.local, std::move(done));
     return;
   }
   const std::string address = services_.leader_address();
@@ -57,10 +58,12 @@ void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
     done(fail(ErrorCode::Unavailable, services_.why_no_leader()));
   } else {
     if (call->has_id) watch(call, turn, address);
-    call->remote(services_.client, address, [this, done](auto result) {
+    call->remote(services_.client, address, [this, done = std::move(done)](auto&& result) mutable {
       if (!result) return done(std::move(result));
       services_.log.wait(services_.client.answered_index(), kCatchUpLimit,
-                         [done, result = std::move(result)](bool) { done(result); });
+                         [done = std::move(done), result = std::move(result)](bool) mutable {
+                           done(std::move(result));
+                         });
     });
   }
 }

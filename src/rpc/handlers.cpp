@@ -406,6 +406,7 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request) return;
   if (request->writes().empty()) return refuse(call, "there are no writes");
   std::vector<std::pair<model::Job, state::SetJobOptions>> writes;
+  writes.reserve(static_cast<std::size_t>(request->writes_size()));
   for (const auto& write : request->writes()) {
     const auto option = [&write](const char* key) {
       const auto found = write.options().find(key);
@@ -417,12 +418,12 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
             option(kRestoreKey) == "true",
             read_write_options(option(kOnlyIfKey), option(kRepeatableKey), option(kByKey))});
   }
-  on_loop(call, [call, writes = std::move(writes)](ServerService& server) {
+  on_loop(call, [call, writes = std::move(writes)](ServerService& server) mutable {
     const auto response = std::make_shared<cluster::SetJobsResponse>();
     for (std::size_t i = 0; i < writes.size(); ++i) response->add_outcomes();
     const auto open = std::make_shared<std::size_t>(writes.size());
     int i = 0;
-    for (const auto& [job, options] : writes) {
+    for (auto& [job, options] : writes) {
       const auto done = [call, response, open, i = i++](const Result<model::Job>& stored) {
         auto* outcome = response->mutable_outcomes(i);
         if (stored) {
@@ -433,7 +434,7 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
         }
         if (--*open == 0) call->reply(*response);
       };
-      server.control(call->info().is_forwarded).set_job(job, options, done);
+      server.control(call->info().is_forwarded).set_job(std::move(job), std::move(options), done);
     }
   });
 }

@@ -59,10 +59,10 @@ void set_next_row(store::JobState* state, const store::Time& next, bool has_next
   }
 }
 
-store::JobAnswer answer_of(const store::JobDefinition& definition, const store::JobState& state) {
+store::JobAnswer answer_of(store::JobDefinition definition, store::JobState state) {
   store::JobAnswer answer;
-  *answer.mutable_definition() = definition;
-  *answer.mutable_state() = state;
+  *answer.mutable_definition() = std::move(definition);
+  *answer.mutable_state() = std::move(state);
   return answer;
 }
 
@@ -151,7 +151,7 @@ Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
   put_state(definition, &state, true);
   auto moved = move_to_parents(definition.name(), old_parents, model::parents_of(definition));
   if (!moved) return fail(moved.error());
-  return accept(answer_of(definition, state));
+  return accept(answer_of(std::move(definition), std::move(state)));
 }
 
 Result<raft::Outcome> Applier::delete_job(const store::DeleteJobCommand& command) {
