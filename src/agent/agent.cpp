@@ -13,6 +13,7 @@
 #include "agent/ignored_plugins.h"
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "base/heap.h"
 #include "base/log.h"
 #include "base/open_files.h"
 #include "config/address.h"
@@ -142,6 +143,7 @@ Result<int> Agent::run() {
   // Behind the reaper, whose jobs have the limit that we were given.
   const rlimit open_files = raise_open_files_limit();
   reaper_ = std::move(*reaper);
+  start_heap_decay();
   do {
     is_replaced_ = false;
     if (auto ran = run_daemon(config); !ran) return fail(ran.error());

@@ -1,7 +1,5 @@
 #include "agent/core.h"
 
-#include <malloc.h>
-
 #include "base/log.h"
 #include "executor/builtin.h"
 #include "net/http_fetcher.h"
@@ -192,24 +190,8 @@ Result<void> Core::join() {
   self.status = gossip::MemberStatus::Alive;
   peers_.apply(self);
   own_runs_->resume();
-  memory_timer_ = loop_.make_timer();
-  give_back_memory();
   run_check_.emplace(RunCheck::Services{loop_, config().node_name, *own_runs_, peers_, *client_});
   return start_push();
-}
-
-// What a burst has taken lies between what stays, and the allocator would keep it for good.
-void Core::give_back_memory() {
-  constexpr Duration kEvery = seconds(10);
-  constexpr std::size_t kSpareBytes = std::size_t{64} * 1024 * 1024;
-  memory_timer_->start(kEvery, [this] {
-    if (workers_) {
-      workers_->try_post([] {
-        if (::mallinfo2().fordblks > kSpareBytes) ::malloc_trim(0);
-      });
-    }
-    give_back_memory();
-  });
 }
 
 void Core::hear_of(const rpc::Standing& other) {

@@ -118,7 +118,6 @@ class Core {
   Result<void> start_push();
   void on_member_event(const gossip::MemberEvent& event);
   void keep_draining();
-  void give_back_memory();
 
   net::Loop& loop_;
   DaemonOptions options_;
@@ -144,7 +143,6 @@ class Core {
   std::unique_ptr<net::Port> port_;
   std::unique_ptr<Membership> membership_;
   std::unique_ptr<MetricsPush> push_;
-  std::unique_ptr<net::Timer> memory_timer_;
 
   bool is_draining_ = false;  // Shown in the tags.
   bool is_stalled_ = false;   // The run journal cannot be written; shown in the same way.

@@ -1,9 +1,8 @@
 #include "agent/process_variables.h"
 
-#include <malloc.h>
-
 #include <algorithm>
 
+#include "base/heap.h"
 #include "base/log.h"
 #include "model/job_json.h"
 #include "state/views.h"
@@ -63,13 +62,14 @@ std::string list_entries(const store::Reader& reader) {
 
 // Those of the reference's memory statistics that mean something here.
 std::string describe_memory() {
-  const struct mallinfo2 heap = ::mallinfo2();
+  const auto [allocated, resident] = read_heap_use();
   const auto member = [](const char* name, std::size_t value) {
     return "\"" + std::string(name) + "\":" + std::to_string(value);
   };
-  return "{" + member("Alloc", heap.uordblks) + "," + member("Sys", heap.arena + heap.hblkhd) +
-         "," + member("HeapAlloc", heap.uordblks) + "," + member("HeapSys", heap.arena) + "," +
-         member("HeapIdle", heap.fordblks) + "," + member("HeapInuse", heap.uordblks) + "}";
+  return "{" + member("Alloc", allocated) + "," + member("Sys", resident) + "," +
+         member("HeapAlloc", allocated) + "," + member("HeapSys", resident) + "," +
+         member("HeapIdle", resident - std::min(resident, allocated)) + "," +
+         member("HeapInuse", allocated) + "}";
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 dkron_library(base
-  SOURCES assert.cpp base64.cpp checksum.cpp clock.cpp duration_text.cpp error.cpp file.cpp go_json.cpp go_text.cpp log.cpp open_files.cpp random.cpp scratch.cpp
+  SOURCES assert.cpp base64.cpp checksum.cpp clock.cpp duration_text.cpp error.cpp file.cpp go_json.cpp go_text.cpp heap.cpp log.cpp open_files.cpp random.cpp scratch.cpp
           time_text.cpp time_zone.cpp
   DEPS PkgConfig::FMT PkgConfig::XXHASH absl::time Threads::Threads)
 dkron_test(base

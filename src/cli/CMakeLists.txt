@@ -5,5 +5,8 @@ add_executable(dkron
   recover_command.cpp recover_guide.cpp recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
   snapshot_command.cpp snapshot_restore.cpp snapshot_save.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
+if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
+  target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
+endif()
 dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

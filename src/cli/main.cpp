@@ -1,25 +1,8 @@
-#include <malloc.h>
-
 #include "cli/commands.h"
 #include "cli/settings.h"
 
-namespace {
-
-// Answers of some megabytes come and go all the time: their memory is kept instead of being given
-// back to the kernel and faulted in anew each time. Few arenas keep what the worker threads hold
-// back small.
-void tune_allocator() {
-  constexpr int kMegabyte = 1024 * 1024;
-  mallopt(M_MMAP_THRESHOLD, 32 * kMegabyte);
-  mallopt(M_TRIM_THRESHOLD, 16 * kMegabyte);
-  mallopt(M_ARENA_MAX, 2);
-}
-
-}  // namespace
-
 int main(int argc, char** argv) {
   using dkron::cli::Command;
-  tune_allocator();
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   Command root;
   root.name = "dkron";

@@ -1,4 +1,3 @@
-#include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -7,6 +6,7 @@
 #include <sstream>
 
 #include "base/clock.h"
+#include "base/heap.h"
 #include "telemetry/metrics.h"
 
 namespace dkron::telemetry {
@@ -82,7 +82,7 @@ void add_process_metrics(Metrics& metrics) {
     cpu.set(cpu_seconds());
     resident.set(memory.resident_bytes);
     system.set(memory.resident_bytes);
-    heap.set(static_cast<double>(::mallinfo2().uordblks));
+    heap.set(static_cast<double>(read_heap_use().allocated_bytes));
     virtual_size.set(memory.virtual_bytes);
     open.set(open_descriptors());
     limit.set(descriptor_limit());
