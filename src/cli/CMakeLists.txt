@@ -8,5 +8,9 @@ target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
 endif()
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  # A megabyte less to read at each start. The C library refuses what Debian 12's mold makes of it.
+  target_link_options(dkron PRIVATE -fuse-ld=bfd LINKER:-z,pack-relative-relocs)
+endif()
 dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
