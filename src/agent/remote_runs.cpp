@@ -38,6 +38,7 @@ struct RemoteRuns::Attempt {
   bool is_waiting = true;  // Counted in waiting_.
   bool may_run = false;    // Its node has answered once: it may have started.
   bool is_moving = false;  // It may be another node's by now.
+  bool was_away = false;   // Its node, since `ordered_at`.
   model::Execution last;   // What the node told last.
   Duration ordered_at{0};
   std::string stop_because;  // Not empty: the node is to end it.
@@ -316,6 +317,7 @@ void RemoteRuns::look(const Peer* peer, Attempt& attempt) {
   if (attempt.has_ended) return propose_end(attempt);
   const Duration now = services_.clock.steady();
   const bool is_gone = peer == nullptr || !peer->is_alive();
+  attempt.was_away |= is_gone;
   if (attempt.is_waiting && attempt.stop_because.empty() && !is_gone &&
       now - attempt.ordered_at >= services_.lost_after) {
     attempt.stop_because =
@@ -394,7 +396,7 @@ void RemoteRuns::on_peer_change(const std::string& name) {
   if (found == nodes_.end()) return;
   for (auto& [key, attempt] : found->second) {
     // It was gone for a while; what counts from now on is whether it answers.
-    attempt->ordered_at = services_.clock.steady();
+    if (std::exchange(attempt->was_away, false)) attempt->ordered_at = services_.clock.steady();
     attempt->troubled_since.reset();
     if (attempt->stream == nullptr) attempt->troubled_since = services_.clock.steady();
     order(*attempt);

@@ -430,6 +430,7 @@ TEST_F(RemoteRunsTest, the_runs_of_a_deleted_job_are_no_business_any_more) {
 TEST_F(RemoteRunsTest, takes_back_an_order_that_a_living_node_does_not_begin) {
   runs_.dispatch(attempt());
   loop_.pass(seconds(59));
+  runs_.on_peer_change("n1");  // Other tags give it no more time.
   EXPECT_TRUE(client_.stops.empty());
   loop_.pass(seconds(2));
   ASSERT_EQ(client_.stops.size(), 1U);
