@@ -42,14 +42,15 @@ void JoblessRuns::cancel(const std::string& job_name, const std::string& by, OnC
     if (!can_tell || name == services_.own_name) continue;
     services_.client.list_runs(
         peer.rpc_address, kNever,
-        [this, count, why, is_meant,
+        [this, count, why, is_meant, name = name,
          address = peer.rpc_address](const Result<std::vector<model::KnownRun>>& runs) {
           if (!runs) return;
           for (const model::KnownRun& run : *runs) {
             if (!is_meant(run)) continue;
-            services_.client.stop_run(address, run.key, why, [count](const Result<bool>& stopped) {
-              if (stopped) ++count->runs;
-            });
+            services_.client.stop_run(address, {name, run.key, why},
+                                      [count](const Result<bool>& stopped) {
+                                        if (stopped) ++count->runs;
+                                      });
           }
         });
   }

@@ -40,9 +40,7 @@ class NodeCalls final : public rpc::NodeService {
     own_.order(std::move(request), std::move(stream));
   }
   void leave(bool force, rpc::OnDone done) override { leave_(force, std::move(done)); }
-  Result<bool> stop_run(const model::RunKey& run, const std::string& why) override {
-    return own_.stop(run, why);
-  }
+  Result<bool> stop_run(const rpc::StopOrder& order) override { return own_.stop(order); }
   void read_output(const model::RunKey& run, std::uint64_t offset, std::uint64_t newest_bytes,
                    OnOutput done) override {
     own_.read_output(run, offset, newest_bytes, std::move(done));

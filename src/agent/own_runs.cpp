@@ -126,6 +126,18 @@ bool OwnRuns::stop(const node::RunKey& key, const std::string& why) {
   return runs_->cancel(key, why) == node::NodeRuns::Canceled::NeverBegins;
 }
 
+Result<bool> OwnRuns::stop(const rpc::StopOrder& order) {
+  if (auto meant = check_name(order.node_name); !meant) return fail(meant.error());
+  return stop(order.run, order.why);
+}
+
+// This node may have the address of one that is not known to be dead yet.
+Result<void> OwnRuns::check_name(const std::string& meant) const {
+  const std::string& name = options_.environment.node_name;
+  if (meant.empty() || meant == name) return {};
+  return fail(ErrorCode::Unavailable, "the node at this address is " + name);
+}
+
 void OwnRuns::read_output(const node::RunKey& key, std::uint64_t offset, std::uint64_t newest_bytes,
                           rpc::NodeService::OnOutput done) {
   const bool is_known = runs_->is_known(key);
@@ -155,16 +167,12 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
     order.key.uid = checksum64(request.job.name) | kForeignBit;
     return order;
   }
+  if (auto meant = check_name(request.execution.node_name); !meant) return fail(meant.error());
   const rpc::Launch& launch = *request.launch;
   if (options_.cluster_id != 0 && launch.cluster_id != options_.cluster_id) {
     return fail(ErrorCode::Conflict, "this node belongs to cluster " +
                                          std::to_string(options_.cluster_id) + ", not to cluster " +
                                          std::to_string(launch.cluster_id));
-  }
-  // This node may have the address of one that is not known to be dead yet.
-  if (const std::string& name = options_.environment.node_name;
-      request.execution.node_name != name) {
-    return fail(ErrorCode::Unavailable, "the node at this address is " + name);
   }
   if (launch.uid == 0 || (launch.uid & kForeignBit) != 0) {
     return fail(ErrorCode::InvalidArgument, "the launch names no job");

@@ -68,6 +68,7 @@ class OwnRuns {
 
   // See rpc::NodeService.
   bool stop(const node::RunKey& key, const std::string& why);
+  Result<bool> stop(const rpc::StopOrder& order);
   void read_output(const node::RunKey& key, std::uint64_t offset, std::uint64_t newest_bytes,
                    rpc::NodeService::OnOutput done);
 
@@ -75,6 +76,7 @@ class OwnRuns {
 
  private:
   explicit OwnRuns(Options options) : options_(std::move(options)) {}
+  Result<void> check_name(const std::string& meant) const;
   Result<node::RunOrder> read_order(const rpc::RunRequest& request);
   node::NodeRuns::Known start(node::RunOrder order);
   void on_began(const node::RunKey& key, const model::Execution& execution);

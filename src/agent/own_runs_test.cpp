@@ -51,6 +51,13 @@ class OwnRunsTest : public testing::Test {
   net::WorkerPool workers_{2};
 };
 
+TEST_F(OwnRunsTest, ends_nothing_in_the_name_of_another_node) {
+  EXPECT_FALSE(runs_->stop({"node2", {7, 1, 1}, "by me"}).has_value());
+  order(1);
+  wait_for_deliveries(1);
+  EXPECT_TRUE(delivered_.back().success);
+}
+
 TEST_F(OwnRunsTest, tells_a_new_leader_of_an_end_until_it_is_taken) {
   EXPECT_TRUE(runs_->stop({7, 1, 1}, "by me"));  // It never begins.
   is_led_ = false;                               // Whoever orders it is not yet in office.

@@ -284,7 +284,7 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
   if (peer == nullptr || !peer->is_alive() || !peer->has_journal()) return;
   if (std::exchange(attempt.is_stopping, true)) return;
   const node::RunKey key = key_of(attempt.opened);
-  services_.client.stop_run(peer->rpc_address, key, attempt.stop_because,
+  services_.client.stop_run(peer->rpc_address, {node, key, attempt.stop_because},
                             [this, node, key](const Result<bool>& never_begins) {
                               Attempt* stopped = find(node, key);
                               if (stopped != nullptr) on_stopped(*stopped, never_begins);
@@ -414,7 +414,7 @@ void RemoteRuns::stop_orphans() {
     const Peer* peer = services_.peers.find(node);
     if (!peer->is_alive() || peer->rpc_address.empty()) continue;
     for (const auto& [key, why] : orphans) {
-      services_.client.stop_run(peer->rpc_address, key, why,
+      services_.client.stop_run(peer->rpc_address, {node, key, why},
                                 [this, node = node, key = key](const Result<bool>& answer) {
                                   const auto found = to_stop_.find(node);
                                   if (answer && found != to_stop_.end()) found->second.erase(key);

@@ -114,9 +114,8 @@ class FakeClient final : public rpc::Client {
   }
   void change_calendar(const std::string&, state::CalendarChange, rpc::OnDone) override {}
   void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount) override {}
-  void stop_run(const std::string&, const model::RunKey&, std::string why,
-                OnStopped done) override {
-    stops.emplace_back(std::move(why), std::move(done));
+  void stop_run(const std::string&, rpc::StopOrder order, OnStopped done) override {
+    stops.emplace_back(std::move(order.why), std::move(done));
   }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t, std::uint64_t,
                    rpc::NodeService::OnOutput) override {}

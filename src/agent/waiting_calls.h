@@ -32,9 +32,7 @@ class WaitingCalls final : public rpc::NodeService,
     stream->finish(refusal());
   }
   void leave(bool, rpc::OnDone done) override { done(refusal()); }
-  Result<bool> stop_run(const model::RunKey&, const std::string&) override {
-    return fail(refusal().error());
-  }
+  Result<bool> stop_run(const rpc::StopOrder&) override { return fail(refusal().error()); }
   void read_output(const model::RunKey&, std::uint64_t, std::uint64_t, OnOutput done) override {
     done(fail(refusal().error()));
   }

@@ -127,6 +127,12 @@ struct UnwantedRun {
   std::string why;
 };
 
+struct StopOrder {
+  std::string node_name;  // Any other node refuses it: runs of one group have the same key on all.
+  model::RunKey run;
+  std::string why;
+};
+
 using OnDone = state::OnDone;
 
 // What every node answers.
@@ -139,7 +145,7 @@ class NodeService {
   virtual void leave(bool force, OnDone done) = 0;
   // Ends a run early; its end is delivered as ever. True: it has not begun and never will, also
   // when its order arrives later, so that its end may be recorded without the node.
-  virtual Result<bool> stop_run(const model::RunKey& run, const std::string& why) = 0;
+  virtual Result<bool> stop_run(const StopOrder& order) = 0;
   using OnOutput = std::function<void(Result<model::OutputPart>)>;
   // `newest_bytes`: no more than the last ones that it has written; 0: all.
   virtual void read_output(const model::RunKey& run, std::uint64_t offset,

@@ -317,11 +317,11 @@ class GrpcClient final : public Client {
                 without_answer<Empty>(std::move(done)));
   }
 
-  void stop_run(const std::string& address, const model::RunKey& run, std::string why,
-                OnStopped done) override {
+  void stop_run(const std::string& address, StopOrder order, OnStopped done) override {
     cluster::StopRunRequest message;
-    set_run(run, message.mutable_run());
-    message.set_why(std::move(why));
+    set_run(order.run, message.mutable_run());
+    message.set_why(std::move(order.why));
+    message.set_node_name(std::move(order.node_name));
     call<cluster::StopRunResponse>(
         address, {Service::Cluster, "StopRun"}, std::move(message),
         [done = std::move(done)](const Result<void>& result,

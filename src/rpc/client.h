@@ -39,8 +39,7 @@ class RunClient {
                                          RunHandlers handlers) = 0;
 
   using OnStopped = std::function<void(Result<bool>)>;  // See NodeService::stop_run.
-  virtual void stop_run(const std::string& address, const model::RunKey& run, std::string why,
-                        OnStopped done) = 0;
+  virtual void stop_run(const std::string& address, StopOrder order, OnStopped done) = 0;
 };
 
 class Client : public RunClient {

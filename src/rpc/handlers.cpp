@@ -512,8 +512,9 @@ void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) con
 void Handlers::stop_run(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::StopRunRequest>(call, bytes);
   if (!request) return;
-  on_node(call, [call, run = to_key(request->run()), why = request->why()](NodeService& node) {
-    const Result<bool> never_begins = node.stop_run(run, why);
+  const StopOrder order{request->node_name(), to_key(request->run()), request->why()};
+  on_node(call, [call, order](NodeService& node) {
+    const Result<bool> never_begins = node.stop_run(order);
     if (!never_begins) return call->fail(never_begins.error());
     cluster::StopRunResponse response;
     response.set_never_begins(*never_begins);

@@ -139,9 +139,10 @@ class FakeServices final : public NodeService, public ServerService {
     on_run(std::move(request), std::move(stream));
   }
   void leave(bool force, OnDone done) override { local.answer(with("leave", force), done); }
-  Result<bool> stop_run(const model::RunKey& run, const std::string& why) override {
-    local.last = "stop " + std::to_string(run.uid) + " " + std::to_string(run.group) + " " +
-                 std::to_string(run.attempt) + " " + why;
+  Result<bool> stop_run(const StopOrder& order) override {
+    const auto& [node_name, run, why] = order;
+    local.last = "stop " + node_name + " " + std::to_string(run.uid) + " " +
+                 std::to_string(run.group) + " " + std::to_string(run.attempt) + " " + why;
     return true;
   }
   void read_output(const model::RunKey& run, std::uint64_t offset, std::uint64_t newest_bytes,

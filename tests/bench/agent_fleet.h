@@ -57,7 +57,7 @@ class AgentFleet final : private rpc::NodeService {
   void run(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> stream) override;
   void leave(bool force, rpc::OnDone done) override;
   // Every run is over at once.
-  Result<bool> stop_run(const model::RunKey&, const std::string&) override { return false; }
+  Result<bool> stop_run(const rpc::StopOrder&) override { return false; }
   void read_output(const model::RunKey&, std::uint64_t, std::uint64_t, OnOutput done) override {
     done(model::OutputPart{});
   }

@@ -56,9 +56,8 @@ std::unique_ptr<rpc::RemoteRun> SimRunClient::run(const std::string& node, rpc::
   return listener;
 }
 
-void SimRunClient::stop_run(const std::string& node, const RunKey& run, std::string,
-                            OnStopped done) {
-  send([world = world_, node, run, done = std::move(done)] {
+void SimRunClient::stop_run(const std::string& node, rpc::StopOrder order, OnStopped done) {
+  send([world = world_, node, run = order.run, done = std::move(done)] {
     Result<bool> answer = fail(ErrorCode::Unavailable, "refused");
     if (world->reaches(node)) answer = world->fleet.stop(node, run);
     if (happens(world->random, kBreakPermille)) answer = broken();

@@ -36,8 +36,7 @@ class SimRunClient final : public rpc::RunClient {
 
   std::unique_ptr<rpc::RemoteRun> run(const std::string& node, rpc::RunRequest request,
                                       RunHandlers handlers) override;
-  void stop_run(const std::string& node, const RunKey& run, std::string why,
-                OnStopped done) override;
+  void stop_run(const std::string& node, rpc::StopOrder order, OnStopped done) override;
 
  private:
   void send(Task arrive);
