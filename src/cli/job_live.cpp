@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::array kLogsOptions{
     kApiAddr,
-    Option{"follow", Type::Bool, "", "Go on while the run lasts; status 1 when it failed"}};
+    Option{"follow", Type::Bool, "", "Go on while this attempt lasts; status 1 when it failed"}};
 
 constexpr std::array kCancelOptions{
     kApiAddr, Option{"all", Type::Bool, "", "The runs of all jobs"},

@@ -25,6 +25,9 @@ constexpr std::array kRunOptions{
 // For so long a server may be away that somebody waits at.
 constexpr Duration kAwayLimit = minutes(2);
 constexpr Duration kAgainPause = seconds(1);
+// A start is recorded a fifth of a second later, unless its node is in trouble.
+constexpr Duration kRecordLimit = seconds(1);
+constexpr Duration kRecordPause = milliseconds(40);
 
 std::string describe(const json::object& execution) {
   return "execution " + text_of(execution, "id") + ", attempt " + text_of(execution, "attempt") +
@@ -117,6 +120,22 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
   }
 }
 
+// So that `dkron job logs` in the next line of a script finds this run, not the one before.
+void await_record(const ApiClient& client, const std::string& name, const std::string& group) {
+  const auto is_ours = [&group](const json::value& execution) {
+    return execution.is_object() && text_of(execution.get_object(), "group_id") == group;
+  };
+  const Duration give_up_at = system_clock().steady() + kRecordLimit;
+  while (system_clock().steady() < give_up_at) {
+    const auto body =
+        client.call("GET", job_path(name) + "/executions?_start=0&_end=20&output_size_limit=0");
+    if (!body) return;
+    const auto list = parse(*body);
+    if (!list || !list->is_array() || std::ranges::any_of(list->get_array(), is_ours)) return;
+    let_pass(kRecordPause);
+  }
+}
+
 Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
                       std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
@@ -131,7 +150,10 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
     return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
-  if (!waits) return 0;
+  if (!waits) {
+    await_record(client, name, group);
+    return 0;
+  }
   const auto job = parse(answer->body);
   if (!job || !job->is_object()) return fail(ErrorCode::Corrupt, "the server's answer is no job");
   return report_end(client, name, group, job->get_object());

@@ -134,6 +134,13 @@ class LiveRuns(ServerTest):
         self.shared.wait_finished("cli2")
         self.assertIn("cancelled", run_dkron("job", "executions", "cli2", address).stdout)
 
+    def test_logs_right_behind_a_run_by_hand_are_those_of_that_run(self):
+        address = f"--api-addr={self.shared.address}"
+        self.shared.set_job("fresh", executor_config={"command": "echo $X; sleep 0.5", "shell": "true"})
+        for word in ("one", "two"):
+            run_dkron("job", "run", "fresh", f"--env=X={word}", address)
+            self.assertEqual(run_dkron("job", "logs", "fresh", "--follow", address).stdout, word + "\n")
+
     def test_all_runs_of_a_job_are_canceled_at_once(self):
         s = self.shared
         s.set_job("cancel2", command="sleep 1000")
