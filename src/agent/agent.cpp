@@ -1,5 +1,6 @@
 #include "agent/agent.h"
 
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -137,6 +138,7 @@ Result<int> Agent::run() {
   log::info("agent: Dkron agent starting",
             {{"version", version()}, {"data_dir", config.data_dir.string()}});
 
+  ::prctl(PR_SET_NAME, program_invocation_short_name);  // It is "exe" behind begin_anew().
   process::leave_init_behind();
   auto reaper = process::Reaper::start();
   if (!reaper) return fail(reaper.error());

@@ -39,6 +39,7 @@ class Processes(ServerTest):
         s.wait_log("the process that starts runs was killed, this program begins anew")
         eventually(lambda: sum("cluster leadership acquired" in line for line in s.lines) == 2, "it leads again")
         s.address = "http://" + re.findall(r'Running HTTP server" address="?([^" ]+)', "\n".join(s.lines))[-1]
+        self.assertRegex(pathlib.Path(f"/proc/{s.process.pid}/comm").read_text(), "^dkron")
         run, = s.wait_finished("murder")
         self.assertTrue(run["lost"], run)
         s.set_job("after", executor_config={"command": "ulimit -n", **SHELL})
