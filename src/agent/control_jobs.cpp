@@ -1,5 +1,7 @@
 // What clients ask about definitions (see control.h).
 #include "agent/control.h"
+#include "base/ascii.h"
+#include "model/news.h"
 #include "model/rows.h"
 #include "scheduler/plan.h"
 #include "state/commands.h"
@@ -34,6 +36,12 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
   overdue.set_count(range.count);
   overdue.set_count_is_minimum(range.count_is_minimum);
   return overdue;
+}
+
+bool has_unusable_webhook(const model::Job& job) {
+  if (!job.metadata || !job.metadata->contains(model::kWebhookKey)) return false;
+  const std::string url = ascii_lower(job.metadata->at(model::kWebhookKey));
+  return !url.empty() && !url.starts_with("http://") && !url.starts_with("https://");
 }
 
 }  // namespace
@@ -74,6 +82,8 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
   }
   if (!job.expires_at.is_zero() && job.expires_at < services_.runner.clock.wall())
     warnings.emplace_back("its expires_at has passed");
+  if (has_unusable_webhook(job))
+    warnings.emplace_back("its notify_webhook is no http or https URL: nobody will be told");
   for (const auto& [name, settings] : job.processors) {
     if (const auto checked = services_.check_processor(name, settings); !checked)
       warnings.push_back(checked.error().message);

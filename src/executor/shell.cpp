@@ -325,8 +325,11 @@ class ShellExecutor final : public Executor {
 
   Result<void> check_inputs(const model::RunInputs& inputs) const override {
     for (const auto& [name, value] : inputs.env) {
+      if (value.find('\0') != value.npos)
+        return fail(ErrorCode::InvalidArgument,
+                    "env: the value of " + go::quote(name) + " holds a NUL");
       const bool is_name =
-          !name.empty() && name.find('=') == name.npos && (name + value).find('\0') == name.npos;
+          !name.empty() && name.find('=') == name.npos && name.find('\0') == name.npos;
       if (!is_name || name.starts_with("DKRON_"))
         return fail(ErrorCode::InvalidArgument,
                     "env: a variable cannot be called " + go::quote(name));

@@ -156,6 +156,11 @@ class News(ServerTest):
         self.assertTrue(s.finished("job")[0]["success"])
         self.assertIn("Failed to parse template", web.get()[2])
 
+    def test_a_webhook_that_is_no_url_is_told_when_its_job_is_saved(self):
+        job = {"name": "job", "schedule": "@manually", "metadata": {"notify_webhook": "127.0.0.1:1/own"}}
+        answer = self.server().start().call("POST", "/v1/jobs", job)
+        self.assertIn("notify_webhook is no http or https URL", answer.headers["X-Dkron-Warning"])
+
     def test_a_job_has_its_own_webhook_and_calls_are_signed(self):
         web = self.web()
         s = self.server(arguments=["--webhook-secret=s3cret"]).start()
