@@ -78,12 +78,13 @@ void bench_requests(const BenchOptions& options) {
   wait_seconds(5);
   const double resident = server.resident_mb();
   const Instant from = system_clock().wall();
-  wait_seconds(options.is_long ? 600 : 20);
+  const std::string memory = watch_memory(server, options.is_long ? 600 : 20);
   const RunFigures runs = read_runs(server, kJobs, from, system_clock().wall() - seconds(2));
   const std::string name = "1,000 requests every second, outputs to files";
   report(name + ", start lag p99", runs.lag_ms(0.99), "ms", 250, -1);
   report(name + ", growth of resident memory", server.resident_mb() - resident, "MB", 0, 0);
-  note(name + ": " + describe(runs.outcomes) + ", " + std::to_string(runs.failed) + " failed");
+  note(name + ": " + describe(runs.outcomes) + ", " + std::to_string(runs.failed) +
+       " failed; resident " + memory);
 }
 
 // One run that writes as fast as it can; only the last part of it is kept.

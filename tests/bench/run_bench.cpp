@@ -15,6 +15,7 @@ namespace dkron::bench {
 namespace {
 
 constexpr int kAtOnce = 32;
+constexpr int kLongFromJobs = 300;  // Fewer tell nothing more in ten minutes.
 
 void create_jobs(const ServerProcess& server, int count, const std::string& schedule) {
   post_jobs(server, count,
@@ -39,13 +40,13 @@ RunFigures measure(const ServerProcess& server, int jobs, double duration_s) {
 
 void bench_burst(const BenchOptions& options, int jobs, double raw, const char* original) {
   ServerProcess server(options.server);
-  const double duration_s = options.is_long ? 600 : 15;
+  const double duration_s = options.is_long && jobs >= kLongFromJobs ? 600 : 15;
   create_jobs(server, jobs, "* * * * * *");
   wait_seconds(3);
   const double resident_before = server.resident_mb();
   const double cpu_before = server.cpu_seconds();
   const Instant from = now();
-  wait_seconds(duration_s);
+  const std::string memory = watch_memory(server, duration_s);
   const Instant to = now() - seconds(2);
   const double cpu = server.cpu_seconds() - cpu_before;
   const double resident_after = server.resident_mb();
@@ -57,7 +58,8 @@ void bench_burst(const BenchOptions& options, int jobs, double raw, const char* 
          0, -1);
   report(name + ", server CPU per run", cpu / (jobs * duration_s) * 1e6, "us", 0, 0);
   report(name + ", growth of resident memory", resident_after - resident_before, "MB", 0, 0);
-  note(name + ": " + describe(runs.outcomes) + ", " + std::to_string(runs.failed) + " failed");
+  note(name + ": " + describe(runs.outcomes) + ", " + std::to_string(runs.failed) +
+       " failed; resident " + memory);
 }
 
 }  // namespace
@@ -67,7 +69,7 @@ void bench_runs(const BenchOptions& options) {
   report("raw rate of this machine (posix_spawn, 32 at once)", raw, "/s", 0, 0);
   {
     ServerProcess server(options.server);
-    const RunFigures runs = measure(server, 1, options.is_long ? 600 : 30);
+    const RunFigures runs = measure(server, 1, 30);
     report("1 job every second, start lag p99", runs.lag_ms(0.99), "ms", 5, -1);
     report("1 job every second, start lag p50", runs.lag_ms(0.5), "ms", 0, 0);
   }

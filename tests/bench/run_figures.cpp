@@ -65,6 +65,16 @@ RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instan
   return runs;
 }
 
+std::string watch_memory(const ServerProcess& server, double duration_s) {
+  constexpr int kLooks = 10;
+  std::string text;
+  for (int i = 0; i < kLooks; ++i) {
+    wait_seconds(duration_s / kLooks);
+    text += std::to_string(static_cast<int>(server.resident_mb())) + " ";
+  }
+  return text + "MB";
+}
+
 std::string describe(const std::map<std::string, int>& outcomes) {
   std::string text;
   for (const auto& [outcome, count] : outcomes)

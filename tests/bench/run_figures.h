@@ -25,6 +25,9 @@ struct RunFigures {
 // Those in [from, to), of the first `jobs`.
 RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instant to);
 
+// Lets the time pass, and gives the server's resident memory behind each tenth: "40 41 ... MB".
+std::string watch_memory(const ServerProcess& server, double duration_s);
+
 // "200 launched, 3 missed (overload)".
 std::string describe(const std::map<std::string, int>& outcomes);
 
