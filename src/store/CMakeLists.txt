@@ -5,5 +5,5 @@ if(DKRON_TESTS OR DKRON_FUZZ)
   dkron_library(memory_store SOURCES memory_store.cpp DEPS dkron_store)
 endif()
 dkron_test(store
-  SOURCES generations_test.cpp keys_test.cpp store_test.cpp store_test_main.cpp
+  SOURCES generations_test.cpp keys_test.cpp large_store_test.cpp store_test.cpp store_test_main.cpp
   DEPS dkron_memory_store dkron_store)
