@@ -53,8 +53,8 @@ def make_base(directory, package):
     """A minimal system with systemd. It has the archives of what `package` needs and nothing of it installed."""
     address, suite = own_mirror()
     run("debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus", suite, str(directory), address)
-    shutil.copy(package, directory / "root/dkron.deb")
-    run("chroot", str(directory), "apt-get", "install", "-y", "--download-only", "/root/dkron.deb", env=INSIDE)
+    shutil.copy(package, directory / "srv/dkron.deb")
+    run("chroot", str(directory), "apt-get", "install", "-y", "--download-only", "/srv/dkron.deb", env=INSIDE)
 
 
 def cgroups():

@@ -45,7 +45,7 @@ class Package(unittest.TestCase):
 
     def set_up(self, system):
         """What the README tells to do on each machine."""
-        told = system.run("apt-get", "install", "-y", "/root/dkron.deb")
+        told = system.run("apt-get", "install", "-y", "/srv/dkron.deb")
         self.assertIn("systemctl enable --now dkron", told)
         self.assertEqual(system.ask("systemctl", "is-active", "dkron").strip(), "inactive")
         edited = self.edit(system.run("cat", CONFIGURATION))
@@ -108,7 +108,7 @@ class Package(unittest.TestCase):
         configuration = runner.root / CONFIGURATION.lstrip("/")
         configuration.write_text(configuration.read_text() + "drain-timeout: 1s\n")
         before = self.main_pid(runner)
-        runner.run("apt-get", "install", "-y", "--reinstall", "/root/dkron.deb")
+        runner.run("apt-get", "install", "-y", "--reinstall", "/srv/dkron.deb")
         self.assertNotIn(self.main_pid(runner), ("0", before))
         self.wait_up(runner)
         runner.run("touch", "/var/lib/dkron/go")
