@@ -18,6 +18,13 @@ namespace {
 
 constexpr int kFailed = 127;
 
+// ThreadSanitizer puts a fork in its place, which does not wait for the program to begin.
+#ifdef __SANITIZE_THREAD__
+constexpr bool kHasVfork = false;
+#else
+constexpr bool kHasVfork = true;
+#endif
+
 // The C library would change the user of every thread whose memory it sees.
 bool become(const Identity& who) {
   return ::syscall(SYS_setgroups, who.groups.size(), who.groups.data()) == 0 &&
@@ -94,7 +101,7 @@ int start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid) {
   ::pthread_sigmask(SIG_BLOCK, &all, &before);  // A handler of ours must not run in the child.
   Handshake::Shared& shared = handshake.shared();
   shared.errno_value = 0;
-  const pid_t child = plan.identity != nullptr ? fork_and_wait() : ::vfork();
+  const pid_t child = plan.identity != nullptr || !kHasVfork ? fork_and_wait() : ::vfork();
   if (child == 0) run_child(plan, &shared);
   const int fork_error = child < 0 ? errno : 0;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
