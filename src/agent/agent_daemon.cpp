@@ -10,7 +10,7 @@ namespace dkron::agent {
 Result<void> AgentDaemon::open() {
   auto opened = core_.open_local(
       {[this](rpc::RunResult result, auto done) { deliver(std::move(result), std::move(done)); },
-       nullptr, nullptr, nullptr, nullptr});
+       nullptr, nullptr, nullptr});
   if (!opened) return opened;
   calls_ = std::make_unique<NodeCalls>(core_.own_runs(), [this](bool, rpc::OnDone done) {
     log::info("agent: Called member stop, now stopping");

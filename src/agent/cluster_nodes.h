@@ -20,6 +20,9 @@ namespace dkron::agent {
 
 class ClusterNodes final : public runner::Nodes {
  public:
+  // A run that has the choice avoids a node for which so many wait.
+  static constexpr std::size_t kLongBacklog = 256;
+
   ClusterNodes(std::string own_name, const PeerTable& peers, OwnRuns& own, RemoteRuns& remote,
                Random& random)
       : own_name_(std::move(own_name)),
@@ -29,8 +32,13 @@ class ClusterNodes final : public runner::Nodes {
         random_(random) {}
 
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override {
+    const auto fitness_of = [this](const std::string& node) {
+      const runner::Backlog waits = backlog(node);
+      if (waits.is_unresponsive) return Fitness::Stuck;
+      return waits.waiting >= kLongBacklog ? Fitness::Behind : Fitness::Ready;
+    };
     std::vector<state::RunTarget> targets;
-    for (std::string& node : peers_.select(tags, random_)) {
+    for (std::string& node : peers_.select(tags, random_, fitness_of)) {
       const std::uint64_t journal = journal_of(node);
       targets.push_back({std::move(node), journal});
     }
@@ -56,8 +64,10 @@ class ClusterNodes final : public runner::Nodes {
       remote_.cancel(order.node, key, "by " + order.by);
     }
   }
-  std::size_t waiting() const override {
-    return own_.runs().waiting() + own_.runs().unrecorded() + remote_.waiting();
+  std::size_t waiting() const override { return backlog(own_name_).waiting + remote_.waiting(); }
+  runner::Backlog backlog(const std::string& node) const override {
+    if (node != own_name_) return remote_.backlog(node);
+    return {own_.runs().waiting() + own_.runs().unrecorded()};
   }
 
  private:

@@ -81,7 +81,6 @@ Result<void> Core::open_local(RunHooks hooks) {
                      std::move(hooks.deliver),
                      std::move(hooks.on_began),
                      std::move(hooks.on_started),
-                     std::move(hooks.on_room),
                      [this, on_stall = std::move(hooks.on_journal_stall)](bool stalled) {
                        // Runs would wait here; others can take them.
                        is_stalled_ = stalled;

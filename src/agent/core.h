@@ -48,7 +48,6 @@ class Core {
     Deliver deliver;
     std::function<void(std::uint64_t uid, const model::Execution&)> on_began;    // May be null.
     std::function<void(std::uint64_t uid, const model::Execution&)> on_started;  // May be null.
-    std::function<void()> on_room;                                               // May be null.
     std::function<void(bool)> on_journal_stall;                                  // May be null.
   };
   Result<void> open_local(RunHooks hooks);

@@ -59,7 +59,6 @@ Result<std::unique_ptr<OwnRuns>> OwnRuns::open(Options options) {
   callbacks.on_finished = [self](const node::RunKey& key, model::Execution execution) {
     self->on_finished(key, std::move(execution));
   };
-  callbacks.on_room = [self] { self->tell_room(); };
   callbacks.on_stall = self->options_.on_journal_stall;
   auto runs = node::NodeRuns::open(self->options_.environment, std::move(callbacks));
   if (!runs) return fail(runs.error());
@@ -265,15 +264,6 @@ void OwnRuns::on_delivered(const node::RunKey& key, const Result<rpc::RunResultA
   streams_->finish(key);
   untaken_ends_.erase(key);
   runs_->acknowledge(key);
-}
-
-// From inside a run's start or end: once per turn of the loop, and not on its stack.
-void OwnRuns::tell_room() {
-  if (!options_.on_room || std::exchange(is_room_told_, true)) return;
-  options_.environment.loop.post([this] {
-    is_room_told_ = false;
-    options_.on_room();
-  });
 }
 
 void OwnRuns::deliver_again_later() {

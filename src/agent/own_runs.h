@@ -46,7 +46,6 @@ class OwnRuns {
     // A run ordered by the leader on this node has begun, and lasts longer; null on agents.
     std::function<void(std::uint64_t uid, const model::Execution&)> on_began{};
     std::function<void(std::uint64_t uid, const model::Execution&)> on_started{};
-    std::function<void()> on_room{};               // Fewer runs wait than before; may be null.
     std::function<void(bool)> on_journal_stall{};  // See NodeRuns::Callbacks::on_stall.
     bool has_traces = false;                       // Shell jobs learn their place (run_spans.h).
     // A run that this process has started is over; once for each.
@@ -85,7 +84,6 @@ class OwnRuns {
   void deliver_next();
   void on_delivered(const node::RunKey& key, const Result<rpc::RunResultAnswer>& answer);
   void deliver_again_later();
-  void tell_room();
 
   Options options_;
   std::unique_ptr<node::NodeRuns> runs_;
@@ -105,7 +103,6 @@ class OwnRuns {
   std::unique_ptr<net::Timer> again_timer_;
   Duration again_pause_ = kAgain;
   bool again_armed_ = false;
-  bool is_room_told_ = false;
   bool is_stopping_ = false;
 };
 

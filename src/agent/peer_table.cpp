@@ -146,28 +146,26 @@ std::vector<const Peer*> PeerTable::alive_servers() const {
   return servers;
 }
 
-std::vector<std::string> PeerTable::select(const std::optional<model::StringMap>& tags,
-                                           Random& random) const {
+std::vector<std::string> PeerTable::select(
+    const std::optional<model::StringMap>& tags, Random& random,
+    const std::function<Fitness(const std::string&)>& fitness_of) const {
   const Wish wish = read_wish(tags);
   if (wish.count == 0) return {};
-  std::vector<const Peer*> found;
+  std::map<Fitness, std::vector<const Peer*>> found;
   for (const auto& [name, peer] : peers_) {
     const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
-    if (takes_runs && matches(peer, wish)) found.push_back(&peer);
-  }
-  if (wish.count < found.size()) {
-    // The first `count` of a shuffled list; those that are stalled fill up what is missing.
-    const auto stalled = std::stable_partition(found.begin(), found.end(),
-                                               [](const Peer* peer) { return !peer->is_stalled; });
-    const auto healthy = static_cast<std::size_t>(stalled - found.begin());
-    const std::size_t end = wish.count <= healthy ? healthy : found.size();
-    for (std::size_t i = wish.count <= healthy ? 0 : healthy; i < wish.count; ++i) {
-      std::swap(found[i], found[i + random.below(end - i)]);
-    }
-    found.resize(wish.count);
+    if (!takes_runs || !matches(peer, wish)) continue;
+    const Fitness fitness = fitness_of ? fitness_of(name) : Fitness::Ready;
+    found[peer.is_stalled ? Fitness::Stuck : fitness].push_back(&peer);
   }
   std::vector<std::string> names;
-  for (const Peer* peer : found) names.push_back(peer->name);
+  for (auto& [fitness, equals] : found) {
+    const std::size_t count = std::min(equals.size(), wish.count - names.size());
+    for (std::size_t i = 0; i < count; ++i) {
+      if (count < equals.size()) std::swap(equals[i], equals[i + random.below(equals.size() - i)]);
+      names.push_back(equals[i]->name);
+    }
+  }
   return names;
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -56,6 +57,9 @@ struct Peer {
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
 
+// How soon a node would begin another run; the best first.
+enum class Fitness { Ready, Behind, Stuck };
+
 class PeerTable {
  public:
   PeerTable(const Clock& clock, std::string region) : clock_(clock), region_(std::move(region)) {}
@@ -76,9 +80,11 @@ class PeerTable {
   bool has_epoch(std::uint64_t recovery_epoch) const;
 
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
-  // many as the smallest count says, drawn at random.
-  std::vector<std::string> select(const std::optional<model::StringMap>& tags,
-                                  Random& random) const;
+  // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
+  // stalled is Stuck, whatever `fitness_of` says of its name.
+  std::vector<std::string> select(
+      const std::optional<model::StringMap>& tags, Random& random,
+      const std::function<Fitness(const std::string&)>& fitness_of = nullptr) const;
 
  private:
   const Clock& clock_;

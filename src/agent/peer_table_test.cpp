@@ -51,6 +51,17 @@ TEST_F(PeerTableTest, a_node_is_where_it_says_until_gossip_has_news_of_it) {
   EXPECT_EQ(table_.rpc_address("b", "known"), "known");
 }
 
+TEST_F(PeerTableTest, takes_a_node_that_is_behind_before_one_that_is_stuck) {
+  const std::map<std::string, Fitness> nodes = {
+      {"a", Fitness::Stuck}, {"b", Fitness::Behind}, {"c", Fitness::Ready}};
+  for (const auto& [name, fitness] : nodes) table_.apply(member(name, {{"k", "v"}}));
+  const auto fitness_of = [&](const std::string& name) { return nodes.at(name); };
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(table_.select(model::StringMap{{"k", "v:2"}}, random_, fitness_of),
+              (std::vector<std::string>{"c", "b"}));
+  }
+}
+
 TEST_F(PeerTableTest, takes_nodes_whose_journal_stands_still_only_for_want_of_others) {
   for (const char* name : {"a", "b"}) table_.apply(member(name, {{"k", "v"}}));
   for (const char* name : {"c", "d"}) {

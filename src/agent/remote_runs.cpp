@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/log.h"
+#include "runner/admission.h"
 
 namespace dkron::agent {
 namespace {
@@ -69,8 +70,16 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   attempt.last.scheduled_at = opened.scheduled_at;
   attempt.ordered_at = services_.clock.steady();
   attempt.may_run = !opened.is_first_order;
-  ++waiting_[opened.node];
+  const runner::Backlog before = backlog(opened.node);
+  const bool is_one_too_many = !attempt.may_run && before.is_unresponsive &&
+                               runner::Admission::room(before.waiting, waiting()) == 0;
+  ++waiting_[opened.node].count;
   if (size_++ == 0) look_timer_->start(kLookEvery, [this] { look(); });
+  if (is_one_too_many) {
+    return fail_unbegun(attempt, "not begun: the node " + opened.node +
+                                     " is a member, but begins none of the " +
+                                     std::to_string(before.waiting) + " runs that wait for it");
+  }
   to_order_.emplace_back(opened.node, key);
   order_next();
 }
@@ -110,6 +119,10 @@ void RemoteRuns::order(Attempt& attempt) {
                   attempt.opened.inputs};
   const node::RunKey key = key_of(attempt.opened);
   ++attempt.tries;
+  if (attempt.is_waiting) {
+    auto& silent_since = waiting_.at(node).silent_since;
+    if (!silent_since) silent_since = services_.clock.steady();
+  }
   attempt.stream = services_.client.run(
       peer->rpc_address, std::move(request),
       {[this, node, key](model::Execution execution) {
@@ -125,10 +138,7 @@ bool RemoteRuns::may_order_original(Attempt& attempt) {
     return false;
   }
   if (attempt.opened.inputs == nullptr) return true;
-  model::Execution execution = attempt.last;
-  execution.output = "an agent of Dkron 4 cannot give a run its inputs";
-  execution.finished_at = services_.clock.wall();
-  report(attempt, std::move(execution));
+  fail_unbegun(attempt, "an agent of Dkron 4 cannot give a run its inputs");
   return false;
 }
 
@@ -136,6 +146,7 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
                             model::Execution execution) {
   Attempt* attempt = find(node, key);
   if (attempt == nullptr) return;
+  if (attempt->is_waiting) waiting_.at(node).silent_since = services_.clock.steady();
   answered(*attempt);
   attempt->troubled_since.reset();
   if (attempt->tries > 1 && !attempt->may_run) {
@@ -187,11 +198,7 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
   const bool may_have_started = !end && end.error().code == ErrorCode::OutcomeUnknown;
   attempt->may_run |= end.has_value() || may_have_started;
   if (!end && !may_have_started && is_refusal(end.error().code, services_.peers.find(node))) {
-    model::Execution execution = attempt->last;
-    execution.output = end.error().message;
-    execution.finished_at = services_.clock.wall();
-    report(*attempt, std::move(execution));
-    return;
+    return fail_unbegun(*attempt, end.error().message);
   }
   // Otherwise the node delivers the result by itself, or has done so.
   if (!attempt->troubled_since) {
@@ -256,16 +263,22 @@ void RemoteRuns::answered(Attempt& attempt) {
 
 void RemoteRuns::waits_no_more(const std::string& node) {
   const auto found = waiting_.find(node);
-  if (found != waiting_.end() && --found->second == 0) waiting_.erase(found);
-  services_.on_room();
+  if (found != waiting_.end() && --found->second.count == 0) waiting_.erase(found);
 }
 
 std::size_t RemoteRuns::waiting() const {
   std::size_t sum = 0;
-  for (const auto& [node, count] : waiting_) {
-    if (services_.peers.is_alive(node)) sum += count;
+  for (const auto& [node, waits] : waiting_) {
+    if (services_.peers.is_alive(node)) sum += waits.count;
   }
   return sum;
+}
+
+runner::Backlog RemoteRuns::backlog(const std::string& node) const {
+  const auto found = waiting_.find(node);
+  if (found == waiting_.end() || !services_.peers.is_alive(node)) return {};
+  const auto& [count, silent_since] = found->second;
+  return {count, silent_since && services_.clock.steady() - *silent_since >= kUnresponsiveAfter};
 }
 
 // ---- Ending one early
@@ -295,11 +308,7 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
 void RemoteRuns::on_stopped(Attempt& attempt, const Result<bool>& never_begins) {
   attempt.is_stopping = false;
   if (!never_begins || !*never_begins || attempt.has_ended) return;
-  model::Execution execution = attempt.last;
-  execution.success = false;
-  execution.finished_at = services_.clock.wall();
-  execution.output = "canceled before it began: " + attempt.stop_because;
-  report(attempt, std::move(execution));
+  fail_unbegun(attempt, "canceled before it began: " + attempt.stop_because);
 }
 
 // ---- What does not end by itself
@@ -364,6 +373,14 @@ void RemoteRuns::give_up(Attempt& attempt, const std::string& why) {
   report(attempt, std::move(execution));
 }
 
+void RemoteRuns::fail_unbegun(Attempt& attempt, std::string why) {
+  model::Execution execution = attempt.last;
+  execution.success = false;
+  execution.finished_at = services_.clock.wall();
+  execution.output = std::move(why);
+  report(attempt, std::move(execution));
+}
+
 void RemoteRuns::report(Attempt& attempt, model::Execution execution) {
   answered(attempt);
   attempt.has_ended = true;
@@ -385,7 +402,6 @@ void RemoteRuns::propose_end(Attempt& attempt) {
 
 void RemoteRuns::on_peer_change(const std::string& name) {
   if (!services_.peers.is_alive(name)) {
-    if (waiting_.count(name) != 0) services_.on_room();  // Its runs count no more.
     if (const auto gone = nodes_.find(name); gone != nodes_.end()) {
       for (const auto& [key, attempt] : gone->second) offer_elsewhere(*attempt);
     }
@@ -396,7 +412,10 @@ void RemoteRuns::on_peer_change(const std::string& name) {
   if (found == nodes_.end()) return;
   for (auto& [key, attempt] : found->second) {
     // It was gone for a while; what counts from now on is whether it answers.
-    if (std::exchange(attempt->was_away, false)) attempt->ordered_at = services_.clock.steady();
+    if (std::exchange(attempt->was_away, false)) {
+      attempt->ordered_at = services_.clock.steady();
+      if (attempt->is_waiting) waiting_.at(name).silent_since = attempt->ordered_at;
+    }
     attempt->troubled_since.reset();
     if (attempt->stream == nullptr) attempt->troubled_since = services_.clock.steady();
     order(*attempt);

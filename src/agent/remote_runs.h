@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "node/node_runs.h"
 #include "raft/node.h"
 #include "rpc/client.h"
+#include "runner/services.h"
 #include "state/changes.h"
 
 namespace dkron::agent {
@@ -42,6 +44,8 @@ class RemoteRuns {
   static constexpr std::size_t kTailBytes = 4096;
   // A run that lasts longer is recorded as started.
   static constexpr Duration kAnnounceAfter = milliseconds(200);
+  // A node that was sent orders and has begun none for so long is unresponsive.
+  static constexpr Duration kUnresponsiveAfter = seconds(10);
 
   struct Services {
     TaskLoop& loop;
@@ -60,13 +64,13 @@ class RemoteRuns {
     // Its node is gone and never got it: for another one. `stays` is called when it is certain
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
-    std::function<void()> on_room;  // Fewer wait than before.
     config::RunOffers offers{};
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();
 
-  // Idempotent.
+  // Idempotent. A new attempt for an unresponsive node that has no room (runner/admission.h) is
+  // not sent, and fails at once.
   void dispatch(const state::AttemptOpened& attempt);
   // Tells the node to end it, again and again until it ends.
   void cancel(const std::string& node, const node::RunKey& key, const std::string& why);
@@ -82,6 +86,7 @@ class RemoteRuns {
 
   // Ordered, and not yet answered for by their node; those of nodes that are gone do not count.
   std::size_t waiting() const;
+  runner::Backlog backlog(const std::string& node) const;
   std::size_t size() const { return size_; }
   // Nodes that have not told yet what became of a run.
   std::vector<std::string> unanswered() const;
@@ -109,6 +114,7 @@ class RemoteRuns {
   void look();
   void look(const Peer* peer, Attempt& attempt);
   void give_up(Attempt& attempt, const std::string& why);
+  void fail_unbegun(Attempt& attempt, std::string why);
   void report(Attempt& attempt, model::Execution execution);
   void propose_end(Attempt& attempt);
   Attempt* find(const std::string& node, const node::RunKey& key);
@@ -117,7 +123,11 @@ class RemoteRuns {
   Services services_;
   std::map<std::string, Attempts> nodes_;  // By the node's name.
   std::size_t size_ = 0;
-  std::map<std::string, std::size_t> waiting_;  // By the node's name.
+  struct Waiting {
+    std::size_t count = 0;
+    std::optional<Duration> silent_since;  // The first order, or the last that it began.
+  };
+  std::map<std::string, Waiting> waiting_;  // By the node's name.
   // Ended here though their nodes were gone and may run them yet: to be ended there, too, with why.
   std::map<std::string, std::map<node::RunKey, std::string>> to_stop_;
   std::deque<std::pair<std::string, node::RunKey>> to_order_;

@@ -1,6 +1,7 @@
 #include "agent/remote_runs.h"
 
 #include "agent/test_support.h"
+#include "runner/admission.h"
 
 namespace dkron::agent {
 namespace {
@@ -59,7 +60,6 @@ class RemoteRunsTest : public testing::Test {
   std::vector<Report> results_;
   std::vector<std::int64_t> unbegun_;
   Task stays_;
-  int rooms_ = 0;
   int begun_ = 0;
   RemoteRuns runs_{{loop_, clock_, peers_, client_,
                     [] {
@@ -75,8 +75,7 @@ class RemoteRunsTest : public testing::Test {
                     [this](const state::AttemptOpened& a, Task stays) {
                       unbegun_.push_back(a.group);
                       stays_ = std::move(stays);
-                    },
-                    [this] { ++rooms_; }}};
+                    }}};
 };
 
 TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committed) {
@@ -90,7 +89,6 @@ TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committe
   EXPECT_EQ(runs_.waiting(), 1U);
   last_run().handlers.on_message(told(clock_.wall()));
   EXPECT_EQ(runs_.waiting(), 0U);
-  EXPECT_EQ(rooms_, 1);
   EXPECT_EQ(begun_, 1);
   EXPECT_EQ(runs_.running().size(), 1U);
   commit();
@@ -106,6 +104,37 @@ TEST_F(RemoteRunsTest, orders_many_runs_in_several_turns_of_the_loop) {
   EXPECT_EQ(runs_.waiting(), kRuns);
   loop_.pass(milliseconds(10));
   EXPECT_EQ(client_.runs.size(), kRuns);
+}
+
+TEST_F(RemoteRunsTest, a_node_is_unresponsive_until_it_begins_something) {
+  runs_.dispatch(first_order(100));
+  loop_.pass(RemoteRuns::kUnresponsiveAfter - seconds(1));
+  runs_.dispatch(first_order(101));
+  EXPECT_FALSE(runs_.backlog("n1").is_unresponsive);
+  loop_.pass(seconds(1));
+  EXPECT_TRUE(runs_.backlog("n1").is_unresponsive);
+  last_run().handlers.on_message(told(clock_.wall()));
+  EXPECT_FALSE(runs_.backlog("n1").is_unresponsive);
+  EXPECT_EQ(runs_.backlog("n1").waiting, 1U);
+}
+
+TEST_F(RemoteRunsTest, fails_at_once_what_an_unresponsive_node_has_no_room_for) {
+  constexpr std::size_t kShare = runner::Admission::kPlaces / 2;
+  for (std::size_t i = 1; i < kShare; ++i) runs_.dispatch(first_order(100 + std::int64_t(i)));
+  loop_.pass(RemoteRuns::kUnresponsiveAfter);
+  runs_.dispatch(first_order(1));
+  EXPECT_TRUE(results_.empty());
+  runs_.dispatch(first_order(2));
+  runs_.dispatch(attempt(3));  // Of an earlier leader: it may run there.
+  loop_.run();
+  ASSERT_EQ(results_.size(), 1U);
+  EXPECT_EQ(results_[0].execution.group, 2);
+  EXPECT_FALSE(results_[0].execution.success);
+  EXPECT_EQ(
+      results_[0].execution.output,
+      "not begun: the node n1 is a member, but begins none of the 4096 runs that wait for it");
+  EXPECT_EQ(client_.runs.size(), kShare + 1);
+  EXPECT_EQ(runs_.waiting(), kShare + 1);
 }
 
 TEST_F(RemoteRunsTest, tells_the_start_of_long_runs_only) {

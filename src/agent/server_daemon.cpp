@@ -68,11 +68,6 @@ RemoteRuns::Services ServerDaemon::remote_services() {
       [this](const state::AttemptOpened& attempt, Task stays) {
         runner_->move(attempt, std::move(stays));
       },
-      [this] {
-        core_.loop().post([this] {
-          if (launcher_->held_back() > 0) launcher_->pump();
-        });
-      },
       config().run_offers};
 }
 

@@ -39,9 +39,6 @@ Result<void> ServerDaemon::open_all() {
        },
        [this](std::uint64_t uid, const model::Execution& e) { news_->on_begin(uid, e); },
        [this](std::uint64_t uid, const model::Execution& e) { propose_started(uid, e); },
-       [this] {
-         if (launcher_->held_back() > 0) launcher_->pump();
-       },
        [this](bool stalled) { instruments_.on_journal_stall(stalled); }});
   if (!opened) return opened;
   opened = recover();

@@ -25,7 +25,7 @@ Result<void> SurvivorDaemon::open() {
       core_.open_local({[](const rpc::RunResult&, const rpc::ServerService::OnResult& done) {
                           done(fail(ErrorCode::Unavailable, "a recovery is not decided yet"));
                         },
-                        nullptr, nullptr, nullptr, nullptr});
+                        nullptr, nullptr, nullptr});
   if (!opened) return opened;
   if (opened = prepare(); !opened) {
     const std::string text = "recovery failed: " + opened.error().message;

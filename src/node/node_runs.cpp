@@ -221,7 +221,6 @@ void NodeRuns::leave_start(Run* run) {
   if (run->phase != Phase::Journaling && run->phase != Phase::Starting) return;
   --waiting_;
   leave_lane(run);
-  if (callbacks_.on_room) callbacks_.on_room();
 }
 
 void NodeRuns::leave_lane(Run* run) {
@@ -344,7 +343,6 @@ void NodeRuns::acknowledge(const RunKey& key) {
   journal_->append(ended_record(key, ended), false, nullptr);
   remember_end(key, std::move(ended));
   spool_->remove(std::move(output));
-  if (callbacks_.on_room) callbacks_.on_room();
   compact_journal();
   collect_next();
 }

@@ -123,8 +123,6 @@ class NodeRuns {
     std::function<void(const RunKey&, const model::Execution&)> on_began;  // May be null.
     std::function<void(const RunKey&, Instant started_at)> on_started;     // After kAnnounceAfter.
     std::function<void(const RunKey&, model::Execution)> on_finished;      // Until acknowledged.
-    // A run waits no longer, be it for its process or its record; may be null.
-    std::function<void()> on_room;
     // The journal cannot be written (true), or can again; may be null.
     std::function<void(bool)> on_stall;
   };

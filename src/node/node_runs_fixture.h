@@ -50,7 +50,6 @@ class Node {
       if (acknowledges) runs->acknowledge(key);
       loop.stop();
     };
-    callbacks.on_room = [this] { ++rooms; };
     callbacks.on_stall = [this](bool stalled) {
       stalls.push_back(stalled);
       loop.stop();
@@ -80,7 +79,6 @@ class Node {
 
   net::Loop loop;
   bool acknowledges = true;
-  std::size_t rooms = 0;
   std::vector<bool> stalls;
   std::vector<RunKey> announced;
   std::vector<std::pair<RunKey, model::Execution>> finished;

@@ -499,28 +499,25 @@ TEST_F(NodeRunsTest, tells_again_how_a_run_ended_after_its_result_was_taken) {
   EXPECT_EQ(again.output, kOutputGoneText);
 }
 
-TEST_F(NodeRunsTest, tells_of_room_when_a_run_has_its_process_and_when_it_is_recorded) {
+TEST_F(NodeRunsTest, counts_the_runs_that_wait_for_their_process_and_for_their_record) {
   Node node(runs_directory());
   node.runs->resume();
   RunOrder nameless = order(1, "true");
   nameless.executor = "";
   node.runs->start(nameless);  // Ends before it has begun.
-  EXPECT_EQ(node.rooms, 0U);
+  EXPECT_EQ(node.runs->waiting(), 1U);
   node.wait_for_results(1);
-  EXPECT_EQ(node.rooms, 2U);
+  EXPECT_EQ(node.runs->waiting(), 0U);
   start_endless(node, 2);
-  EXPECT_EQ(node.rooms, 3U);
   node.acknowledges = false;
   node.runs->cancel({2, 5, 1}, "over");
   node.wait_for_results(2);
-  EXPECT_EQ(node.rooms, 3U);
   EXPECT_EQ(node.runs->unrecorded(), 1U);
   node.runs->acknowledge({2, 5, 1});
-  EXPECT_EQ(node.rooms, 4U);
   EXPECT_EQ(node.runs->unrecorded(), 0U);
   node.runs->start(order(3, "true"));
   node.runs->cancel({3, 5, 1}, "before the start");
-  EXPECT_EQ(node.rooms, 5U);
+  EXPECT_EQ(node.runs->waiting(), 0U);
 }
 
 }  // namespace

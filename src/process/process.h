@@ -80,7 +80,7 @@ struct Callbacks {
 };
 
 // Lives on the loop's thread. Not bounded: who orders runs bounds them
-// (runner::Launcher::kWaitingLimit).
+// (runner/admission.h).
 class Spawner {
  public:
   // `connection`: of Reaper::connect(). `lost`: the reaper is gone, and with it every exit status

@@ -80,8 +80,9 @@ Launcher::Launcher(Services services, GroupIds& groups)
     : services_(std::move(services)),
       groups_(groups),
       scheduler_(services_.loop, services_.clock,
-                 {[this](std::vector<scheduler::Due> due) { on_due(std::move(due)); },
+                 {[this](const std::vector<scheduler::Due>& due) { on_due(due); },
                   [this] { renewal_.start(); }}),
+      admission_(services_.nodes),
       renewal_(
           services_, "activations are renewed, since the wall clock went back",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
@@ -105,11 +106,11 @@ void Launcher::stop() {
   scheduler_.stop();
   scheduler_.clear();
   renewal_.stop();
-  ready_.clear();
+  admission_.release_all();
   in_hand_.clear();
   held_.clear();
   loading_.clear();
-  is_full_ = false;
+  is_overloaded_ = false;
   room_timer_->cancel();
   cache_.clear();
 }
@@ -126,6 +127,7 @@ void Launcher::on_change(const state::JobChanged& change) {
 
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
+  held_.erase(change.uid);
   scheduler_.remove(change.uid);
 }
 
@@ -142,64 +144,56 @@ std::optional<Instant> Launcher::next_due() {
   return in_hand_.empty() ? scheduler_.nearest() : services_.clock.wall();
 }
 
-void Launcher::on_due(std::vector<scheduler::Due> due) {
+void Launcher::on_due(const std::vector<scheduler::Due>& due) {
+  std::vector<std::uint64_t> uids;
   for (const scheduler::Due& d : due) {
-    if (!in_hand_.insert(d.uid).second) continue;
-    ready_.push_back(d.uid);
-    if (is_full_) held_.insert(d.uid);
+    if (in_hand_.insert(d.uid).second) uids.push_back(d.uid);
   }
-  pump();
+  launch(uids);
 }
 
-void Launcher::hold_back(std::size_t waiting) {
-  if (!std::exchange(overload_logged_, true)) {
-    log::warning(
-        "scheduler: too many runs wait for their process or their record, instants are held back",
-        {{"waiting", waiting}, {"jobs", ready_.size()}});
-  }
-  if (!std::exchange(is_full_, true)) held_.insert(ready_.begin(), ready_.end());
-}
-
-void Launcher::pause_for_room(Duration now) {
-  room_timer_->start(launched_at_ + kRoomPause - now, [this] { pump(); });
-}
-
-void Launcher::pump() {
-  if (!scheduler_.is_running()) return;
-  while (!ready_.empty()) {
-    const std::size_t waiting = services_.nodes.waiting() + launches_in_flight_;
-    const std::size_t room = kWaitingLimit - std::min(waiting, kWaitingLimit);
-    if (room == 0) return hold_back(waiting);
-    const Duration now = services_.clock.steady();
-    if (is_full_ && room < kRoomToGoOn && now - launched_at_ < kRoomPause)
-      return pause_for_room(now);
-    launched_at_ = now;
+void Launcher::launch(const std::vector<std::uint64_t>& uids) {
+  for (std::size_t first = 0; first < uids.size(); first += kBatchJobs) {
     std::vector<raft::Command> commands;
     std::vector<Pending> pending;
     std::vector<std::uint64_t> unknown;
-    for (std::size_t i = 0; i < std::min(kBatchJobs, room) && !ready_.empty(); ++i) {
-      const std::uint64_t uid = ready_.front();
-      ready_.pop_front();
+    for (std::size_t i = first; i < std::min(first + kBatchJobs, uids.size()); ++i) {
       state::JobSummary summary;
-      if (!services_.index.find(uid, &summary)) {
-        in_hand_.erase(uid);
-        continue;
-      }
-      const auto planned = cache_.find(uid);
-      if (planned == cache_.end()) {
-        unknown.push_back(uid);
-      } else {
+      if (!services_.index.find(uids[i], &summary)) {
+        in_hand_.erase(uids[i]);
+      } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         add_commands(summary, planned->second, &commands, &pending);
+      } else {
+        unknown.push_back(uids[i]);
       }
     }
     if (!unknown.empty()) load(std::move(unknown));
     if (!commands.empty()) propose(std::move(commands), std::move(pending));
   }
-  is_full_ = false;
-  if (overload_logged_) {
+}
+
+void Launcher::hold_back(std::uint64_t uid, const std::string& node) {
+  admission_.hold(node, held_.try_emplace(uid, ++tickets_).first->second, uid);
+  if (std::exchange(is_overloaded_, true)) return;
+  log::warning(
+      "scheduler: too many runs wait for their process or their record, instants are held back",
+      {{"node", node}});
+  reviewed_at_ = services_.clock.steady();
+  room_timer_->start(kRoomPause, [this] { look_for_room(); });
+}
+
+void Launcher::look_for_room() {
+  if (admission_.held() == 0 && loading_.empty()) {
     log::info("scheduler: no more instants are held back");
-    overload_logged_ = false;
+    is_overloaded_ = false;
+    return;
   }
+  room_timer_->start(kRoomPause, [this] { look_for_room(); });
+  const Duration now = services_.clock.steady();
+  const Duration pause = kReviewPauseOfJob * static_cast<std::int64_t>(held_.size());
+  if (now - reviewed_at_ < std::max(kReviewPause, pause)) return launch(admission_.release());
+  reviewed_at_ = now;
+  launch(admission_.release_all());
 }
 
 void Launcher::add_commands(const state::JobSummary& summary, const Planned& planned,
@@ -218,25 +212,28 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     in_hand_.erase(summary.uid);  // The end of the run before it changes the job: on_change().
     return;
   }
-  const bool replays =
-      std::any_of(steps.begin(), steps.end(), [](const Step& s) { return s.late; });
-  if (replays && !take_replay_token()) {
+  Admission::Targets targets;
+  if (steps.back().is_launch) targets = services_.nodes.select(planned.job->tags);
+  if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
+    return hold_back(summary.uid, *node);
+  if (steps.back().late && !take_replay_token()) {
     // The wake-up time is not the instant; the plan is made anew from the state.
     in_hand_.erase(summary.uid);
     scheduler_.set(summary.uid, now + kRetryPause);
     return;
   }
   for (const Step& step : steps) {
-    Pending entry{summary.uid, store::LedgerRow::NONE, step.is_launch, step.late};
+    Pending entry{summary.uid, step.is_launch, step.late};
     if (step.is_launch) {
-      store::LaunchCommand launch = launch_command(summary, step, now, groups_.next());
-      add_nodes(services_.nodes, services_.random, *planned.job, &launch);
-      commands->push_back(state::make_command(state::Kind::Launch, launch));
+      store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
+      add_nodes(services_.nodes, services_.random, *planned.job, targets, &command);
+      commands->push_back(state::make_command(state::Kind::Launch, command));
+      admission_.reserve(targets);
+      entry.targets = targets;
     } else {
-      entry.reason = to_reason(step.reason);
       commands->push_back(miss_command(summary, step, now));
     }
-    pending->push_back(entry);
+    pending->push_back(std::move(entry));
   }
 }
 
@@ -281,7 +278,7 @@ void Launcher::skip_decided(const state::JobSummary& summary, const cron::Schedu
   if (!next.is_zero()) set_time(command.mutable_next(), next);
   set_time(command.mutable_now(), services_.clock.wall());
   commands->push_back(state::make_command(state::Kind::SetNext, command));
-  pending->push_back(Pending{summary.uid, store::LedgerRow::NONE, false, false});
+  pending->push_back(Pending{summary.uid});
 }
 
 bool Launcher::take_replay_token() {
@@ -295,14 +292,10 @@ bool Launcher::take_replay_token() {
 }
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
-  const auto launches = static_cast<std::size_t>(
-      std::count_if(pending.begin(), pending.end(), [](const Pending& p) { return p.is_launch; }));
-  launches_in_flight_ += launches;
   services_.propose(
       std::move(commands),
-      [this, launches,
-       pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        launches_in_flight_ -= launches;
+      [this, pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
+        for (const Pending& p : pending) admission_.unreserve(p.targets);
         on_outcome(pending, outcomes);
       },
       false);
@@ -335,7 +328,6 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
   }
-  pump();
 }
 
 void Launcher::load(std::vector<std::uint64_t> uids) {
@@ -378,9 +370,7 @@ void Launcher::on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded)
     }
   }
   if (!edited.empty()) load(std::move(edited));
-  ready_.insert(ready_.begin(), again.begin(), again.end());
-  if (is_full_) held_.insert(again.begin(), again.end());
-  pump();
+  launch(again);
 }
 
 void Launcher::arm_stale(std::uint64_t uid) {

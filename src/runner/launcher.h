@@ -2,21 +2,22 @@
 //
 // The scheduler says which jobs are due; the Launcher plans each (scheduler/plan.h) and proposes
 // all of a moment together. Nothing is dispatched here: a committed launch comes back as an
-// AttemptOpened Change. Admission comes before the proposal: while kWaitingLimit runs wait for
-// their process or for the record of their end, due jobs stay in a queue, and each of them then
-// runs its newest instant only. Main loop's thread.
+// AttemptOpened Change. Admission comes before the proposal: a job whose nodes have no room is
+// held back (admission.h), and then follows its policy for missed runs. Main loop's thread.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "runner/admission.h"
 #include "runner/job_walk.h"
 #include "runner/services.h"
 #include "scheduler/plan.h"
@@ -33,11 +34,13 @@ struct Decided {
 
 class Launcher {
  public:
-  static constexpr std::size_t kWaitingLimit = 4'096;
-  // Once it was reached, launches wait for so much room, but no longer than kRoomPause: with each
-  // place that becomes free, every launch would be a proposal of its own.
-  static constexpr std::size_t kRoomToGoOn = 256;
+  // Between two looks for room while jobs are held back. With each place that becomes free, every
+  // launch would be a proposal of its own.
   static constexpr Duration kRoomPause = milliseconds(20);
+  // Jobs are edited, and nodes come and go: so often all that are held back choose their nodes
+  // anew; the more seldom the more they are.
+  static constexpr Duration kReviewPause = seconds(1);
+  static constexpr Duration kReviewPauseOfJob = std::chrono::microseconds(500);
   // Commands of one proposal.
   static constexpr std::size_t kBatchJobs = 2'048;
   static constexpr std::size_t kCachedJobs = 20'000;
@@ -56,12 +59,10 @@ class Launcher {
   void on_change(const state::JobDeleted& change);
 
   // Due jobs that are held back because too many runs wait.
-  std::size_t held_back() const { return ready_.size(); }
+  std::size_t held_back() const { return admission_.held(); }
   std::size_t scheduled() const { return scheduler_.size(); }
   // The next due instant; now when what is due is being launched; nullopt when nothing will be due.
   std::optional<Instant> next_due();
-  // To be called when runs got their process: there may be room again.
-  void pump();
 
  private:
   struct Planned {
@@ -71,14 +72,15 @@ class Launcher {
   using Loaded = std::vector<std::pair<std::uint64_t, Planned>>;
   struct Pending {
     std::uint64_t uid = 0;
-    store::LedgerRow::Reason reason = store::LedgerRow::NONE;
     bool is_launch = false;
     bool late = false;
+    Admission::Targets targets{};
   };
 
-  void on_due(std::vector<scheduler::Due> due);
-  void hold_back(std::size_t waiting);
-  void pause_for_room(Duration now);
+  void on_due(const std::vector<scheduler::Due>& due);
+  void launch(const std::vector<std::uint64_t>& uids);
+  void hold_back(std::uint64_t uid, const std::string& node);
+  void look_for_room();
   void arm(std::uint64_t uid);
   void arm_stale(std::uint64_t uid);
   void add_commands(const state::JobSummary& summary, const Planned& planned,
@@ -100,17 +102,17 @@ class Launcher {
   Services services_;
   GroupIds& groups_;
   scheduler::Scheduler scheduler_;
-  std::deque<std::uint64_t> ready_;            // Due, waiting for their turn.
-  std::unordered_set<std::uint64_t> in_hand_;  // In ready_, being loaded or proposed.
-  std::unordered_set<std::uint64_t> held_;     // Were held back by the limit.
+  Admission admission_;
+  std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
+  // Were held back since their last outcome; with their tickets.
+  std::unordered_map<std::uint64_t, std::uint64_t> held_;
+  std::uint64_t tickets_ = 0;
   std::unordered_map<std::uint64_t, Planned> cache_;
-  std::size_t launches_in_flight_ = 0;
   double replay_tokens_ = kReplaysPerSecond;
   Duration replay_filled_at_{0};
-  bool is_full_ = false;  // kWaitingLimit was reached, and not everything due is launched since.
-  Duration launched_at_{0};
-  bool overload_logged_ = false;
+  bool is_overloaded_ = false;  // And room_timer_ runs.
+  Duration reviewed_at_{0};
   bool failure_logged_ = false;
   Decided decided_;
   Instant started_at_;

@@ -107,6 +107,39 @@ TEST(Launcher, reads_a_job_again_that_was_edited_while_it_was_read) {
   EXPECT_EQ(leader.nodes.wanted.value().at("place"), "other");
 }
 
+TEST(Launcher, launches_a_job_that_is_held_back_once_it_is_given_another_node) {
+  Leader leader;
+  leader.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
+  store::SetJobCommand job;
+  *job.mutable_definition() = job_named("a");
+  model::set_time(job.mutable_next(), at(kStart));
+  leader.bench.apply(state::Kind::SetJob, job);
+  ASSERT_TRUE(state::load_index(leader.bench.store.reader(), &leader.index));
+  GroupIds groups(leader.clock);
+  Launcher launcher(leader.services(), groups);
+  launcher.start();
+  leader.loop.run();
+  leader.work();
+  leader.loop.pass(Launcher::kReviewPause);
+  EXPECT_TRUE(leader.proposals.empty());
+  EXPECT_EQ(launcher.held_back(), 1U);
+
+  (*job.mutable_definition()->mutable_tags()->mutable_entries())["node"] = "n2";
+  leader.bench.apply(state::Kind::SetJob, job);
+  for (const auto& change : leader.bench.changes_of<state::JobChanged>()) {
+    leader.index.apply(change);
+    launcher.on_change(change);
+  }
+  leader.loop.pass(Launcher::kReviewPause);
+  leader.work();
+  leader.commit();
+  EXPECT_EQ(launcher.held_back(), 0U);
+  const auto rows = leader.bench.ledger("a");
+  ASSERT_EQ(rows.size(), 2U);
+  EXPECT_EQ(rows[0].outcome(), store::LedgerRow::LAUNCHED);
+  EXPECT_EQ(rows[1].reason(), store::LedgerRow::OVERLOAD);
+}
+
 TEST(Launcher, replays_one_behind_the_other_what_must_not_overlap) {
   Leader leader;
   store::SetJobCommand job;

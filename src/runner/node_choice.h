@@ -23,9 +23,15 @@ std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const mo
 // Fills in the targets; for a job whose concurrency counts for each node, also who may take the
 // place of those that are taken.
 template <class Command>
-void add_nodes(Nodes& nodes, Random& random, const model::Job& job, Command* command) {
-  state::add_targets(command, nodes.select(job.tags));
+void add_nodes(Nodes& nodes, Random& random, const model::Job& job,
+               const std::vector<state::RunTarget>& targets, Command* command) {
+  state::add_targets(command, targets);
   if (job.concurrency_scope == "node") state::add_others(command, other_nodes(nodes, random, job));
+}
+
+template <class Command>
+void add_nodes(Nodes& nodes, Random& random, const model::Job& job, Command* command) {
+  add_nodes(nodes, random, job, nodes.select(job.tags), command);
 }
 
 }  // namespace dkron::runner

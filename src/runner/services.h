@@ -23,6 +23,12 @@
 
 namespace dkron::runner {
 
+// What waits for one node.
+struct Backlog {
+  std::size_t waiting = 0;       // Its part of Nodes::waiting().
+  bool is_unresponsive = false;  // It is alive, but has begun none of them for a long time.
+};
+
 // The nodes of the cluster, as the leader sees them.
 class Nodes {
  public:
@@ -39,6 +45,7 @@ class Nodes {
   // Attempts that were handed over and have no process yet, and those that this node has ended and
   // whose result is not recorded yet.
   virtual std::size_t waiting() const = 0;
+  virtual Backlog backlog(const std::string& node) const = 0;
 };
 
 // What the leader counts of its own work; the other counters belong to agent/.

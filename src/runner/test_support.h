@@ -101,13 +101,21 @@ class RecordingNodes final : public Nodes {
  public:
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override {
     wanted = tags;
-    return {{"n1", journal}};
+    return {{tags && tags->contains("node") ? tags->at("node") : "n1", journal}};
   }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }
   void dispatch(const state::AttemptOpened& attempt) override { dispatched.push_back(attempt); }
   void cancel(const state::CancelOrdered& order) override { canceled.push_back(order); }
-  std::size_t waiting() const override { return 0; }
+  std::size_t waiting() const override {
+    std::size_t sum = 0;
+    for (const auto& [node, waits] : backlogs) sum += waits.waiting;
+    return sum;
+  }
+  Backlog backlog(const std::string& node) const override {
+    return backlogs.contains(node) ? backlogs.at(node) : Backlog();
+  }
+  std::map<std::string, Backlog> backlogs;
   std::optional<model::StringMap> wanted;  // By who asked last.
   std::vector<state::CancelOrdered> canceled;
   std::set<std::string> dead;

@@ -40,8 +40,8 @@ struct PlanInput {
   bool overloaded = false;  // Instants were held back because too many runs wait.
 };
 
-// Policy `all` yields at most one launch per plan, so that a backlog is replayed at the caller's
-// rate.
+// Only the last step may be a launch, also with policy `all`, so that a backlog is replayed at the
+// caller's rate.
 std::vector<Step> plan(const PlanInput& input);
 
 // All instants from `first` up to and including `last` as one miss. Counting stops at kCountLimit.

@@ -16,7 +16,7 @@ from harness import eventually, parse_time
 
 JOBS = 800
 SAMPLE = [f"load{i:03}" for i in range(0, JOBS, 40)]
-WAITING_LIMIT = 4096  # runner::Launcher::kWaitingLimit
+WAITING_LIMIT = 4096  # Of one node: half of runner::Admission::kPlaces.
 ANSWER_LIMIT_S = 5.0  # Of any request meanwhile, on a busy machine.
 
 
@@ -28,6 +28,12 @@ class Overload(ClusterTest):
     def for_all(self, names, ask):
         answers = list(self.pool.map(ask, names))
         self.assertEqual({a.status for a in answers} - {200, 201}, set())
+
+    def add_load(self, s, name):
+        return s.call("POST", "/v1/jobs", {
+            "name": name, "schedule": "@every 1s", "executor": "http",
+            "executor_config": {"method": "GET", "url": "http://127.0.0.1:1/"},  # Nobody is there: it ends at once.
+            "tags": {"kind": "worker"}})
 
     def metric(self, s, name):
         for line in s.call("GET", "/metrics").text.splitlines():
@@ -53,10 +59,7 @@ class Overload(ClusterTest):
         s, agent = cluster["server1"], cluster["agent1"]
         agent.signal(signal.SIGSTOP)
         names = [f"load{i:03}" for i in range(JOBS)]
-        self.for_all(names, lambda name: s.call("POST", "/v1/jobs", {
-            "name": name, "schedule": "@every 1s", "executor": "http",
-            "executor_config": {"method": "GET", "url": "http://127.0.0.1:1/"},  # Nobody is there: it ends at once.
-            "tags": {"kind": "worker"}}))
+        self.for_all(names, lambda name: self.add_load(s, name))
 
         s.wait_log("too many runs wait for their process or their record, instants are held back", deadline_s=30)
         # Everything is held back now; each job gets instants that it cannot run.
@@ -85,6 +88,26 @@ class Overload(ClusterTest):
         s.wait_finished("fresh", 2)
         newest = s.ledger("fresh")[0]
         self.assertEqual(newest["outcome"], "launched", "in time, not late")
+
+    def test_a_member_that_begins_nothing_holds_back_its_own_jobs_only(self):
+        cluster = self.cluster(servers=1, agents=1, arguments=("--enable-prometheus", "--tag=site=here", "--profile=lan"))
+        s, agent = cluster["server1"], cluster["agent1"]
+        agent.arguments += ["--tag=kind=worker", "--advertise-rpc-port=1"]  # As behind a firewall that lets gossip pass.
+        cluster.start()
+        eventually(lambda: agent.name in s.members(), "the agent is a member")
+        self.for_all([f"load{i:03}" for i in range(JOBS)], lambda name: self.add_load(s, name))
+        eventually(lambda: self.metric(s, "dkron_jobs_held_back") == JOBS, "its jobs are held back", deadline_s=30)
+
+        s.set_job("elsewhere", schedule="@every 1s", tags={"server": "true"})
+        s.set_job("anywhere", schedule="@every 1s", tags={"site": "here:1"})
+        s.set_job("everywhere", schedule="@every 1s")
+        for name in ("elsewhere", "anywhere"):
+            self.assertEqual({(e["node_name"], e["success"]) for e in s.wait_finished(name, 5)}, {(s.name, True)})
+            self.assertNotIn("overload", {row.get("reason") for row in s.ledger(name)})
+        runs = s.wait_finished("everywhere", 4)
+        self.assertEqual({(e["node_name"], e["success"]) for e in runs}, {(s.name, True), (agent.name, False)})
+        self.assertRegex(next(e["output"] for e in runs if not e["success"]), "not begun: the node agent1 is a member, but")
+        self.assertLessEqual(self.metric(s, "dkron_runs_waiting"), WAITING_LIMIT + 10)
 
     def check_ledgers(self, s):
         for name in SAMPLE:

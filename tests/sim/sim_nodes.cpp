@@ -1,6 +1,6 @@
 #include "sim_nodes.h"
 
-#include "runner/launcher.h"
+#include "runner/admission.h"
 
 namespace dkron::sim {
 
@@ -20,8 +20,7 @@ SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
                [](std::uint64_t, const model::Execution&) {},
                std::bind_front(&Leader::on_started, &leader),
                std::bind_front(&Leader::on_result, &leader),
-               std::bind_front(&Leader::on_unbegun, &leader),
-               std::bind_front(&Leader::on_room, &leader)}) {
+               std::bind_front(&Leader::on_unbegun, &leader)}) {
   for (const std::string& node : world_.fleet.names()) {
     believe(node, true);
     watch(node);
@@ -73,7 +72,7 @@ void SimNodes::cancel(const state::CancelOrdered& order) {
 // The launcher's limit is large; a small fleet pretends that most of it is taken. It is told all
 // that waits, also for nodes that are gone, so that the Fleet can hold it to its limit.
 std::size_t SimNodes::waiting() const {
-  return runner::Launcher::kWaitingLimit - spare_ + world_.fleet.waiting() + under_way_.size();
+  return runner::Admission::kPlaces - spare_ + world_.fleet.waiting() + under_way_.size();
 }
 
 void SimNodes::on_change(const state::AttemptFinished& change) {

@@ -32,7 +32,6 @@ class SimNodes final : public runner::Nodes {
     virtual void on_started(std::uint64_t uid, const model::Execution& execution) = 0;
     virtual void on_result(std::uint64_t uid, model::Execution execution, Task answered) = 0;
     virtual void on_unbegun(const state::AttemptOpened& attempt, Task stays) = 0;
-    virtual void on_room() = 0;
   };
   // `spare`: how many runs may wait before the launcher holds instants back.
   SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
@@ -45,6 +44,7 @@ class SimNodes final : public runner::Nodes {
   void dispatch(const state::AttemptOpened& attempt) override;
   void cancel(const state::CancelOrdered& order) override;
   std::size_t waiting() const override;
+  runner::Backlog backlog(const std::string& node) const override { return remote_.backlog(node); }
 
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);

@@ -148,7 +148,6 @@ void SimServer::report(std::uint64_t uid, model::Execution execution,
         done(outcomes.has_value());
       },
       true);
-  on_room();
 }
 
 void SimServer::on_dispatch(const state::AttemptOpened& attempt) {
@@ -161,10 +160,6 @@ void SimServer::on_result(std::uint64_t uid, model::Execution execution, Task an
 
 void SimServer::on_unbegun(const state::AttemptOpened& attempt, Task stays) {
   runner_->move(attempt, std::move(stays));
-}
-
-void SimServer::on_room() {
-  if (launcher_->held_back() > 0) loop_.post([this] { launcher_->pump(); });
 }
 
 void SimServer::on_started(std::uint64_t uid, const model::Execution& execution) {

@@ -63,7 +63,6 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   void on_started(std::uint64_t uid, const model::Execution& execution) override;
   void on_result(std::uint64_t uid, model::Execution execution, Task answered) override;
   void on_unbegun(const state::AttemptOpened& attempt, Task stays) override;
-  void on_room() override;
 
  private:
   SimRaft::Surroundings raft_surroundings();

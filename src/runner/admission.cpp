@@ -1,0 +1,71 @@
+#include "runner/admission.h"
+
+#include <algorithm>
+
+namespace dkron::runner {
+
+// Each further run is one more of the node's and one less of the free places.
+std::size_t Admission::room(std::size_t of_node, std::size_t of_all) {
+  return (kPlaces - std::min(of_node + of_all, kPlaces) + 1) / 2;
+}
+
+std::size_t Admission::room_of(const std::string& node, std::size_t waiting_for_all) const {
+  const auto reserved = reserved_.find(node);
+  return room(nodes_.backlog(node).waiting + (reserved == reserved_.end() ? 0 : reserved->second),
+              waiting_for_all + all_reserved_);
+}
+
+std::optional<std::string> Admission::obstacle(const Targets& targets, bool has_waited) const {
+  const auto responds = [this](const state::RunTarget& target) {
+    return !nodes_.backlog(target.node).is_unresponsive;
+  };
+  const bool one_responds = std::ranges::any_of(targets, responds);
+  const std::size_t waiting = nodes_.waiting();
+  for (const state::RunTarget& target : targets) {
+    if (one_responds && !responds(target)) continue;
+    const bool would_pass = !has_waited && queues_.contains(target.node);
+    if (would_pass || room_of(target.node, waiting) == 0) return target.node;
+  }
+  return std::nullopt;
+}
+
+void Admission::reserve(const Targets& targets) {
+  for (const state::RunTarget& target : targets) ++reserved_[target.node];
+  all_reserved_ += targets.size();
+}
+
+void Admission::unreserve(const Targets& targets) {
+  for (const state::RunTarget& target : targets) {
+    if (--reserved_.at(target.node) == 0) reserved_.erase(target.node);
+  }
+  all_reserved_ -= targets.size();
+}
+
+void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid) {
+  queues_[node].emplace(ticket, uid);
+  ++held_;
+}
+
+std::vector<std::uint64_t> Admission::release() {
+  std::vector<std::uint64_t> uids;
+  const std::size_t waiting = nodes_.waiting();
+  for (auto& [node, queue] : queues_) {
+    const std::size_t count = std::min(queue.size(), room_of(node, waiting + uids.size()));
+    for (std::size_t i = 0; i < count; ++i) uids.push_back(queue.extract(queue.begin()).mapped());
+  }
+  std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
+  held_ -= uids.size();
+  return uids;
+}
+
+std::vector<std::uint64_t> Admission::release_all() {
+  std::vector<std::uint64_t> uids;
+  for (const auto& [node, queue] : queues_) {
+    for (const auto& [ticket, uid] : queue) uids.push_back(uid);
+  }
+  queues_.clear();
+  held_ = 0;
+  return uids;
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,61 @@
+// Admission: whether the nodes of a due job have room for its run, and who waits for which node.
+//
+// The runs that wait, for their process or for the record of their end, share kPlaces, which bounds
+// the leader's memory. A node may take another place while it has fewer than are free (Choudhury
+// and Hahne's dynamic threshold for the buffer of a switch): one node alone gets half of them, and
+// nodes that begin nothing leave room for the others. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "runner/services.h"
+#include "state/changes.h"
+
+namespace dkron::runner {
+
+class Admission {
+ public:
+  using Targets = std::vector<state::RunTarget>;
+
+  static constexpr std::size_t kPlaces = 8'192;
+
+  // How many more runs may wait for a node, when so many do for it and for all nodes.
+  static std::size_t room(std::size_t of_node, std::size_t of_all);
+
+  explicit Admission(const Nodes& nodes) : nodes_(nodes) {}
+
+  // The node that a launch has to wait for; nullopt: it may be proposed. Who has not waited yet
+  // does not pass those who do. A node that is unresponsive is not waited for while another of the
+  // targets is not: what it has no room for fails when it is dispatched.
+  std::optional<std::string> obstacle(const Targets& targets, bool has_waited) const;
+
+  // A launch has its places from its proposal until its outcome; by then the nodes count it.
+  void reserve(const Targets& targets);
+  void unreserve(const Targets& targets);
+
+  // `ticket`: its place in the line, which no other job has.
+  void hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid);
+  // The jobs that are held no longer, of each node the first in line: as many as it has room for.
+  std::vector<std::uint64_t> release();
+  std::vector<std::uint64_t> release_all();
+  std::size_t held() const { return held_; }
+
+ private:
+  using Queue = std::map<std::uint64_t, std::uint64_t>;  // Ticket, uid.
+
+  std::size_t room_of(const std::string& node, std::size_t waiting_for_all) const;
+
+  const Nodes& nodes_;
+  std::unordered_map<std::string, std::size_t> reserved_;  // By the node's name.
+  std::size_t all_reserved_ = 0;
+  std::map<std::string, Queue> queues_;  // Likewise; none is empty.
+  std::size_t held_ = 0;
+};
+
+}  // namespace dkron::runner
