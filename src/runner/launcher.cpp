@@ -83,6 +83,7 @@ Launcher::Launcher(Services services, GroupIds& groups)
                  {[this](const std::vector<scheduler::Due>& due) { on_due(due); },
                   [this] { renewal_.start(); }}),
       admission_(services_.nodes),
+      replays_(services_.loop, services_.clock, [this](const auto& uids) { take_in_hand(uids); }),
       renewal_(
           services_, "activations are renewed, since the wall clock went back",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
@@ -107,6 +108,7 @@ void Launcher::stop() {
   scheduler_.clear();
   renewal_.stop();
   admission_.release_all();
+  replays_.clear();
   in_hand_.clear();
   held_.clear();
   loading_.clear();
@@ -146,10 +148,20 @@ std::optional<Instant> Launcher::next_due() {
 
 void Launcher::on_due(const std::vector<scheduler::Due>& due) {
   std::vector<std::uint64_t> uids;
-  for (const scheduler::Due& d : due) {
-    if (in_hand_.insert(d.uid).second) uids.push_back(d.uid);
-  }
+  for (const scheduler::Due& d : due) uids.push_back(d.uid);
+  take_in_hand(std::move(uids));
+}
+
+void Launcher::take_in_hand(std::vector<std::uint64_t> uids) {
+  std::erase_if(uids, [this](std::uint64_t uid) { return !in_hand_.insert(uid).second; });
   launch(uids);
+}
+
+// `until` is no instant of the job: the plan is made anew from the state. Zero: until the job
+// changes.
+void Launcher::put_off(std::uint64_t uid, Instant until) {
+  in_hand_.erase(uid);
+  scheduler_.set(uid, until);
 }
 
 void Launcher::launch(const std::vector<std::uint64_t>& uids) {
@@ -208,20 +220,17 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return;
   }
   const auto steps = steps_of(summary, planned, now);
-  if (must_wait_its_turn(summary, *planned.job, steps.back())) {
-    in_hand_.erase(summary.uid);  // The end of the run before it changes the job: on_change().
-    return;
-  }
+  const Step& last = steps.back();
+  if (must_wait_its_turn(summary, *planned.job, last))
+    return put_off(summary.uid, Instant());  // The end of the run before it changes the job.
   Admission::Targets targets;
-  if (steps.back().is_launch) targets = services_.nodes.select(planned.job->tags);
+  if (last.is_launch) targets = services_.nodes.select(planned.job->tags);
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
     return hold_back(summary.uid, *node);
-  if (steps.back().late && !take_replay_token()) {
-    // The wake-up time is not the instant; the plan is made anew from the state.
-    in_hand_.erase(summary.uid);
-    scheduler_.set(summary.uid, now + kRetryPause);
-    return;
-  }
+  // What became late under this leader's eyes is no replay: admission sets its pace.
+  const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
+  if (was_missed && last.late && !replays_.take(summary.uid))
+    return put_off(summary.uid, last.next > now ? last.next : Instant());
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};
     if (step.is_launch) {
@@ -281,16 +290,6 @@ void Launcher::skip_decided(const state::JobSummary& summary, const cron::Schedu
   pending->push_back(Pending{summary.uid});
 }
 
-bool Launcher::take_replay_token() {
-  const Duration now = services_.clock.steady();
-  const double passed = std::chrono::duration<double>(now - replay_filled_at_).count();
-  replay_filled_at_ = now;
-  replay_tokens_ = std::min(kReplaysPerSecond, replay_tokens_ + passed * kReplaysPerSecond);
-  if (replay_tokens_ < 1) return false;
-  replay_tokens_ -= 1;
-  return true;
-}
-
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
   services_.propose(
       std::move(commands),
@@ -311,10 +310,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
     const Instant again = services_.clock.wall() + kRetryPause;
-    for (const Pending& p : pending) {
-      in_hand_.erase(p.uid);
-      scheduler_.set(p.uid, again);
-    }
+    for (const Pending& p : pending) put_off(p.uid, again);
     return;
   }
   if (std::exchange(failure_logged_, false)) log::info("scheduler: launches are committed again");
@@ -347,8 +343,7 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
   const Instant again = services_.clock.wall() + kRetryPause;
   for (const std::uint64_t uid : uids) {
     loading_.erase(uid);
-    in_hand_.erase(uid);
-    scheduler_.set(uid, again);
+    put_off(uid, again);
   }
 }
 

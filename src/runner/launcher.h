@@ -19,6 +19,7 @@
 
 #include "runner/admission.h"
 #include "runner/job_walk.h"
+#include "runner/replay_pace.h"
 #include "runner/services.h"
 #include "scheduler/plan.h"
 #include "scheduler/scheduler.h"
@@ -44,8 +45,6 @@ class Launcher {
   // Commands of one proposal.
   static constexpr std::size_t kBatchJobs = 2'048;
   static constexpr std::size_t kCachedJobs = 20'000;
-  // Late launches per second over all jobs, so that a replay does not crowd out what is due now.
-  static constexpr double kReplaysPerSecond = 200;
   static constexpr Duration kRetryPause = milliseconds(100);
 
   Launcher(Services services, GroupIds& groups);
@@ -78,6 +77,8 @@ class Launcher {
   };
 
   void on_due(const std::vector<scheduler::Due>& due);
+  void take_in_hand(std::vector<std::uint64_t> uids);
+  void put_off(std::uint64_t uid, Instant until);
   void launch(const std::vector<std::uint64_t>& uids);
   void hold_back(std::uint64_t uid, const std::string& node);
   void look_for_room();
@@ -95,7 +96,6 @@ class Launcher {
                   const Result<std::vector<raft::Outcome>>& outcomes);
   void load(std::vector<std::uint64_t> uids);
   void on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded);
-  bool take_replay_token();
   void skip_decided(const state::JobSummary& summary, const cron::Schedule& schedule,
                     std::vector<raft::Command>* commands, std::vector<Pending>* pending);
 
@@ -103,14 +103,13 @@ class Launcher {
   GroupIds& groups_;
   scheduler::Scheduler scheduler_;
   Admission admission_;
+  ReplayPace replays_;
   std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
   // Were held back since their last outcome; with their tickets.
   std::unordered_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
   std::unordered_map<std::uint64_t, Planned> cache_;
-  double replay_tokens_ = kReplaysPerSecond;
-  Duration replay_filled_at_{0};
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration reviewed_at_{0};
   bool failure_logged_ = false;

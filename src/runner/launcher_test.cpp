@@ -186,5 +186,81 @@ TEST(Launcher, replays_one_behind_the_other_what_must_not_overlap) {
   for (const auto& row : leader.bench.ledger("a")) EXPECT_EQ(row.outcome(), store::LedgerRow::LATE);
 }
 
+// Many jobs under a launcher whose proposals are committed as they come.
+class Backlogs : public testing::Test {
+ protected:
+  void start(int jobs, const std::string& schedule, std::int64_t next) {
+    for (int i = 0; i < jobs; ++i) {
+      store::SetJobCommand job;
+      *job.mutable_definition() = job_named("job" + std::to_string(i));
+      job.mutable_definition()->set_schedule(schedule);
+      job.mutable_definition()->mutable_missed_runs()->set_policy(store::MissedRuns::ALL);
+      job.mutable_definition()->mutable_missed_runs()->set_window_ns(Duration(hours(1)).count());
+      model::set_time(job.mutable_next(), at(next));
+      leader_.bench.apply(state::Kind::SetJob, job);
+    }
+    ASSERT_TRUE(state::load_index(leader_.bench.store.reader(), &leader_.index));
+    launcher_.start();
+    settle();
+  }
+  void pass(Duration time) {
+    for (; time > Duration(0); time -= ReplayPace::kCallEvery) {
+      leader_.loop.pass(ReplayPace::kCallEvery);
+      settle();
+    }
+  }
+  void settle() {
+    leader_.loop.run();
+    while (!leader_.workers.tasks.empty()) leader_.work();
+    for (; !leader_.proposals.empty(); leader_.proposals.pop_front()) {
+      const auto outcomes = leader_.bench.try_apply(leader_.proposals.front().commands);
+      launched_ += leader_.bench.changes_of<state::AttemptOpened>().size();
+      for (const auto& change : leader_.bench.changes_of<state::JobChanged>()) {
+        leader_.index.apply(change);
+        launcher_.on_change(change);
+      }
+      leader_.proposals.front().callback(outcomes);
+      leader_.loop.run();
+    }
+  }
+
+  Leader leader_;
+  GroupIds groups_{leader_.clock};
+  Launcher launcher_{leader_.services(), groups_};
+  std::size_t launched_ = 0;
+};
+
+TEST_F(Backlogs, what_was_due_while_nobody_led_is_replayed_at_a_bounded_rate) {
+  start(500, "@every 1h", kStart - 30);
+  EXPECT_EQ(launched_, 200U);
+  pass(seconds(1));
+  EXPECT_EQ(launched_, 400U);
+  pass(seconds(1));
+  EXPECT_EQ(launched_, 500U);
+}
+
+TEST_F(Backlogs, so_is_what_was_due_while_the_machine_slept) {
+  start(500, "@every 1h", kStart + 30);
+  leader_.clock.wall_now = at(kStart + 60);
+  pass(scheduler::Scheduler::kRecheck);
+  EXPECT_EQ(launched_, 200U);
+}
+
+TEST_F(Backlogs, what_is_late_for_want_of_room_goes_as_fast_as_there_is_room) {
+  leader_.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
+  start(500, "@every 1h", kStart + 1);
+  pass(seconds(10));
+  EXPECT_EQ(launched_, 0U);
+  leader_.nodes.backlogs.clear();
+  pass(Launcher::kRoomPause);
+  EXPECT_EQ(launched_, 500U);
+}
+
+TEST_F(Backlogs, more_jobs_every_second_than_may_be_replayed_catch_up) {
+  start(300, "@every 1s", kStart - 10);
+  pass(seconds(16));
+  EXPECT_EQ(launched_, 300U * (10 + 1 + 16));
+}
+
 }  // namespace
 }  // namespace dkron::runner

@@ -11,7 +11,7 @@ Scheduler::Scheduler(TaskLoop& loop, const Clock& clock, Callbacks callbacks)
 
 void Scheduler::start() {
   running_ = true;
-  newest_wall_ = last_wall_ = clock_.wall();
+  awake_since_ = newest_wall_ = last_wall_ = clock_.wall();
   last_steady_ = clock_.steady();
   arm();
 }
@@ -80,6 +80,7 @@ void Scheduler::check_clocks(Instant wall) {
   if (late > kLateTick) {
     log::warning("scheduler: the loop was late", {{"late", late}});
   }
+  if (step > kClockStep || late > kLateTick || wall < awake_since_) awake_since_ = wall;
   if (newest_wall_ - wall > kClockBack) {
     log::warning("scheduler: the wall clock went back", {{"by", newest_wall_ - wall}});
     newest_wall_ = wall;

@@ -44,6 +44,9 @@ class Scheduler {
   void start();
   void stop();  // Keeps the heap; nothing becomes due until start().
   bool is_running() const { return running_; }
+  // What was due before this had nobody to tell of it: the start, or the end of the last gap
+  // between two ticks (a sleeping machine, a step of the clock).
+  Instant awake_since() const { return awake_since_; }
 
   // Sets or moves a job; a zero `next` removes it.
   void set(std::uint64_t uid, Instant next);
@@ -75,6 +78,7 @@ class Scheduler {
   std::unique_ptr<Timer> timer_;
   bool running_ = false;
   Duration wake_at_{0};  // Monotonic time the timer was set to.
+  Instant awake_since_;
   Instant newest_wall_;  // Highest wall time seen.
   Instant last_wall_;    // Both clocks at the last tick.
   Duration last_steady_{0};
