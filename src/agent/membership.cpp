@@ -179,6 +179,14 @@ bool Membership::has_met_others() {
   return static_cast<std::size_t>(alive) > others_before_;  // This node is one of them.
 }
 
+void Membership::reach_failed() {
+  std::size_t tried = 0;
+  for (const gossip::Member& member : serf().members()) {
+    if (member.status == gossip::MemberStatus::Failed && tried++ < kReachedAtOnce)
+      serf().join({member.endpoint}, false, [](const Result<std::size_t>&) {});
+  }
+}
+
 Result<gossip::Standing> Membership::accept(const std::string& name, const gossip::Tags& tags) {
   auto checked = check_tags(name, tags, own_tags_);
   if (!checked && name == own_name_) return checked;  // What others still say of an earlier life.

@@ -33,6 +33,7 @@ class Membership {
   // Refused members are remembered for so long after they were last heard of, at most so many.
   static constexpr Duration kRefusedMemory = minutes(10);
   static constexpr std::size_t kMaxRefused = 64;
+  static constexpr std::size_t kReachedAtOnce = 32;
 
   struct JoinOptions {
     std::vector<std::string> once;   // Tried once, when there is nothing in `retry`.
@@ -72,6 +73,8 @@ class Membership {
 
   // Whether as many are alive as this node knew in its earlier life.
   bool has_met_others();
+  // Tries some of the members that have failed now; gossip by itself tries one every 30 s.
+  void reach_failed();
 
   // Tells the others that this node leaves; `done` after at most about 12 s. Who leaves for good
   // does not look for them again at its next start.

@@ -321,7 +321,7 @@ void ServerDaemon::on_raft_change() {
 // A server that has just started knows no nodes yet, and what is due would find none to run on. So
 // it takes office when it has met as many as there were, or when it has waited for them.
 void ServerDaemon::look_at_office() {
-  const bool has_waited = system_clock().steady() - started_at_ >= kMeetLimit;
+  const bool has_waited = system_clock().steady() - opened_at_ >= kMeetLimit;
   if (!may_take_office_ && !has_waited && !core_.membership().has_met_others()) {
     meet_timer_->start(kMeetLook, [this] { look_at_office(); });
     return;
@@ -344,6 +344,7 @@ void ServerDaemon::on_peer_change(const std::string& name) {
 void ServerDaemon::on_taken() {
   if (is_stopping_) hand_on();
   instruments_.scheduler_started();
+  core_.membership().reach_failed();  // The election may be the end of a partition.
   const Duration since = system_clock().steady();
   keeper_->start();  // Looks at all members.
   core_.timings().reconcile.observe(system_clock().steady() - since);

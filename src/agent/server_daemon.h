@@ -165,7 +165,7 @@ class ServerDaemon final : public Daemon {
   std::uint64_t told_cluster_id_ = 0;  // In our tags.
   RecoveryHistory recoveries_;
   LedPeriods led_periods_;
-  const Duration started_at_ = system_clock().steady();
+  Duration opened_at_{0};
   bool may_take_office_ = false;  // See look_at_office().
   std::unique_ptr<net::Timer> meet_timer_;
   bool joins_only_ = false;       // See recover/recovery.h.

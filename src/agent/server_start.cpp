@@ -56,6 +56,7 @@ Result<void> ServerDaemon::open_all() {
   auto left_behind = recover::read_left_behind(config().data_dir / "raft");
   if (!left_behind) return fail(left_behind.error());
   left_behind_ = std::move(left_behind->servers);
+  opened_at_ = system_clock().steady();
   leaderless_->start();
   founder_->start();
   // The role may have changed before anybody listened.

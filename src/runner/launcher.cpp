@@ -229,6 +229,8 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return hold_back(summary.uid, *node);
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
+  if (was_missed && targets.empty() && now - scheduler_.awake_since() < kNodesGrace)
+    return put_off(summary.uid, now + kReviewPause);
   if (was_missed && last.late && !replays_.take(summary.uid))
     return put_off(summary.uid, last.next > now ? last.next : Instant());
   for (const Step& step : steps) {

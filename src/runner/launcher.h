@@ -45,6 +45,9 @@ class Launcher {
   // Commands of one proposal.
   static constexpr std::size_t kBatchJobs = 2'048;
   static constexpr std::size_t kCachedJobs = 20'000;
+  // Behind an outage nodes come back later than the leader. For so long an instant that was missed
+  // waits for one that matches.
+  static constexpr Duration kNodesGrace = seconds(30);
   static constexpr Duration kRetryPause = milliseconds(100);
 
   Launcher(Services services, GroupIds& groups);

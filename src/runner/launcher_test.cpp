@@ -262,5 +262,21 @@ TEST_F(Backlogs, more_jobs_every_second_than_may_be_replayed_catch_up) {
   EXPECT_EQ(launched_, 300U * (10 + 1 + 16));
 }
 
+TEST_F(Backlogs, what_was_missed_waits_for_its_node_to_come_back) {
+  leader_.nodes.dead = {"n1"};
+  start(1, "@every 1h", kStart - 1);
+  pass(seconds(10));
+  leader_.nodes.dead.clear();
+  pass(Launcher::kReviewPause);
+  EXPECT_EQ(launched_, 1U);
+}
+
+TEST_F(Backlogs, but_not_for_ever) {
+  leader_.nodes.dead = {"n1"};
+  start(1, "@every 1h", kStart - 1);
+  pass(Launcher::kNodesGrace);
+  EXPECT_EQ(leader_.bench.ledger("job0").at(0).reason(), store::LedgerRow::NO_TARGET);
+}
+
 }  // namespace
 }  // namespace dkron::runner

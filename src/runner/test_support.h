@@ -101,7 +101,9 @@ class RecordingNodes final : public Nodes {
  public:
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override {
     wanted = tags;
-    return {{tags && tags->contains("node") ? tags->at("node") : "n1", journal}};
+    const std::string node = tags && tags->contains("node") ? tags->at("node") : "n1";
+    if (!is_alive(node)) return {};
+    return {{node, journal}};
   }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }

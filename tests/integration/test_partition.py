@@ -4,6 +4,7 @@ Every-second jobs run meanwhile; in the end the ledger is compared with the file
 """
 
 import argparse
+import datetime
 import os
 import random
 import signal
@@ -11,7 +12,7 @@ import unittest
 
 import disks
 from cluster import ClusterTest, start_together
-from harness import eventually
+from harness import eventually, parse_time
 from network import SwitchedCluster, own_namespace
 from ticking import Ticking, Writers, check_writes
 
@@ -114,6 +115,18 @@ class Splits(TroubleTest):
         cluster.heal()
         leader = self.converged(cluster)
         ticking.wait_new(4)
+        ticking.end_and_check(leader)
+
+    def test_what_was_missed_runs_though_all_had_given_each_other_up(self):
+        cluster, ticking = self.ticking_cluster(workers=1, arguments=["--retry-interval=30s"])
+        ticking.wait_new(2)
+        cluster.split(*([node] for node in cluster.nodes.values()))
+        for node in cluster.servers:
+            eventually(lambda: sum(m["Status"] == 1 for m in node.members().values()) == 1, "it is alone", 60)
+        cluster.heal()
+        leader = self.converged(cluster)
+        now = datetime.datetime.now(datetime.timezone.utc)
+        eventually(lambda: all(parse_time(job["next"]) > now for job in leader.get("/v1/jobs")), "they have caught up")
         ticking.end_and_check(leader)
 
 
