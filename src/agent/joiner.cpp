@@ -18,6 +18,7 @@ constexpr Duration kFirstPause = milliseconds(250);
 constexpr Duration kHeadStart = seconds(1);
 // Between two looks whether others are there.
 constexpr Duration kLeastLook = seconds(1);
+constexpr Duration kLongestRejoinPause = seconds(15);
 
 // "[a b]"
 std::string listed(const std::vector<std::string>& texts) {
@@ -62,10 +63,11 @@ void Joiner::rejoin_later(Duration delay) {
   });
 }
 
-// Its failure is no news: the others may be gone, and what is configured is tried besides.
+// Its failure is no error: the others may be gone, and what is configured is tried besides.
 void Joiner::rejoin(std::size_t first) {
   const std::vector<gossip::Endpoint>& all = options_.remembered;
-  if (first >= all.size()) return;
+  if (all.empty()) return;
+  if (first >= all.size()) return rejoin_again();
   const std::size_t last = std::min(all.size(), first + kRejoinAtOnce);
   const auto at = [&all](std::size_t i) { return all.begin() + static_cast<std::ptrdiff_t>(i); };
   service_.serf().join(
@@ -75,6 +77,15 @@ void Joiner::rejoin(std::size_t first) {
         if (!joined) return rejoin(last);
         log::info("agent: rejoined the members of before", {{"addresses", *joined}});
       });
+}
+
+// Behind a loss of power the machines may be up before their network is.
+void Joiner::rejoin_again() {
+  if (rejoin_pause_ == Duration(0)) log::info("agent: none of the members of before answers");
+  rejoin_pause_ = std::clamp(2 * rejoin_pause_, kLeastLook, kLongestRejoinPause);
+  rejoin_timer_->start(rejoin_pause_, [this] {
+    if (is_alone()) rejoin(0);
+  });
 }
 
 void Joiner::join_once() {

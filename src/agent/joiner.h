@@ -1,6 +1,7 @@
 // Joiner: finds the addresses to join and joins them, once or again and again (spec cli,
 // engine 6.15); those of retry-join also later, whenever this node sees nobody else. The members of
-// an earlier life are looked for when nobody is found at the configured addresses soon.
+// an earlier life are looked for when nobody is found at the configured addresses soon, until
+// somebody is.
 //
 // Names are looked up on a worker, anew at each attempt. Main loop's thread.
 #pragma once
@@ -36,6 +37,7 @@ class Joiner {
   void join_once();
   void rejoin_later(Duration delay);
   void rejoin(std::size_t first);
+  void rejoin_again();
   using OnJoined = std::function<void(const Result<std::size_t>&)>;
   void try_to_join();
   void join_configured(const OnJoined& done);
@@ -54,6 +56,7 @@ class Joiner {
   bool has_rejoined_ = false;  // Or tried to.
   int attempts_ = 0;           // Behind the early ones.
   Duration pause_{0};
+  Duration rejoin_pause_{0};
   std::shared_ptr<char> alive_token_ = std::make_shared<char>();  // Guards late answers.
 };
 

@@ -41,7 +41,7 @@ class Membership {
     int retry_max = 0;               // Attempts; 0: without end. Behind the last, on_fatal.
     Duration retry_interval = seconds(30);
     std::uint16_t default_port = 0;
-    std::vector<gossip::Endpoint> remembered;  // Of an earlier life; a few at a time, once.
+    std::vector<gossip::Endpoint> remembered;  // Of an earlier life; a few at a time.
   };
   struct Options {
     gossip::Service::Options gossip;

@@ -129,6 +129,22 @@ class Splits(TroubleTest):
         eventually(lambda: all(parse_time(job["next"]) > now for job in leader.get("/v1/jobs")), "they have caught up")
         ticking.end_and_check(leader)
 
+    def test_nodes_that_start_before_their_network_find_each_other_without_being_told(self):
+        cluster = self.cluster_with_worker(servers=1)
+        server, agent = cluster.nodes.values()
+        for node, other in ((server, agent), (agent, server)):
+            memory = node.directory / "data" / "members.snapshot"
+            eventually(lambda: other.name in memory.read_text(), "it has noted the other one")
+        server.kill()
+        agent.kill()
+        cluster.joinable = []
+        cluster.split([server], [agent])
+        start_together([server, agent])
+        for node in (server, agent):
+            node.wait_log("none of the members of before answers", 60)
+        cluster.heal()
+        self.converged(cluster)
+
 
 class Agents(TroubleTest):
     def long_run(self, cluster):
