@@ -263,15 +263,23 @@ void Runner::on_change(const state::FollowUpOpened& change) {
 void Runner::start_children(const store::FollowUp& follow_up) {
   const bool accepted = services_.workers.try_post(
       [this, follow_up, reader = &services_.store.reader(), post = services_.loop.poster()] {
-        std::vector<model::Job> children;
+        std::map<std::string, std::optional<model::Job>> children;
         for (const std::string& name : follow_up.children()) {
           auto job = state::find_job(*reader, name);
-          // A child that is gone is struck off the list like one that may not run.
-          children.push_back(job && *job ? std::move(**job) : model::Job());
-          children.back().name = name;
+          if (job) {
+            children.emplace(name, std::move(*job));
+          } else {
+            log::error("runner: cannot read a child", {{"job", name}, {"error", job.error()}});
+          }
         }
         post([this, follow_up, children = std::move(children)] {
-          for (const model::Job& child : children) propose_child(follow_up, child);
+          for (const std::string& name : follow_up.children()) {
+            if (children.contains(name)) {
+              propose_child(follow_up, name, children.at(name));
+            } else {
+              start_child_later(follow_up, name);
+            }
+          }
         });
       });
   if (accepted) return;
@@ -289,23 +297,28 @@ void Runner::start_children_later(const store::FollowUp& follow_up) {
   });
 }
 
-void Runner::propose_child(const store::FollowUp& follow_up, const model::Job& child) {
+void Runner::start_child_later(store::FollowUp follow_up, const std::string& name) {
+  if (!running_) return;
+  follow_up.clear_children();
+  follow_up.add_children(name);
+  start_children_later(follow_up);
+}
+
+// A child that is gone gets no nodes, and is struck off the list like one that may not run.
+void Runner::propose_child(const store::FollowUp& follow_up, const std::string& name,
+                           const std::optional<model::Job>& child) {
   if (!running_) return;
   store::DependentRunCommand command;
-  command.set_name(child.name);
+  command.set_name(name);
   command.set_parent_uid(follow_up.uid());
   command.set_parent_group(follow_up.group());
   command.set_group(groups_.next());
-  add_nodes(services_.nodes, services_.random, child, &command);
+  if (child) add_nodes(services_.nodes, services_.random, *child, &command);
   set_time(command.mutable_now(), services_.clock.wall());
   services_.propose(
       {state::make_command(state::Kind::DependentRun, command)},
-      [this, follow_up, name = child.name](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (outcomes || !running_) return;
-        store::FollowUp rest = follow_up;
-        rest.clear_children();
-        rest.add_children(name);
-        start_children_later(rest);
+      [this, follow_up, name](const Result<std::vector<raft::Outcome>>& outcomes) {
+        if (!outcomes) start_child_later(follow_up, name);
       },
       false);
 }

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -61,7 +62,9 @@ class Runner {
   void propose_retry_later(const Retry& retry);
   void start_children(const store::FollowUp& follow_up);
   void start_children_later(const store::FollowUp& follow_up);
-  void propose_child(const store::FollowUp& follow_up, const model::Job& child);
+  void propose_child(const store::FollowUp& follow_up, const std::string& name,
+                     const std::optional<model::Job>& child);
+  void start_child_later(store::FollowUp follow_up, const std::string& name);
   struct TakeOver;
   void take_over_page(const std::shared_ptr<TakeOver>& take_over);
   void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job);

@@ -122,6 +122,19 @@ TEST_F(RunnerTest, a_limit_runs_on_through_a_pause_that_is_taken_over) {
   EXPECT_TRUE(open_work().groups.empty());
 }
 
+TEST_F(RunnerTest, chooses_no_nodes_for_a_child_that_it_cannot_read_and_tries_again) {
+  take_over();
+  leader_.bench.store.batch().put(store::keys::definition("child"), "\xff");
+  ASSERT_TRUE(leader_.bench.store.commit());
+  state::FollowUpOpened opened;
+  opened.follow_up.add_children("child");
+  runner_.on_change(opened);
+  leader_.work();
+  EXPECT_TRUE(leader_.proposals.empty());
+  leader_.loop.pass(Runner::kAgain);
+  EXPECT_EQ(leader_.workers.tasks.size(), 1U);
+}
+
 TEST_F(RunnerTest, tries_delayed_children_again_and_forgets_them_when_it_stops) {
   take_over();
   leader_.workers.is_busy = true;
