@@ -92,6 +92,8 @@ class Api {
   void repeat_run(const ExchangePtr& exchange);
   void start_run(const ExchangePtr& exchange, const std::string& name,
                  const state::RunOptions& options);
+  void answer_created(const ExchangePtr& exchange, const model::Job& job,
+                      std::vector<std::string> warnings);
   void delete_job(const ExchangePtr& exchange);
   void toggle_job(const ExchangePtr& exchange);
   void answer_stored(const ExchangePtr& exchange, int status, const model::Job& job);

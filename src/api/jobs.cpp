@@ -43,22 +43,28 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
       std::move(*job), {false, *options},
       [this, exchange, repeatable = options->repeatable](const Result<model::Job>& stored) {
         if (!stored) return answer_refusal(exchange, stored.error());
-        if (exchange->flag("runoncreate") && !stored->disabled) {
-          services_.control.run_job(
-              stored->name, {false, false, {{}, continued(repeatable, 1)}},
-              [name = stored->name](const Result<state::StartedRun>& run) {
-                if (!run)
-                  log::error("api: Unable to run job.", {{"job", name}, {"error", run.error()}});
-              });
-        }
-        std::vector<std::string> warnings = find_warnings(services_, *stored);
-        if (model::has_malformed_characters(exchange->request().body))
-          warnings.emplace_back(kMalformedText);
-        log_warnings(stored->name, warnings);
-        add_warning_header(exchange, warnings);
-        exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(stored->name));
-        answer_stored(exchange, 201, *stored);
+        if (!exchange->flag("runoncreate") || stored->disabled)
+          return answer_created(exchange, *stored, {});
+        // The answer waits for the launch, which a crash behind it would lose without a word.
+        services_.control.run_job(
+            stored->name, {false, false, {{}, continued(repeatable, 1)}},
+            [this, exchange, job = *stored](const Result<state::StartedRun>& run) {
+              if (run) return answer_created(exchange, job, {});
+              log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
+              answer_created(exchange, job, {"runoncreate: " + run.error().message});
+            });
       });
+}
+
+void Api::answer_created(const ExchangePtr& exchange, const model::Job& job,
+                         std::vector<std::string> warnings) {
+  for (std::string& found : find_warnings(services_, job)) warnings.push_back(std::move(found));
+  if (model::has_malformed_characters(exchange->request().body))
+    warnings.emplace_back(kMalformedText);
+  log_warnings(job.name, warnings);
+  add_warning_header(exchange, warnings);
+  exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
+  answer_stored(exchange, 201, job);
 }
 
 void Api::delete_job(const ExchangePtr& exchange) {

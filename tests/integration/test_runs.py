@@ -164,6 +164,13 @@ class Runs(ServerTest):
                                                      "executor_config": {"command": "true"}})
         s.wait_finished("now1")
 
+    def test_runoncreate_tells_of_a_run_that_was_refused(self):
+        answer = self.shared.call("POST", "/v1/jobs?runoncreate=true", {
+            "name": "now2", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"},
+            "tags": {"place": "nowhere"}})
+        self.assertEqual(answer.status, 201)
+        self.assertIn("runoncreate: ", answer.headers["X-Dkron-Warning"])
+
     def test_respect_concurrency_refuses_a_second_run(self):
         s = self.shared
         fifo = s.directory / "fifo-respect"
