@@ -1,8 +1,7 @@
 """SIGKILL at random moments under load; nothing acknowledged may be lost, nothing due may lack its outcome.
 
 Each round a server is killed while clients write and every-second jobs run, then started again on the same
-data. Behind the last round:
-  - every acknowledged write is there, in its last acknowledged form;
+data. Behind each round every acknowledged write is there, in its last acknowledged form. Behind the last one:
   - every due instant of each job has exactly one outcome, and with policy `all` a run, save what was due but not
     yet launched when the job was disabled at the end (missed, reason `edited`);
   - no run happened twice: each leaves a file of its own, created exclusively, and says so when it exists;
@@ -77,7 +76,6 @@ def define_ticking_jobs(server, marks):
 
 def check_writes(server, writers):
     for writer in writers:
-        assert writer.acknowledged, "no write was acknowledged"
         for name, text in writer.acknowledged.items():
             stored = server.get(f"/v1/jobs/{name}")["displayname"]
             assert stored == text or stored in writer.unknown[name], f"{name}: {stored!r} is not {text!r}"
@@ -150,17 +148,18 @@ def main():
                 # Long enough without server for policy `latest` to have something to leave out.
                 threading.Event().wait(2.5)
             server.start()
+            check_writes(server, writers)  # The next round writes over them.
         for i in range(TICKING_JOBS):
             server.call("POST", f"/v1/jobs/tick{i}/toggle?disabled=true")
-        check_writes(server, writers)
+        assert all(writer.acknowledged for writer in writers), "no write was acknowledged"
         total, lost = 0, 0
         for i in range(TICKING_JOBS):
             launched, _ = check_ledger(server, f"tick{i}", "all" if i % 2 == 0 else "latest")
             lost += check_runs(server, marks, f"tick{i}", launched)
             total += launched
         check_misses(server)
-        # A run is lost when its server dies under it, never otherwise: at most one for each job and kill.
-        assert lost <= rounds * TICKING_JOBS, f"{lost} lost runs"
+        # The reaper outlives the server: a run is lost only to a kill between its note in the journal and its start.
+        assert lost <= 2 * TICKING_JOBS + total // 20, f"{lost} of {total} runs were lost"
         assert not (marks / "twice").exists(), "a run happened twice"
         eventually(lambda: server.get("/v1/busy") == [], "no run is open")
         writes = sum(w.count for w in writers)
