@@ -9,6 +9,9 @@ using state::Control;
 using state::OnDone;
 using state::OnJob;
 
+constexpr const char* kLeaderLost =
+    "the leader was lost before it answered: what was asked may go on";
+
 // What this server does itself gets its id where it is proposed.
 state::Repeatable ForwardingControl::identified(state::Repeatable repeatable) const {
   if (repeatable.request_id != 0 || services_.local.is_leader()) return repeatable;
@@ -19,12 +22,12 @@ state::Repeatable ForwardingControl::identified(state::Repeatable repeatable) co
 template <class Done>
 void ForwardingControl::make(std::function<void(Control&, Done)> local,
                              std::function<void(Client&, const std::string&, Done)> remote,
-                             Done done) {
+                             Done done, Duration resend_for) {
   auto call = std::make_shared<Call<Done>>();
   call->local = std::move(local);
   call->remote = std::move(remote);
   call->done = std::move(done);
-  call->has_id = !services_.local.is_leader();
+  if (!services_.local.is_leader()) call->resend_for = resend_for;  // See identified().
   call->sent_at = services_.clock.steady();
   attempt(std::move(call));
 }
@@ -38,13 +41,16 @@ void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
     call->again_timer.reset();
     const ErrorCode code = result ? ErrorCode::Ok : result.error().code;
     const Duration now = services_.clock.steady();
-    const bool is_known = call->has_id && now - call->sent_at < kResendLimit;
+    const bool is_known = now - call->sent_at < call->resend_for;
+    call->may_be_done |= code == ErrorCode::OutcomeUnknown;
     const bool may_go_again =
         code == ErrorCode::Unavailable || (code == ErrorCode::OutcomeUnknown && is_known);
     if (may_go_again && !call->give_up_at) call->give_up_at = now + kFailOverLimit;
     if (!may_go_again || !services_.is_leader_near() || now >= *call->give_up_at) {
-      call->done(std::move(result));
-      return;
+      const bool was_refused = code == ErrorCode::Unavailable || code == ErrorCode::Overloaded;
+      if (!was_refused || !call->may_be_done) return call->done(std::move(result));
+      return call->done(fail(ErrorCode::OutcomeUnknown,
+                             std::string(kLeaderLost) + "; " + result.error().message));
     }
     call->again_timer = services_.loop.make_timer();
     call->again_timer->start(kAgainPause, [this, call] { attempt(call); });
@@ -57,7 +63,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
   if (address.empty()) {
     done(fail(ErrorCode::Unavailable, services_.why_no_leader()));
   } else {
-    if (call->has_id) watch(call, turn, address);
+    watch(call, turn, address);
     call->remote(services_.client, address, [this, done = std::move(done)](auto&& result) mutable {
       if (!result) return done(std::move(result));
       services_.log.wait(services_.client.answered_index(), kCatchUpLimit,
@@ -77,11 +83,11 @@ void ForwardingControl::watch(std::shared_ptr<Call<Done>> call, std::uint64_t tu
     if (call->turn != turn) return;
     const std::string leader = services_.leader_address();
     const bool has_moved = services_.local.is_leader() || (!leader.empty() && leader != address);
-    if (has_moved && services_.clock.steady() - call->sent_at >= kResendLimit) {
+    if (has_moved && services_.clock.steady() - call->sent_at >= call->resend_for) {
       ++call->turn;
-      call->done(fail(ErrorCode::OutcomeUnknown,
-                      "the leader was lost before it answered: what was asked may go on"));
+      call->done(fail(ErrorCode::OutcomeUnknown, kLeaderLost));
     } else if (has_moved) {
+      call->may_be_done = true;
       attempt(call);
     } else {
       watch(call, turn, address);
@@ -154,7 +160,7 @@ void ForwardingControl::cancel_runs(state::CancelWish wish, OnCount done) {
                 [wish](Client& c, const std::string& to, OnCount d) {
                   c.cancel_runs(to, wish, std::move(d));
                 },
-                std::move(done));
+                std::move(done), Duration(0));
 }
 
 void ForwardingControl::change_calendar(state::CalendarChange change, OnDone done) {

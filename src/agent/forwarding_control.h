@@ -3,8 +3,9 @@
 //
 // A request that comes while leadership changes waits for the next leader, at most
 // kFailOverLimit; when nothing was done it is given to that one. So is one whose leader does not
-// lead any more and has not answered: each request has an id, by which the state knows it again.
-// Main loop's thread.
+// lead any more and has not answered: it has an id, by which the state knows it again, or does no
+// harm twice. Runs are not canceled twice, since new ones may have begun. Unavailable says that
+// nothing was done. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -75,13 +76,15 @@ class ForwardingControl final : public state::Control {
     Done done;
     std::optional<Duration> give_up_at;  // Since it went wrong for the first time.
     std::unique_ptr<Timer> again_timer;
-    std::uint64_t turn = 0;  // Answers of an earlier one are dropped.
-    Duration sent_at{0};     // For the first time.
-    bool has_id = false;     // It may be sent twice, for kResendLimit.
+    std::uint64_t turn = 0;    // Answers of an earlier one are dropped.
+    Duration sent_at{0};       // For the first time.
+    Duration resend_for{0};    // From then on it may be sent again, whatever became of it.
+    bool may_be_done = false;  // By an earlier turn.
   };
   template <class Done>
   void make(std::function<void(state::Control&, Done)> local,
-            std::function<void(rpc::Client&, const std::string&, Done)> remote, Done done);
+            std::function<void(rpc::Client&, const std::string&, Done)> remote, Done done,
+            Duration resend_for = kResendLimit);
   template <class Done>
   void attempt(std::shared_ptr<Call<Done>> call);
   template <class Done>

@@ -71,6 +71,7 @@ class FakeClient final : public rpc::Client {
   Calls adoptions;
   Calls promises;
   Calls deletions;
+  std::deque<state::Control::OnCount> cancels;
   std::deque<std::pair<std::string, OnConfiguration>> configurations;
   std::deque<std::pair<std::string, OnStanding>> standings;
   std::deque<std::pair<std::string, OnStopped>> stops;  // Why, answer.
@@ -113,7 +114,9 @@ class FakeClient final : public rpc::Client {
     promises.emplace_back(to, std::move(done));
   }
   void change_calendar(const std::string&, state::CalendarChange, rpc::OnDone) override {}
-  void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount) override {}
+  void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount done) override {
+    cancels.push_back(std::move(done));
+  }
   void stop_run(const std::string&, rpc::StopOrder order, OnStopped done) override {
     stops.emplace_back(std::move(order.why), std::move(done));
   }

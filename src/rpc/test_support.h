@@ -117,7 +117,7 @@ class FakeControl final : public state::Control {
                std::to_string(step.id) + " " + std::to_string(step.page) + " " + step.rows,
            done);
   }
-  bool is_leader() const override { return true; }
+  bool is_leader() const override { return leads; }
   std::string leader_name() const override { return "s1"; }
 
   void answer(const std::string& what, const state::OnDone& done) {
@@ -127,6 +127,7 @@ class FakeControl final : public state::Control {
   }
 
   std::string last;
+  bool leads = true;
   state::WriteOptions write;  // Of the last write.
   std::optional<Error> error;
   bool hold = false;
