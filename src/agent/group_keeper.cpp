@@ -32,8 +32,8 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
   if (server.node_name == view.own_name) return std::nullopt;
   const Peer* peer = view.peers.find(server.node_name);
   GroupStep step{Kind::Remove, server.node_name, {}, server.id, {}};
-  if (peer != nullptr && peer->is_alive()) {
-    if (!peer->is_server || !peer->cluster_id.empty() || !peer->has_journal()) return std::nullopt;
+  if (view.peers.is_alive_server(server.node_name)) {
+    if (!peer->cluster_id.empty() || !peer->has_journal()) return std::nullopt;
     step.kind = Kind::RemoveEmpty;
     step.address = peer->rpc_address;
     step.reason = "it came back without its data";
@@ -43,7 +43,9 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
     step.reason = "it left the cluster";
     return step;
   }
-  const Duration since = peer != nullptr ? peer->gone_since : view.in_office_since;
+  const Duration since = peer != nullptr && !peer->is_alive()
+                             ? peer->gone_since
+                             : view.missed_since.at(server.node_name);
   const bool is_dead =
       view.dead_server_limit != Duration(0) && view.now - since >= view.dead_server_limit;
   if (!is_dead) return std::nullopt;
@@ -90,7 +92,6 @@ GroupKeeper::GroupKeeper(Services services)
 
 void GroupKeeper::start() {
   running_ = true;
-  in_office_since_ = services_.clock.steady();
   look();
 }
 
@@ -103,10 +104,11 @@ void GroupKeeper::stop() {
 }
 
 void GroupKeeper::look() {
-  if (!running_) return;
-  report_strangers();
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
+  note_missing(status, now);
+  if (!running_) return;
+  report_strangers();
   const raft::Identity identity = services_.raft.identity();
   const GroupView view{status,
                        services_.peers,
@@ -114,7 +116,7 @@ void GroupKeeper::look() {
                        std::to_string(identity.cluster_id),
                        identity.recovery_epoch == 0 ? "" : std::to_string(identity.recovery_epoch),
                        now,
-                       in_office_since_,
+                       missed_since_,
                        services_.dead_server_limit};
   const auto step = next_step(view, [this, now](const std::string& name) {
     const auto pause = pauses_.find(name);
@@ -122,6 +124,15 @@ void GroupKeeper::look() {
   });
   look_later(step ? Duration(0) : kLookEvery);
   if (step) perform(*step);
+}
+
+void GroupKeeper::note_missing(const raft::Status& status, Duration now) {
+  const auto before = std::exchange(missed_since_, {});
+  for (const raft::Server& server : status.configuration) {
+    const std::string& name = server.node_name;
+    if (!services_.peers.is_alive_server(name))
+      missed_since_[name] = before.contains(name) ? before.at(name) : now;
+  }
 }
 
 void GroupKeeper::look_later(Duration delay) {

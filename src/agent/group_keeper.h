@@ -41,8 +41,8 @@ struct GroupView {
   std::string cluster_id;
   std::string recovery_epoch;  // As the tag has it.
   Duration now{0};
-  Duration in_office_since{0};
-  Duration dead_server_limit{0};  // Zero: dead servers are never removed.
+  const std::map<std::string, Duration>& missed_since;  // Servers of the group, by name.
+  Duration dead_server_limit{0};                        // Zero: dead servers are never removed.
 };
 // Steps that are due, the most urgent first; those of servers that `skip` names are left out.
 std::optional<GroupStep> next_step(const GroupView& view,
@@ -76,6 +76,7 @@ class GroupKeeper {
     Duration until{0};
     Duration length{0};
   };
+  void note_missing(const raft::Status& status, Duration now);
   void look_later(Duration delay);
   void perform(const GroupStep& step);
   void remove(const GroupStep& step, const rpc::OnDone& done);
@@ -87,7 +88,8 @@ class GroupKeeper {
   bool running_ = false;
   std::uint64_t tenure_ = 0;
   std::set<std::string> under_way_;  // Servers with a step that is not done.
-  Duration in_office_since_{0};
+  // Kept by followers too, and for longer than gossip remembers a member.
+  std::map<std::string, Duration> missed_since_;
   std::map<std::string, Pause> pauses_;
   std::set<std::string> strangers_;  // Servers of the original, told once.
   std::unique_ptr<Timer> look_timer_;

@@ -19,8 +19,10 @@ class NextStepTest : public testing::Test {
     status_.configuration.push_back({raft::server_id(name), name, name + ":6868", votes});
   }
   std::optional<GroupStep> next(std::set<std::string> skip = {}) {
-    const GroupView view{status_, peers_,          "s1",        "7",
-                         epoch_,  clock_.steady(), Duration(0), minutes(10)};
+    std::map<std::string, Duration> missed_since;
+    for (const raft::Server& known : status_.configuration) missed_since[known.node_name] = {};
+    const GroupView view{status_, peers_,          "s1",         "7",
+                         epoch_,  clock_.steady(), missed_since, minutes(10)};
     return next_step(view, [&skip](const std::string& name) { return skip.contains(name); });
   }
   ManualClock clock_;
@@ -149,6 +151,28 @@ TEST(GroupKeeper, takes_no_vote_by_tags_that_are_old) {
   EXPECT_TRUE(group.removed.empty());
   loop.pass(seconds(2));
   answer(0);
+  EXPECT_EQ(group.removed, std::vector{raft::server_id("s3")});
+}
+
+TEST(GroupKeeper, a_dead_server_has_its_time_though_gossip_forgets_it_sooner) {
+  ManualClock clock;
+  ManualLoop loop{clock};
+  PeerTable peers{clock, "global"};
+  FakeClient client;
+  FakeGroup group;
+  for (const char* name : {"s1", "s2", "s3"}) {
+    group.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});
+    peers.apply(server(name, "7"));
+  }
+  GroupKeeper keeper{{loop, clock, group, peers, client, "s1", hours(24)}};
+  keeper.start();
+  loop.pass(hours(48));
+  peers.apply(failed(server("s3", "7")));
+  keeper.look();
+  peers.apply(gossip::MemberEvent{gossip::MemberEvent::Type::Reap, {server("s3", "7")}});
+  loop.pass(hours(23));
+  EXPECT_TRUE(group.removed.empty());
+  loop.pass(hours(1));
   EXPECT_EQ(group.removed, std::vector{raft::server_id("s3")});
 }
 

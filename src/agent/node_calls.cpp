@@ -190,7 +190,7 @@ rpc::Standing ServerCalls::standing(const rpc::Standing& asker) {
 // What one would regret: a server that is alive comes back at once, and without a majority nothing
 // can be committed any more, this removal included.
 Result<void> ServerCalls::may_remove(const std::string& name) const {
-  if (services_.peers.is_alive(name) || name == services_.own_name) {
+  if (services_.peers.is_alive_server(name) || name == services_.own_name) {
     return fail(ErrorCode::Conflict, "the server " + name +
                                          " is alive and would be added again: let it leave, or "
                                          "stop it first");
@@ -221,7 +221,7 @@ void ServerCalls::remove_peer(std::string id, bool force, bool is_forwarded, OnD
   const Peer* peer = services_.peers.find(id);
   // It may not come back by itself, so it is told to go. This server itself goes by leave().
   const std::string alive_at =
-      peer != nullptr && peer->is_alive() && id != services_.own_name ? peer->rpc_address : "";
+      services_.peers.is_alive_server(id) && id != services_.own_name ? peer->rpc_address : "";
   services_.raft.remove_server(
       server->id, [this, id, alive_at, done = std::move(done)](const Result<void>& removed) {
         if (removed) log::warning("removed Raft peer", {{"peer", id}});

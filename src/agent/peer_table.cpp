@@ -123,6 +123,10 @@ bool PeerTable::is_alive(const std::string& name) const {
   return peer != nullptr && peer->is_alive();
 }
 
+bool PeerTable::is_alive_server(const std::string& name) const {
+  return is_alive(name) && find(name)->is_server;
+}
+
 std::string PeerTable::rpc_address(const std::string& name,
                                    const std::string& known_address) const {
   const Peer* peer = find(name);

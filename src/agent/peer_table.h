@@ -72,6 +72,7 @@ class PeerTable {
 
   const Peer* find(const std::string& name) const;
   bool is_alive(const std::string& name) const;
+  bool is_alive_server(const std::string& name) const;
   // Where the node answers now; `known_address` when it does not tell.
   std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;
   const std::map<std::string, Peer>& all() const { return peers_; }

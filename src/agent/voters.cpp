@@ -12,7 +12,7 @@ Voters count_voters(const raft::Status& status, const PeerTable& peers, std::str
     ++voters.total;
     const bool is_silent =
         std::find(status.silent.begin(), status.silent.end(), server.id) != status.silent.end();
-    if (server.node_name == own_name || (peers.is_alive(server.node_name) && !is_silent)) {
+    if (server.node_name == own_name || (peers.is_alive_server(server.node_name) && !is_silent)) {
       ++voters.alive;
     } else {
       voters.missing.push_back(server);

@@ -170,6 +170,15 @@ class Operators(ClusterTest):
         self.assertEqual(away.get("/v1/jobs/job0?consistent=true")["name"], "job0")
         self.assertEqual(away.get("/v1/pause"), {"paused": False})
 
+    def test_a_server_that_came_back_as_an_agent_loses_its_vote_like_a_dead_one(self):
+        cluster = self.cluster(servers=3, arguments=["--dead-server-timeout=3s"]).start()
+        changed = cluster.followers()[0]
+        self.assertEqual(changed.stop(), 0)
+        changed.is_server = False
+        changed.start()
+        cluster.wait_voters({n.name for n in cluster.servers})
+        self.assertTrue(changed.is_running())
+
     def test_no_server_is_removed_that_is_needed(self):
         cluster = self.cluster(servers=3).start()
         leader, (dead, needed) = cluster.wait_leader(), cluster.followers()
