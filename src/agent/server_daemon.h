@@ -119,9 +119,11 @@ class ServerDaemon final : public Daemon {
   void leave(bool force, rpc::OnDone done);
   void ask_voters(std::function<void(std::size_t there)> done);
   Result<void> may_leave(std::size_t there) const;
+  bool has_successor() const;
   void hand_over();
   void hand_on();
   void give_up_vote();
+  void ask_for_removal(const Task& next);
   void tell_leave();
   void wind_down();
   void close();
@@ -178,6 +180,7 @@ class ServerDaemon final : public Daemon {
   Stop how_ = Stop::Pause;
   bool has_handed_over_ = false;
   std::unique_ptr<net::Timer> hand_on_timer_;
+  std::unique_ptr<net::Timer> removal_timer_;
   bool leaves_for_good_ = false;  // Shown in the tags.
   int open_parts_ = 0;            // That still have to close.
   std::unique_ptr<net::Timer> stop_timer_;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration kHandOverLimit = HandOver::kWaitLimit + seconds(5);
 constexpr Duration kGiveUpVoteLimit = seconds(8);
+constexpr Duration kRemovalPause = milliseconds(500);
 constexpr Duration kCloseLimit = seconds(3);
 constexpr Duration kVoterAnswerLimit = seconds(2);
 
@@ -54,6 +55,8 @@ void ServerDaemon::ask_voters(std::function<void(std::size_t there)> done) {
   round->done = std::move(done);
   for (const raft::Server& server : raft_->status().configuration) {
     if (!server.is_voter || server.node_name == config().node_name) continue;
+    const Peer* peer = core_.peers().find(server.node_name);
+    if (peer != nullptr && peer->is_draining) continue;  // It will not be there.
     ++round->open;
     core_.client().standing(core_.peers().rpc_address(server.node_name, server.address), {},
                             [round](const Result<rpc::Standing>& answer) {
@@ -92,6 +95,11 @@ void ServerDaemon::stop(Stop how, std::function<void(std::size_t)> stopped) {
   hand_over();
 }
 
+bool ServerDaemon::has_successor() const {
+  const std::string& name = config().node_name;
+  return count_voters(raft_->status(), core_.peers(), name, name).alive > 0;
+}
+
 // Another leader launches what is due from now on, before this server's own runs have ended.
 void ServerDaemon::hand_over() {
   control_->refuse_new();
@@ -104,10 +112,7 @@ void ServerDaemon::hand_over() {
       give_up_vote();
     });
   });
-  const raft::Status status = raft_->status();
-  const std::string& name = config().node_name;
-  const Voters others = count_voters(status, core_.peers(), name, name);
-  if (status.role != raft::Status::Role::Leader || others.alive == 0) return next();
+  if (raft_->status().role != raft::Status::Role::Leader || !has_successor()) return next();
   log::info("dkron: handing leadership over");
   has_handed_over_ = true;
   stop_timer_->start(kHandOverLimit, next);
@@ -128,8 +133,7 @@ void ServerDaemon::hand_on() {
   hand_on_timer_ = core_.loop().make_timer();
   hand_on_timer_->start(is_again ? Core::kTellTime : Duration(0), [this] {
     if (!office_->is_held()) return;
-    const std::string& name = config().node_name;
-    if (count_voters(raft_->status(), core_.peers(), name, name).alive == 0) return hand_on();
+    if (!has_successor()) return hand_on();
     hand_over_->start("", [this](const Result<void>& transferred) {
       if (transferred) return;
       log::debug("dkron: no other server took the leadership", {{"error", transferred.error()}});
@@ -143,16 +147,30 @@ void ServerDaemon::give_up_vote() {
     stop_timer_->cancel();
     tell_leave();
   });
-  const std::string leader = leader_address();
-  if (how_ == Stop::Pause || leader.empty()) return next();
+  if (how_ == Stop::Pause) return next();
   stop_timer_->start(kGiveUpVoteLimit, next);
-  core_.client().remove_peer(leader, config().node_name, true, [next](const Result<void>& removed) {
-    if (!removed) {
-      log::warning("dkron: this server's vote was not given up; the leader takes it away later",
-                   {{"error", removed.error()}});
+  removal_timer_ = core_.loop().make_timer();
+  ask_for_removal(next);
+}
+
+// Through an election, too: those who stay may be no majority while this vote counts.
+void ServerDaemon::ask_for_removal(const Task& next) {
+  if (leaves_for_good_) return;  // Its time is over.
+  const auto on_answer = [this, next](const Result<void>& removed) {
+    if (removed || removed.error().code == ErrorCode::NotFound) return next();
+    if (has_successor() && leaderless_->is_leader_near()) {
+      return removal_timer_->start(kRemovalPause, [this, next] { ask_for_removal(next); });
     }
     next();
-  });
+  };
+  const std::string leader = leader_address();
+  if (leader.empty()) return on_answer(fail(ErrorCode::Unavailable, "no other server leads"));
+  core_.client().remove_peer(
+      leader, config().node_name, true, [on_answer](const Result<void>& removed) {
+        if (!removed && removed.error().code != ErrorCode::NotFound)
+          log::warning("dkron: this server's vote was not given up", {{"error", removed.error()}});
+        on_answer(removed);
+      });
 }
 
 // Who goes for good says so in its tags: the leader then takes its vote away, should it still have

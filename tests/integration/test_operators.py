@@ -104,6 +104,16 @@ class Operators(ClusterTest):
         cluster.wait_voters({leader.name, dead.name})
         leader.set_job("later")
 
+    def test_no_server_leaves_while_another_one_goes_down(self):
+        cluster = self.cluster(servers=3, arguments=["--drain-timeout=0"]).start()
+        leader, (draining, needed) = cluster.wait_leader(), cluster.followers()
+        leader.set_job("long", "sleep 1000")
+        leader.run("long", wait=False)
+        eventually(lambda: len(leader.executions("long")) == 3, "it runs on all")
+        draining.signal(signal.SIGTERM)
+        eventually(lambda: "draining" in needed.members()[draining.name]["Tags"], "it has told so")
+        self.assertIn("the cluster would lose its quorum", needed.dkron("leave").stderr)
+
     def test_a_dead_server_is_made_to_leave_from_afar(self):
         cluster = self.cluster(servers=3)
         cluster.start()
