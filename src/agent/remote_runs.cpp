@@ -134,6 +134,11 @@ void RemoteRuns::order(Attempt& attempt) {
 // It starts whatever it is given, however often, and knows no inputs.
 bool RemoteRuns::may_order_original(Attempt& attempt) {
   if (attempt.may_run) {
+    answered(attempt);  // No answer will come.
+    if (attempt.trouble.empty())
+      attempt.trouble =
+          "an agent of Dkron 4 cannot be asked about a run of an earlier leader, which may go on "
+          "there";
     if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
     return false;
   }

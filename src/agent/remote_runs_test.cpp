@@ -212,6 +212,7 @@ TEST_F(RemoteRunsTest,
   for (int i = 0; i < 3; ++i) loop_.pass(seconds(1));
   ASSERT_EQ(results_.size(), 1U);
   EXPECT_TRUE(results_[0].execution.lost);
+  EXPECT_TRUE(results_[0].execution.output.starts_with("an agent of Dkron 4 cannot be asked"));
 }
 
 TEST_F(RemoteRunsTest, what_a_node_without_a_journal_cannot_do_ends_the_run_and_says_so) {
