@@ -11,7 +11,7 @@ dkron_library(agent
     dkron_notify dkron_processor dkron_raft dkron_recover dkron_runner dkron_state dkron_telemetry)
 target_compile_definitions(dkron_agent PRIVATE DKRON_VERSION="${PROJECT_VERSION}")
 dkron_test(leader SOURCES run_waiters_test.cpp DEPS dkron_leader)
-dkron_test(agent SOURCES addresses_test.cpp forwarding_control_test.cpp
+dkron_test(agent SOURCES addresses_test.cpp consistent_reads_test.cpp forwarding_control_test.cpp
   founder_test.cpp group_keeper_test.cpp hand_over_test.cpp ignored_plugins_test.cpp leaderless_test.cpp led_periods_test.cpp left_behind_watch_test.cpp meeting_test.cpp outdated_test.cpp own_runs_test.cpp peer_table_test.cpp processing_test.cpp
   remote_runs_test.cpp run_recall_test.cpp survivors_test.cpp
   DEPS dkron_agent dkron_memory_store)

@@ -3,6 +3,7 @@
 import http.server
 import os
 import shutil
+import signal
 import ssl
 import subprocess
 import threading
@@ -135,6 +136,27 @@ class Tls(ClusterTest):
         self.assertIn("is not lost", run_dkron(*apply).stderr)
         tried = run_dkron(*apply, "--config", str(settings))
         self.assertEqual(tried.returncode, 0, tried.stderr)
+
+    def test_a_server_fetches_a_snapshot_from_those_who_took_another_authority_without_a_restart(self):
+        cluster = self.cluster(servers=3, arguments=["--disable-http-tls"])
+        old, new = (Authority(cluster.directory / name, name) for name in ("old", "new"))
+        for node in cluster.servers:
+            self.secure(node, old)
+            new.issue(node.name, node.ip)
+        start_together(cluster.servers)
+        leader, (away, other) = cluster.wait_leader(), cluster.followers()
+        eventually(lambda: sum(p["voter"] for p in leader.get("/v1/peers")["servers"]) == 3, "three voters")
+        self.assertEqual(away.stop(), 0)
+        shutil.copytree(new.directory, old.directory, dirs_exist_ok=True)
+        for node in (leader, other):
+            node.signal(signal.SIGHUP)
+        for i in range(300):  # More bytes than the log keeps.
+            leader.set_job(f"job{i}", metadata={"ballast": "x" * 200_000})
+        away.start()
+        away.wait_log("the state was replaced by that of a snapshot")
+        away.set_job("everywhere")
+        away.run("everywhere", wait=False)
+        self.assertEqual([e["success"] for e in away.wait_finished("everywhere", 3)], [True] * 3)
 
     def test_the_api_speaks_https_and_takes_new_certificates_without_a_restart(self):
         cluster = self.cluster(servers=1)
