@@ -1,5 +1,6 @@
 // What becomes of calls when something is wrong: with the peer, the connection, the request; and
 // what callers see that are not ours.
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/grpcpp.h>
 #include <sys/socket.h>
@@ -494,6 +495,44 @@ TEST_F(RpcFailure, falls_back_to_the_older_services_and_remembers_them) {
   ASSERT_FALSE(deleted);
   EXPECT_EQ(deleted.error().code, ErrorCode::Unsupported);
   EXPECT_EQ(deleted.error().message, "the leader does not support deleting executions");
+  near_.run([&] {
+    runs_.clear();
+    client_.reset();
+  });
+}
+
+// Answers every call with bytes that are no message, and does not end it.
+class Babbler final : public grpc::CallbackGenericService {
+  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext*) override {
+    class Reactor final : public grpc::ServerGenericBidiReactor {
+     public:
+      Reactor() { StartWrite(&bytes_); }
+      void OnCancel() override { Finish(grpc::Status::CANCELLED); }
+      void OnDone() override { delete this; }
+
+     private:
+      grpc::Slice slice_{std::string(64, '\xff')};
+      grpc::ByteBuffer bytes_{&slice_, 1};
+    };
+    return new Reactor;
+  }
+};
+
+TEST_F(RpcFailure, an_agent_that_answers_nonsense_may_have_begun_the_run) {
+  Babbler agent;
+  grpc::ServerBuilder builder;
+  int port = 0;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  builder.RegisterCallbackGenericService(&agent);
+  const auto server = builder.BuildAndStart();
+  Answer<Result<void>> end;
+  near_.run([&] {
+    runs_.push_back(client_->run(
+        "127.0.0.1:" + std::to_string(port), RunRequest(),
+        {[](const model::Execution&) { ADD_FAILURE() << "a message"; }, end.callback()}));
+  });
+  const auto ended = end.wait();
+  EXPECT_EQ(ended ? ErrorCode::Ok : ended.error().code, ErrorCode::OutcomeUnknown);
   near_.run([&] {
     runs_.clear();
     client_.reset();
