@@ -26,10 +26,6 @@
 namespace dkron::agent {
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 Result<void> check(const config::Config& config) {
   if (config.profile != "lan" && config.profile != "wan" && config.profile != "local") {
     return invalid("agent: Can not setup serf, unknown profile: " + config.profile);

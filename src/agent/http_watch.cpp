@@ -77,7 +77,7 @@ void HttpWatch::on_answered(const api::Answered& answered) {
   if (answered.route.empty()) return;  // Anybody can ask for anything.
   const Series& series = series_of(answered);
   series.requests.add();
-  series.duration.observe(std::chrono::duration<double>(answered.length).count());
+  series.duration.observe(to_seconds(answered.length));
   if (traces_ != nullptr && is_traced(answered.route)) traces_->add(to_span(answered));
 }
 

@@ -11,10 +11,6 @@ const std::vector<double> kLagBounds = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25,
                                         0.5,   1,    2.5,   5,    10,  60};
 const std::vector<double> kDurationBounds = {0.01, 0.1, 1, 10, 60, 600, 3600, 86400};
 
-double to_seconds(Duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 using Role = raft::Status::Role;
 
 std::string state_name(Role role) {

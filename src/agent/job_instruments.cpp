@@ -13,10 +13,6 @@ namespace {
 using telemetry::Series;
 using Kind = telemetry::Reading::Kind;
 
-double to_seconds(Duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 }  // namespace
 
 JobInstruments::JobInstruments(telemetry::Metrics& metrics) {

@@ -103,7 +103,7 @@ void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
 
 void SnapshotSchedule::refresh_metrics() const {
   const Duration age = services_.clock.wall() - newest_at_;
-  age_.set(newest_at_.is_zero() ? -1 : std::chrono::duration<double>(age).count());
+  age_.set(newest_at_.is_zero() ? -1 : to_seconds(age));
 }
 
 }  // namespace dkron::agent

@@ -14,18 +14,11 @@ namespace {
 
 constexpr std::size_t kJobLimit = 10'000;  // Of one answer.
 
-void append_text(std::string* out, std::string_view name, std::string_view value) {
-  *out += out->back() == '{' ? "\"" : ",\"";
-  *out += name;
-  *out += "\":";
-  model::append_json_string(out, value);
-}
-
 void append_node(std::string* out, const model::Job& job) {
   *out += out->back() == '[' ? "{" : ",{";
-  append_text(out, "name", job.name);
-  append_text(out, "displayname", job.displayname);
-  append_text(out, "parent_job", job.parent_job);
+  model::append_json_member(out, "name", job.name);
+  model::append_json_member(out, "displayname", job.displayname);
+  model::append_json_member(out, "parent_job", job.parent_job);
   if (!job.parents.empty()) {
     *out += ",\"parents\":[";
     for (const std::string& parent : job.parents) {
@@ -33,10 +26,11 @@ void append_node(std::string* out, const model::Job& job) {
       model::append_json_string(out, parent);
     }
     *out += ']';
-    append_text(out, "parents_needed", job.parents_needed.empty() ? "all" : job.parents_needed);
+    model::append_json_member(out, "parents_needed",
+                              job.parents_needed.empty() ? "all" : job.parents_needed);
   }
-  append_text(out, "on_parent", job.on_parent.empty() ? "success" : job.on_parent);
-  append_text(out, "status", job.status);
+  model::append_json_member(out, "on_parent", job.on_parent.empty() ? "success" : job.on_parent);
+  model::append_json_member(out, "status", job.status);
   *out += job.disabled ? ",\"disabled\":true}" : ",\"disabled\":false}";
 }
 

@@ -51,13 +51,6 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
   }
 }
 
-void append_text(std::string* out, std::string_view name, std::string_view value) {
-  *out += ",\"";
-  *out += name;
-  *out += "\":";
-  model::append_json_string(out, value);
-}
-
 void append_group(std::string* out, std::string_view name, std::int64_t group) {
   *out += ",\"";
   *out += name;
@@ -66,14 +59,15 @@ void append_group(std::string* out, std::string_view name, std::int64_t group) {
 
 void append_row(std::string* out, const LedgerRow& row) {
   *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
-  append_text(out, "until", format_rfc3339(model::get_time(row.last())));
+  model::append_json_member(out, "until", format_rfc3339(model::get_time(row.last())));
   *out += ",\"count\":" + std::to_string(row.count());
   if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
-  append_text(out, "outcome", outcome_name(row.outcome()));
-  append_text(out, "reason", state::reason_name(row.reason()));
+  model::append_json_member(out, "outcome", outcome_name(row.outcome()));
+  model::append_json_member(out, "reason", state::reason_name(row.reason()));
   append_group(out, "group", row.group());
   append_group(out, "blocked_by", row.blocked_by());
-  if (!row.blocked_by_job().empty()) append_text(out, "blocked_by_job", row.blocked_by_job());
+  if (!row.blocked_by_job().empty())
+    model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
   *out += '}';
 }
 
@@ -182,9 +176,10 @@ void Api::add_ledger_routes() {
       }
       if (*row && !is_instant_of(**row, at, *job)) row->reset();
       std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
-      append_text(&body, "outcome", *row ? outcome_name((*row)->outcome()) : "none");
-      append_text(&body, "reason", *row ? state::reason_name((*row)->reason()) : "");
-      append_text(&body, "text", *row ? explain(**row) : explain_unrecorded(at, *job, now));
+      model::append_json_member(&body, "outcome", *row ? outcome_name((*row)->outcome()) : "none");
+      model::append_json_member(&body, "reason", *row ? state::reason_name((*row)->reason()) : "");
+      model::append_json_member(&body, "text",
+                                *row ? explain(**row) : explain_unrecorded(at, *job, now));
       if (*row) {
         body += ",\"row\":";
         append_row(&body, **row);

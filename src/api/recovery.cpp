@@ -11,13 +11,6 @@
 namespace dkron::api {
 namespace {
 
-void append_text(std::string* body, std::string_view name, std::string_view value) {
-  if (body->back() != '{') *body += ',';
-  model::append_json_string(body, name);
-  *body += ':';
-  model::append_json_string(body, value);
-}
-
 template <class Names>
 void append_names(std::string* body, std::string_view name, const Names& names) {
   *body += ",\"" + std::string(name) + "\":[";
@@ -30,11 +23,11 @@ void append_names(std::string* body, std::string_view name, const Names& names) 
 
 void append_recovery(std::string* body, const store::Recovery& recovery) {
   *body += '{';
-  append_text(body, "at", format_rfc3339(model::get_time(recovery.at())));
-  append_text(body, "way", recovery.way());
-  append_text(body, "by", recovery.by());
-  append_text(body, "node", recovery.node());
-  append_text(body, "epoch", std::to_string(recovery.epoch()));
+  model::append_json_member(body, "at", format_rfc3339(model::get_time(recovery.at())));
+  model::append_json_member(body, "way", recovery.way());
+  model::append_json_member(body, "by", recovery.by());
+  model::append_json_member(body, "node", recovery.node());
+  model::append_json_member(body, "epoch", std::to_string(recovery.epoch()));
   const std::pair<const char*, std::uint64_t> numbers[] = {
       {"last_term", recovery.last_term()},
       {"last_index", recovery.last_index()},
@@ -45,7 +38,7 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
   }
   append_names(body, "old_voters", recovery.old_voters());
   append_names(body, "new_voters", recovery.new_voters());
-  append_text(body, "text", state::describe(recovery));
+  model::append_json_member(body, "text", state::describe(recovery));
   *body += '}';
 }
 

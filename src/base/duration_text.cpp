@@ -70,7 +70,7 @@ std::string fraction_text(std::uint64_t value, int digits) {
 }  // namespace
 
 Result<Duration> parse_duration(std::string_view text) {
-  const auto invalid = [&] {
+  const auto malformed = [&] {
     return fail(ErrorCode::InvalidArgument, "time: invalid duration " + go::quote_for_time(text));
   };
   std::string_view s = text;
@@ -80,14 +80,14 @@ Result<Duration> parse_duration(std::string_view text) {
     s.remove_prefix(1);
   }
   if (s == "0") return Duration(0);
-  if (s.empty()) return invalid();
+  if (s.empty()) return malformed();
 
   std::uint64_t total = 0;
   while (!s.empty()) {
-    if (s.front() != '.' && !is_digit(s.front())) return invalid();
+    if (s.front() != '.' && !is_digit(s.front())) return malformed();
     const std::size_t before = s.size();
     std::uint64_t value = 0;
-    if (!take_integer(&s, &value)) return invalid();
+    if (!take_integer(&s, &value)) return malformed();
     const bool has_integer = s.size() != before;
     std::uint64_t fraction = 0;
     double scale = 1;
@@ -98,7 +98,7 @@ Result<Duration> parse_duration(std::string_view text) {
       take_fraction(&s, &fraction, &scale);
       has_fraction = s.size() != at;
     }
-    if (!has_integer && !has_fraction) return invalid();
+    if (!has_integer && !has_fraction) return malformed();
 
     std::size_t length = 0;
     while (length < s.size() && s[length] != '.' && !is_digit(s[length])) ++length;
@@ -113,18 +113,18 @@ Result<Duration> parse_duration(std::string_view text) {
       return fail(ErrorCode::InvalidArgument, "time: unknown unit " + go::quote_for_time(unit) +
                                                   " in duration " + go::quote_for_time(text));
     }
-    if (value > kLimit / nanos) return invalid();
+    if (value > kLimit / nanos) return malformed();
     value *= nanos;
     if (fraction > 0) {
       value += static_cast<std::uint64_t>(static_cast<double>(fraction) *
                                           (static_cast<double>(nanos) / scale));
-      if (value > kLimit) return invalid();
+      if (value > kLimit) return malformed();
     }
     total += value;
-    if (total > kLimit) return invalid();
+    if (total > kLimit) return malformed();
   }
   if (negative) return Duration(static_cast<std::int64_t>(0 - total));
-  if (total > kLimit - 1) return invalid();
+  if (total > kLimit - 1) return malformed();
   return Duration(static_cast<std::int64_t>(total));
 }
 

@@ -47,6 +47,9 @@ inline tl::unexpected<Error> fail(ErrorCode code, std::string message) {
 inline tl::unexpected<Error> fail(Error error) {
   return tl::unexpected<Error>(std::move(error));
 }
+inline tl::unexpected<Error> invalid(std::string message) {
+  return fail(ErrorCode::InvalidArgument, std::move(message));
+}
 
 // An Io error "<what>: <strerror(errno_value)>"; ENOSPC and EDQUOT become Unavailable.
 tl::unexpected<Error> fail_errno(std::string_view what, int errno_value);

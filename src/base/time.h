@@ -25,6 +25,10 @@ using std::chrono::minutes;
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
+constexpr double to_seconds(Duration duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+
 class Instant {
  public:
   static constexpr std::int64_t kZeroSeconds = -62135596800;  // 0001-01-01T00:00:00Z

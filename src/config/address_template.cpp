@@ -22,10 +22,6 @@ constexpr std::int64_t kMostAdded = std::int64_t{1} << 32;
 
 using Words = std::vector<std::string>;  // A function's name and its arguments.
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 std::vector<std::string> split(std::string_view text, char separator) {
   std::vector<std::string> parts;
   for (;;) {

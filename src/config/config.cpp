@@ -9,10 +9,6 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 const Option* find_option(std::string_view name) {
   for (const Option& option : agent_options()) {
     if (option.name == name) return &option;

@@ -10,10 +10,6 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 // What the three libraries' trees have in common. Their parsers bound the depth (500, 256 and 32).
 struct Tree {
   enum class Kind { Scalar, List, Map };

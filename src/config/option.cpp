@@ -8,8 +8,8 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> invalid(std::string_view function, std::string_view text,
-                              std::string_view why) {
+tl::unexpected<Error> parse_error(std::string_view function, std::string_view text,
+                                  std::string_view why) {
   return fail(ErrorCode::InvalidArgument,
               std::string(function) + ": parsing " + go::quote(text) + ": " + std::string(why));
 }
@@ -19,9 +19,10 @@ Result<Number> parse_number(std::string_view function, std::string_view text) {
   const std::string_view digits = !text.empty() && text[0] == '+' ? text.substr(1) : text;
   Number value = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (error == std::errc::result_out_of_range) return invalid(function, text, "value out of range");
+  if (error == std::errc::result_out_of_range)
+    return parse_error(function, text, "value out of range");
   if (error != std::errc() || end != digits.data() + digits.size()) {
-    return invalid(function, text, "invalid syntax");
+    return parse_error(function, text, "invalid syntax");
   }
   return value;
 }

@@ -24,10 +24,6 @@ struct Schedule::Impl {
 
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 // The fields that a calendar descriptor stands for; empty for anything else.
 std::string_view fields_of_descriptor(std::string_view descriptor) {
   if (descriptor == "@yearly" || descriptor == "@annually") return "0 0 0 1 1 *";

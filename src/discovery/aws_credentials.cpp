@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/go_text.h"
 #include "discovery/json_fields.h"
+#include "discovery/lines.h"
 #include "net/http_url.h"
 
 namespace dkron::discovery {
@@ -132,13 +133,6 @@ Found from_instance(CloudSession* session) {
   }
   const std::string role = net::encode_segment(roles->substr(0, roles->find('\n')));
   return from_answer(*session, ask_instance(session, kRoles + role, *token));
-}
-
-std::string_view take_line(std::string_view* rest) {
-  const std::size_t end = std::min(rest->size(), rest->find('\n'));
-  const std::string_view line = rest->substr(0, end);
-  rest->remove_prefix(std::min(rest->size(), end + 1));
-  return go::trim_space(line);
 }
 
 bool is_this_machine(const std::string& host) {

@@ -4,6 +4,7 @@
 
 #include "base/go_text.h"
 #include "discovery/discovery.h"
+#include "discovery/lines.h"
 #include "discovery/names.h"
 #include "process/capture.h"
 
@@ -15,13 +16,6 @@ constexpr std::size_t kShownLimit = 200;  // Of what the command said, in an err
 
 tl::unexpected<Error> failed(ErrorCode code, const std::string& text) {
   return fail(code, "discover-exec: " + text);
-}
-
-std::string_view take_line(std::string_view* rest) {
-  const std::size_t end = std::min(rest->size(), rest->find('\n'));
-  const std::string_view line = rest->substr(0, end);
-  rest->remove_prefix(std::min(rest->size(), end + 1));
-  return go::trim_space(line);
 }
 
 // The first line that says something; "" when there is none.

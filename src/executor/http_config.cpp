@@ -18,10 +18,6 @@ constexpr std::int64_t kTimeoutLimitSeconds = 10L * 366 * 24 * 3600;
 constexpr std::int64_t kDefaultTimeoutSeconds = 30;
 constexpr std::size_t kPemLimitBytes = std::size_t{4} << 20;
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }

@@ -18,10 +18,6 @@ namespace json = boost::json;
 
 constexpr std::size_t kKeptValueBytes = 4096;
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 // A value that does not parse counts as false, for the keys that Dkron has.
 bool is_on(const Config& config, std::string_view key) {
   return go::parse_bool(find_value(config, key)).value_or(false);

@@ -35,10 +35,6 @@ double raw_distance(const CoordinateRecord& a, const CoordinateRecord& b) {
   return magnitude(difference(a.vector, b.vector)) + a.height + b.height;
 }
 
-double seconds_of(Duration duration) {
-  return std::chrono::duration<double>(duration).count();
-}
-
 }  // namespace
 
 CoordinateClient::CoordinateClient(Random& random) : random_(random) {}
@@ -67,7 +63,7 @@ Result<> CoordinateClient::update(std::string_view node, const CoordinateRecord&
     return fail(ErrorCode::InvalidArgument,
                 "round trip of " + format_duration(round_trip) + " is no measurement");
   }
-  const double measured = filtered(node, seconds_of(round_trip));
+  const double measured = filtered(node, to_seconds(round_trip));
   approach(other, measured);
   adjust(other, measured);
   gravitate();
@@ -96,7 +92,7 @@ double CoordinateClient::filtered(std::string_view node, double round_trip) {
 }
 
 void CoordinateClient::approach(const CoordinateRecord& other, double round_trip) {
-  const double expected = seconds_of(distance(coordinate_, other));
+  const double expected = to_seconds(distance(coordinate_, other));
   round_trip = std::max(round_trip, kZero);
   const double wrongness = std::abs(expected - round_trip) / round_trip;
   const double total_error = std::max(coordinate_.error + other.error, kZero);
@@ -116,7 +112,7 @@ void CoordinateClient::adjust(const CoordinateRecord& other, double round_trip) 
 // Keeps the whole cloud of nodes from drifting away from the origin.
 void CoordinateClient::gravitate() {
   const CoordinateRecord origin = start();
-  const double pull = seconds_of(distance(origin, coordinate_)) / kGravityRadius;
+  const double pull = to_seconds(distance(origin, coordinate_)) / kGravityRadius;
   apply_force(-pull * pull, origin);
 }
 

@@ -155,4 +155,8 @@ using StreamMessage = std::variant<PushPull, Ping, Ack, User, RemoteError>;
 
 std::string encode_stream(const StreamMessage& message);
 
+inline bool has_type(std::string_view bytes, MessageType type) {
+  return !bytes.empty() && static_cast<std::uint8_t>(bytes[0]) == static_cast<std::uint8_t>(type);
+}
+
 }  // namespace dkron::gossip

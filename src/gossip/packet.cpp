@@ -14,10 +14,6 @@ namespace {
 
 constexpr std::size_t kCrcBytes = 5;
 
-bool has_type(std::string_view bytes, MessageType type) {
-  return !bytes.empty() && static_cast<std::uint8_t>(bytes[0]) == static_cast<std::uint8_t>(type);
-}
-
 std::uint32_t crc32(std::string_view bytes) {
   boost::crc_32_type crc;
   crc.process_bytes(bytes.data(), bytes.size());

@@ -9,9 +9,6 @@
 namespace dkron::gossip {
 namespace {
 
-constexpr MemberStatus kAlive = MemberStatus::Alive;
-constexpr MemberStatus kGone = MemberStatus::None;  // Not a member.
-
 TEST(SerfConflict, a_member_of_another_cluster_is_refused_and_both_sides_know_why) {
   TestCluster cluster;
   cluster.set_adjust([](Serf::Options& options) {

@@ -4,16 +4,9 @@
 #include "gossip/serf_types.h"
 
 namespace dkron::gossip {
-namespace {
-
-std::string begin(SerfType type) {
-  return std::string(1, static_cast<char>(type));
-}
-
-}  // namespace
 
 std::string encode(const LeaveIntent& message) {
-  std::string bytes = begin(SerfType::Leave);
+  std::string bytes = type_byte(SerfType::Leave);
   FieldWriter out(bytes, 3);
   out.number("LTime", message.time);
   out.raw("Node", message.node);
@@ -22,7 +15,7 @@ std::string encode(const LeaveIntent& message) {
 }
 
 std::string encode(const JoinIntent& message) {
-  std::string bytes = begin(SerfType::Join);
+  std::string bytes = type_byte(SerfType::Join);
   FieldWriter out(bytes, 2);
   out.number("LTime", message.time);
   out.raw("Node", message.node);
@@ -30,7 +23,7 @@ std::string encode(const JoinIntent& message) {
 }
 
 std::string encode(const UserEvent& message) {
-  std::string bytes = begin(SerfType::UserEvent);
+  std::string bytes = type_byte(SerfType::UserEvent);
   FieldWriter out(bytes, 4);
   out.boolean("CC", message.may_coalesce);
   out.number("LTime", message.time);
@@ -40,7 +33,7 @@ std::string encode(const UserEvent& message) {
 }
 
 std::string encode(const Query& message) {
-  std::string bytes = begin(SerfType::Query);
+  std::string bytes = type_byte(SerfType::Query);
   FieldWriter out(bytes, 11);
   out.raw_or_nil("Addr", message.ip.wire());
   MsgpackWriter& filters = out.at("Filters");
@@ -63,7 +56,7 @@ std::string encode(const Query& message) {
 }
 
 std::string encode(const QueryResponse& message) {
-  std::string bytes = begin(SerfType::QueryResponse);
+  std::string bytes = type_byte(SerfType::QueryResponse);
   FieldWriter out(bytes, 5);
   out.number("Flags", message.flags);
   out.raw("From", message.from);
@@ -74,7 +67,7 @@ std::string encode(const QueryResponse& message) {
 }
 
 std::string encode(const Relay& message) {
-  std::string bytes = begin(SerfType::Relay);
+  std::string bytes = type_byte(SerfType::Relay);
   FieldWriter out(bytes, 2);
   out.at("DestAddr");
   FieldWriter address(bytes, 3);

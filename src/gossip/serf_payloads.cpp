@@ -13,10 +13,6 @@ constexpr char kTagFilter = 1;
 constexpr char kTagsMark = '\xff';
 constexpr char kCoordinateVersion = 1;
 
-std::string begin(SerfType type) {
-  return std::string(1, static_cast<char>(type));
-}
-
 void read_names(MsgpackReader& in, std::vector<std::string>& names) {
   names.clear();
   const std::size_t count = in.list();
@@ -83,7 +79,7 @@ Result<QueryFilter> decode_query_filter(std::string_view bytes) {
 // --- Name conflicts --------------------------------------------------------------------------
 
 std::string encode_conflict_response(const std::optional<ConflictResponse>& response) {
-  std::string bytes = begin(SerfType::ConflictResponse);
+  std::string bytes = type_byte(SerfType::ConflictResponse);
   if (!response) {
     MsgpackWriter(bytes).nil();
     return bytes;
@@ -135,7 +131,7 @@ Result<std::optional<ConflictResponse>> decode_conflict_response(std::string_vie
 // --- Keys ------------------------------------------------------------------------------------
 
 std::string encode(const KeyRequest& request) {
-  std::string bytes = begin(SerfType::KeyRequest);
+  std::string bytes = type_byte(SerfType::KeyRequest);
   FieldWriter(bytes, 1).raw("Key", request.key);
   return bytes;
 }
@@ -152,7 +148,7 @@ Result<KeyRequest> decode_key_request(std::string_view bytes) {
 }
 
 std::string encode(const KeyResponse& response) {
-  std::string bytes = begin(SerfType::KeyResponse);
+  std::string bytes = type_byte(SerfType::KeyResponse);
   FieldWriter out(bytes, 4);
   MsgpackWriter& keys = out.at("Keys");
   if (response.keys.empty()) {

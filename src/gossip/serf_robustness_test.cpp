@@ -10,9 +10,6 @@
 namespace dkron::gossip {
 namespace {
 
-constexpr MemberStatus kAlive = MemberStatus::Alive;
-constexpr MemberStatus kGone = MemberStatus::None;  // Not a member.
-
 TEST(SerfRobustness, coordinates_estimate_round_trips) {
   TestCluster cluster;
   cluster.network().set_delay(milliseconds(20), Duration{0});

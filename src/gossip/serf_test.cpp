@@ -8,11 +8,9 @@
 namespace dkron::gossip {
 namespace {
 
-constexpr MemberStatus kAlive = MemberStatus::Alive;
 constexpr MemberStatus kLeaving = MemberStatus::Leaving;
 constexpr MemberStatus kLeft = MemberStatus::Left;
 constexpr MemberStatus kFailed = MemberStatus::Failed;
-constexpr MemberStatus kGone = MemberStatus::None;  // Not a member.
 
 TEST(Serf, joining_makes_both_sides_know_each_other) {
   TestCluster cluster;

@@ -9,10 +9,6 @@ namespace {
 constexpr std::size_t kSealedHeadBytes = 5;
 constexpr std::size_t kMaxHeadBytes = 2 + kMaxLabelBytes + kSealedHeadBytes;
 
-bool has_type(std::string_view bytes, MessageType type) {
-  return !bytes.empty() && static_cast<std::uint8_t>(bytes[0]) == static_cast<std::uint8_t>(type);
-}
-
 std::string sealed_head(std::size_t size) {
   std::string head(1, static_cast<char>(MessageType::Encrypt));
   for (int shift = 24; shift >= 0; shift -= 8) head.push_back(static_cast<char>(size >> shift));

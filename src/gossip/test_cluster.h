@@ -107,4 +107,7 @@ class TestCluster {
   std::map<std::string, std::unique_ptr<TestNode>> nodes_;
 };
 
+constexpr MemberStatus kAlive = MemberStatus::Alive;
+constexpr MemberStatus kGone = MemberStatus::None;  // Not a member.
+
 }  // namespace dkron::gossip

@@ -7,10 +7,6 @@
 namespace dkron::model {
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 template <class Texts, class ToText>
 std::string join(const Texts& texts, ToText to_text) {
   std::string all;

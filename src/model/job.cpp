@@ -11,10 +11,6 @@
 namespace dkron::model {
 namespace {
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 Result<void> validate_tags(const Job& job) {
   if (!job.tags) return {};
   for (const auto& [key, value] : *job.tags) {

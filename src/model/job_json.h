@@ -32,6 +32,8 @@ Result<std::vector<Job>> parse_jobs(std::string_view json, bool take_computed);
 inline constexpr std::size_t kJsonDepthLimit = 1'000;
 
 void append_json_string(std::string* out, std::string_view text);
+// "name":"text" at the end of an object that is open, behind a comma unless it is the first.
+void append_json_member(std::string* out, std::string_view name, std::string_view text);
 void append_job(std::string* out, const Job& job);
 
 // Times are shown with the zone's offset; the zero time always as 0001-01-01T00:00:00Z.

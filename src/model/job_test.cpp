@@ -8,14 +8,11 @@
 #include "base/random.h"
 #include "model/job_json.h"
 #include "model/rows.h"
+#include "model/test_support.h"
 #include "model/unicode.h"
 
 namespace dkron::model {
 namespace {
-
-Instant time(std::string_view text) {
-  return *parse_rfc3339(text);
-}
 
 Job good() {
   Job job;
@@ -396,12 +393,6 @@ Job random_job(Random& random) {
   job.revision = random.next();
   job.schedule_revision = random.next();
   return job;
-}
-
-std::string json_of(const Job& job) {
-  std::string out;
-  append_job(&out, job);
-  return out;
 }
 
 TEST(RoundTrip, rows_and_json_give_the_same_job_back) {

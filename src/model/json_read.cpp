@@ -16,10 +16,6 @@ namespace json = boost::json;
 
 constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 // Malformed bytes become U+FFFD, since rows and answers hold valid UTF-8 only.
 std::string utf8(std::string_view text) {
   return to_valid_utf8(text);

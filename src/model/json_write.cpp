@@ -415,4 +415,11 @@ std::string pretty(std::string_view json) {
   return out;
 }
 
+void append_json_member(std::string* out, std::string_view name, std::string_view text) {
+  if (!out->ends_with('{')) *out += ',';
+  append_json_string(out, name);
+  *out += ':';
+  append_json_string(out, text);
+}
+
 }  // namespace dkron::model

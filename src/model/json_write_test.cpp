@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "model/job_json.h"
+#include "model/test_support.h"
 
 namespace dkron::model {
 namespace {
@@ -9,10 +10,6 @@ std::string json_text(std::string_view text) {
   std::string out;
   append_json_string(&out, text);
   return out;
-}
-
-Instant time(std::string_view text) {
-  return *parse_rfc3339(text);
 }
 
 TEST(JsonWrite, escapes_what_the_original_escapes) {

@@ -10,10 +10,6 @@ namespace {
 constexpr News kWords[] = {News::Success, News::Failure, News::Recovery,
                            News::Missed,  News::Late,    News::TooLong};
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 bool names(const Job& job, News news) {
   return std::find(job.notify_on.begin(), job.notify_on.end(), to_string(news)) !=
          job.notify_on.end();

@@ -12,10 +12,6 @@ namespace {
 
 constexpr std::int32_t kLastExitCode = 255;
 
-tl::unexpected<Error> invalid(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 struct ExitCodes {
   std::int32_t first = 0;
   std::int32_t last = 0;

@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "model/job_json.h"
+#include "model/test_support.h"
 #include "types/v1/dkron.pb.h"
 
 namespace dkron::model {
@@ -35,12 +36,6 @@ std::string bytes_of(const google::protobuf::Message& message) {
     message.SerializeToCodedStream(&coded);
   }
   return bytes;
-}
-
-std::string json_of(const Job& job) {
-  std::string json;
-  append_job(&json, job);
-  return json;
 }
 
 template <class Message>

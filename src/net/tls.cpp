@@ -22,7 +22,7 @@ std::string last_cause() {
   return reason == nullptr ? "not a PEM file of the expected kind" : reason;
 }
 
-tl::unexpected<Error> invalid(const Path& file, const std::string& cause) {
+tl::unexpected<Error> unusable_file(const Path& file, const std::string& cause) {
   return fail(ErrorCode::InvalidArgument, "tls: " + file.string() + ": " + cause);
 }
 
@@ -47,9 +47,10 @@ Result<void> use_certificate(SSL_CTX* context, const Path& file, const std::stri
   const Bio bio = bio_of(text);
   const Certificate own = next_certificate(bio.get());
   if (own == nullptr || ::SSL_CTX_use_certificate(context, own.get()) != 1)
-    return invalid(file, last_cause());
+    return unusable_file(file, last_cause());
   while (const Certificate issuer = next_certificate(bio.get())) {
-    if (::SSL_CTX_add1_chain_cert(context, issuer.get()) != 1) return invalid(file, last_cause());
+    if (::SSL_CTX_add1_chain_cert(context, issuer.get()) != 1)
+      return unusable_file(file, last_cause());
   }
   ::ERR_clear_error();  // The end of the file.
   return {};
@@ -64,10 +65,10 @@ Result<void> use_key(SSL_CTX* context, const Path& file, const std::string& text
   const Bio bio = bio_of(text);
   const std::unique_ptr<EVP_PKEY, decltype(&::EVP_PKEY_free)> key(
       ::PEM_read_bio_PrivateKey(bio.get(), nullptr, &no_password, nullptr), &::EVP_PKEY_free);
-  if (key == nullptr) return invalid(file, last_cause());
+  if (key == nullptr) return unusable_file(file, last_cause());
   if (::SSL_CTX_use_PrivateKey(context, key.get()) != 1 ||
       ::SSL_CTX_check_private_key(context) != 1)
-    return invalid(file, "is not the key of the certificate");
+    return unusable_file(file, "is not the key of the certificate");
   return {};
 }
 
@@ -79,7 +80,7 @@ Result<void> trust(SSL_CTX* context, const Path& file, const std::string& text) 
     ::X509_STORE_add_cert(::SSL_CTX_get_cert_store(context), certificate.get());
     ::SSL_CTX_add_client_CA(context, certificate.get());
   }
-  if (count == 0) return invalid(file, last_cause());
+  if (count == 0) return unusable_file(file, last_cause());
   ::ERR_clear_error();
   return {};
 }
@@ -93,7 +94,7 @@ Result<void> revoke(SSL_CTX* context, const Path& file, const std::string& text)
     ::X509_STORE_add_crl(store, list);
     ::X509_CRL_free(list);
   }
-  if (count == 0) return invalid(file, last_cause());
+  if (count == 0) return unusable_file(file, last_cause());
   ::ERR_clear_error();
   ::X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
   return {};

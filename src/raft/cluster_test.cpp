@@ -12,10 +12,6 @@ using testing::Cluster;
 using testing::TemporaryDirectory;
 using testing::TestNode;
 
-std::string why(const Result<void>& result) {
-  return result ? "ok" : result.error().message;
-}
-
 TEST(Outside, a_pristine_node_waits_and_says_so) {
   TemporaryDirectory directory;
   TestNode server(directory.path());

@@ -15,10 +15,6 @@ Core& core_of(struct raft_fsm* fsm) {
   return *static_cast<Core*>(fsm->data);
 }
 
-std::string_view bytes_of(const struct raft_buffer& buffer) {
-  return {static_cast<const char*>(buffer.base), buffer.len};
-}
-
 }  // namespace
 
 void Core::fill_fsm() {

@@ -15,10 +15,6 @@ using testing::Cluster;
 using testing::connect_to_port;
 using testing::TestNetwork;
 
-std::string why(const Result<void>& result) {
-  return result ? "ok" : result.error().message;
-}
-
 TEST(Dial, a_group_forms_although_many_dials_fail) {
   TestNetwork network;
   Cluster cluster(3, &network);

@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <uv.h>
 
+#include <string_view>
+
 extern "C" {
 #ifdef __clang__
 #pragma clang diagnostic push
@@ -33,3 +35,11 @@ void LegacyFireCompletedRequests(struct raft* r);
 
 // 0.15 can lose committed entries, 0.22.0 frees received entries twice.
 static_assert(RAFT_VERSION_NUMBER >= 2201, "libraft >= 0.22.1 is needed");
+
+namespace dkron::raft {
+
+inline std::string_view bytes_of(const struct raft_buffer& buffer) {
+  return {static_cast<const char*>(buffer.base), buffer.len};
+}
+
+}  // namespace dkron::raft

@@ -17,10 +17,6 @@
 namespace dkron::raft {
 namespace {
 
-std::string_view bytes_of(const struct raft_buffer& buffer) {
-  return {static_cast<const char*>(buffer.base), buffer.len};
-}
-
 Result<void> fill(struct raft_configuration* to, const std::vector<Server>& servers) {
   raft_configuration_init(to);
   for (const Server& server : servers) {

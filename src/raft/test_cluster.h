@@ -86,4 +86,8 @@ class Cluster {
   std::vector<Member> members_;
 };
 
+inline std::string why(const Result<void>& result) {
+  return result ? "ok" : result.error().message;
+}
+
 }  // namespace dkron::raft::testing

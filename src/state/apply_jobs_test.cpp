@@ -15,17 +15,6 @@ store::SetJobCommand set_command(const store::JobDefinition& definition) {
   return command;
 }
 
-// Applies what must be refused, and checks that it leaves nothing behind.
-template <class Message>
-raft::Outcome refused(Bench& bench, Kind kind, const Message& message) {
-  const auto before = bench.dump();
-  const auto outcome = bench.apply(kind, message);
-  EXPECT_NE(outcome.code, ErrorCode::Ok);
-  EXPECT_EQ(bench.dump(), before);
-  EXPECT_TRUE(bench.changes.empty());
-  return outcome;
-}
-
 TEST(ApplyJobs, a_new_job_gets_a_uid_that_is_never_used_again) {
   Bench bench;
   EXPECT_EQ(bench.set_job(job_named("a")), 1U);

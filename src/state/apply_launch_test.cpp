@@ -12,16 +12,6 @@ using testing_support::Bench;
 using testing_support::job_named;
 using testing_support::kStart;
 
-template <class Message>
-raft::Outcome refused(Bench& bench, Kind kind, const Message& message) {
-  const auto before = bench.dump();
-  const auto outcome = bench.apply(kind, message);
-  EXPECT_NE(outcome.code, ErrorCode::Ok);
-  EXPECT_EQ(bench.dump(), before);
-  EXPECT_TRUE(bench.changes.empty());
-  return outcome;
-}
-
 TEST(ApplyLaunch, opens_an_attempt_on_each_target_and_writes_the_ledger) {
   Bench bench;
   const auto uid = bench.set_job(job_named("a"));

@@ -193,4 +193,15 @@ inline store::JobDefinition job_named(const std::string& name, const std::string
   return definition;
 }
 
+// Applies what must be refused, and checks that it leaves nothing behind.
+template <class Message>
+raft::Outcome refused(Bench& bench, Kind kind, const Message& message) {
+  const auto before = bench.dump();
+  const auto outcome = bench.apply(kind, message);
+  EXPECT_NE(outcome.code, ErrorCode::Ok);
+  EXPECT_EQ(bench.dump(), before);
+  EXPECT_TRUE(bench.changes.empty());
+  return outcome;
+}
+
 }  // namespace dkron::state::testing_support

@@ -7,16 +7,14 @@
 namespace dkron::store {
 namespace {
 
-rocksdb::Slice slice(std::string_view bytes) {
-  return {bytes.data(), bytes.size()};
-}
 std::string_view view(const rocksdb::Slice& bytes) {
   return {bytes.data(), bytes.size()};
 }
 
 // Tells the iterator where to stop, so that it does not walk deleted rows behind the range.
 struct Bounded {
-  explicit Bounded(std::string_view to, const rocksdb::Snapshot* snapshot) : upper(slice(to)) {
+  explicit Bounded(std::string_view to, const rocksdb::Snapshot* snapshot)
+      : upper(rocksdb::Slice(to)) {
     options.iterate_upper_bound = &upper;
     options.snapshot = snapshot;
   }
@@ -38,7 +36,7 @@ Result<std::optional<std::string>> get_row(rocksdb::DB* db, const rocksdb::Snaps
   rocksdb::ReadOptions options;
   options.snapshot = snapshot;
   std::string value;
-  const auto status = db->Get(options, slice(key), &value);
+  const auto status = db->Get(options, rocksdb::Slice(key), &value);
   if (status.IsNotFound()) return std::nullopt;
   if (!status.ok()) return failure(status);
   return std::optional(std::move(value));
@@ -48,7 +46,7 @@ Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::
                        std::string_view to, const Reader::Visitor& visit) {
   const Bounded bounded(to, snapshot);
   const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
-  for (it->Seek(slice(from)); it->Valid() && view(it->key()) < to; it->Next()) {
+  for (it->Seek(rocksdb::Slice(from)); it->Valid() && view(it->key()) < to; it->Next()) {
     if (!visit(view(it->key()), view(it->value()))) return {};
   }
   if (!it->status().ok()) return failure(it->status());

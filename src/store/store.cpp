@@ -37,10 +37,6 @@ constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
 
-rocksdb::Slice slice(std::string_view bytes) {
-  return {bytes.data(), bytes.size()};
-}
-
 // The open database and the calls and snapshots that use it. A checkpoint takes its place only when
 // nobody does; whoever asks meanwhile is refused. Thread-safe.
 class Slot {
@@ -192,9 +188,9 @@ struct DatabaseBatch {
     rocksdb::WriteBatch batch;
     for (const auto& [key, value] : changes.changes()) {
       if (value) {
-        batch.Put(slice(key), slice(*value));
+        batch.Put(rocksdb::Slice(key), rocksdb::Slice(*value));
       } else {
-        batch.Delete(slice(key));
+        batch.Delete(rocksdb::Slice(key));
       }
     }
     return batch;

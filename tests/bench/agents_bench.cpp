@@ -27,10 +27,6 @@ constexpr double kQuietSeconds = 30;
 constexpr double kMeasureSeconds = 20;
 constexpr int kTickingJobs = 2000;
 
-double now_seconds() {
-  return static_cast<double>(system_clock().wall().unix_nanos()) / 1e9;
-}
-
 // The text behind `mark` up to the next quote, comma or brace.
 std::string field(const std::string& json, const std::string& mark) {
   const auto at = json.find(mark);

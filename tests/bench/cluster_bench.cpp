@@ -25,10 +25,6 @@ constexpr int kServers = 3;
 constexpr double kLeaderLimitSeconds = 30;
 constexpr std::uint64_t kCreateLimit = 60'000;
 
-double now_seconds() {
-  return static_cast<double>(system_clock().wall().unix_nanos()) / 1e9;
-}
-
 class Cluster {
  public:
   explicit Cluster(const std::string& binary) {

@@ -27,7 +27,7 @@ constexpr int kStartLimitMs = 120'000;
   std::exit(1);
 }
 
-double now_seconds() {
+double steady_seconds() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
@@ -139,9 +139,9 @@ void ServerProcess::revive() {
 
 double ServerProcess::restart() {
   stop();
-  const double before = now_seconds();
+  const double before = steady_seconds();
   start();
-  return now_seconds() - before;
+  return steady_seconds() - before;
 }
 
 double ServerProcess::resident_mb() const {
@@ -182,14 +182,14 @@ double raw_sync_rate(double seconds) {
   ::unlink(path.c_str());
   const std::vector<char> segment(8 * 1024 * 1024, 'x');
   if (::pwrite(fd, segment.data(), segment.size(), 0) < 0 || ::fsync(fd) != 0) die("cannot write");
-  const double before = now_seconds();
+  const double before = steady_seconds();
   int writes = 0;
-  while (now_seconds() - before < seconds) {
+  while (steady_seconds() - before < seconds) {
     if (::pwrite(fd, segment.data(), 4096, (writes % 2000) * 4096L) < 0 || ::fdatasync(fd) != 0)
       die("cannot write");
     ++writes;
   }
-  const double rate = writes / (now_seconds() - before);
+  const double rate = writes / (steady_seconds() - before);
   ::close(fd);
   return rate;
 }
@@ -202,7 +202,7 @@ double raw_spawn_rate(int count, int at_once) {
   };
   std::vector<Child> children;
   int started = 0;
-  const double before = now_seconds();
+  const double before = steady_seconds();
   while (started < count || !children.empty()) {
     while (started < count && static_cast<int>(children.size()) < at_once) {
       int pipe[2];
@@ -223,7 +223,7 @@ double raw_spawn_rate(int count, int at_once) {
       children.erase(children.begin() + static_cast<std::ptrdiff_t>(i));
     }
   }
-  return count / (now_seconds() - before);
+  return count / (steady_seconds() - before);
 }
 
 }  // namespace dkron::bench

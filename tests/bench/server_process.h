@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <string>
 #include <vector>
+#include "base/clock.h"
 
 namespace dkron::bench {
 
@@ -63,5 +64,10 @@ double raw_spawn_rate(int count, int at_once);
 // Durable writes of 4 KiB per second that the disk under the temporary directory takes, one at a
 // time: the limit of commits that nobody shares.
 double raw_sync_rate(double seconds);
+
+// Since 1970, as the times of executions.
+inline double now_seconds() {
+  return static_cast<double>(system_clock().wall().unix_nanos()) / 1e9;
+}
 
 }  // namespace dkron::bench
