@@ -26,7 +26,7 @@
 namespace dkron::agent {
 namespace {
 
-Result<void> check(const config::Config& config) {
+Result<void> check_config(const config::Config& config) {
   if (config.profile != "lan" && config.profile != "wan" && config.profile != "local") {
     return invalid("agent: Can not setup serf, unknown profile: " + config.profile);
   }
@@ -77,7 +77,7 @@ void expect_another(int) noexcept {
 Result<config::Loaded> load_checked(const config::Sources& sources) {
   auto loaded = config::load(sources);
   if (!loaded) return loaded;
-  if (auto checked = check(loaded->config); !checked) return fail(checked.error());
+  if (auto checked = check_config(loaded->config); !checked) return fail(checked.error());
   return loaded;
 }
 

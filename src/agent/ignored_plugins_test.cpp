@@ -8,7 +8,7 @@ namespace dkron::agent {
 namespace {
 
 TEST(IgnoredPlugins, are_executable_files_whose_work_is_not_part_of_this_program) {
-  testing_support::TemporaryDirectory directory;
+  dkron::testing_support::TemporaryDirectory directory;
   const auto put = [&](const char* name, unsigned mode) {
     ASSERT_TRUE(write_file(directory.path() / name, "x", mode));
   };

@@ -10,8 +10,8 @@
 namespace dkron::agent {
 namespace {
 
+using telemetry::Reading;
 using telemetry::Series;
-using Kind = telemetry::Reading::Kind;
 
 }  // namespace
 
@@ -70,13 +70,15 @@ void JobInstruments::measure() {
 
 std::vector<Series> JobInstruments::read() {
   measure();
-  Series cpu{Kind::Gauge, "dkron.job.cpu_usage", "CPU seconds of the processes of running jobs."};
-  Series bytes{Kind::Gauge, "dkron.job.mem_usage_bytes",
+  Series cpu{Reading::Kind::Gauge, "dkron.job.cpu_usage",
+             "CPU seconds of the processes of running jobs."};
+  Series bytes{Reading::Kind::Gauge, "dkron.job.mem_usage_bytes",
                "Resident memory of the processes of running jobs."};
-  Series length{Kind::Gauge, "dkron.job.execution_time_seconds",
+  Series length{Reading::Kind::Gauge, "dkron.job.execution_time_seconds",
                 "How long jobs have been running; 0 when they do not."};
-  Series done{Kind::Counter, "dkron.job.execution_done_count", "Ended processes of jobs."};
-  Series code{Kind::Gauge, "dkron.job.exit_code", "Exit code of the last process of jobs."};
+  Series done{Reading::Kind::Counter, "dkron.job.execution_done_count", "Ended processes of jobs."};
+  Series code{Reading::Kind::Gauge, "dkron.job.exit_code",
+              "Exit code of the last process of jobs."};
   const std::lock_guard lock(mutex_);
   for (const auto& [job, use] : uses_) {
     cpu.values.push_back({{{"job_name", job}}, use.cpu_seconds});

@@ -7,42 +7,42 @@
 namespace dkron::agent {
 namespace {
 
-Instant at(std::int64_t unix_seconds) {
+Instant unix_time(std::int64_t unix_seconds) {
   return Instant::from_unix(unix_seconds);
 }
 
 TEST(LedPeriods, a_later_start_knows_when_there_was_a_leader) {
-  const testing_support::TemporaryDirectory directory;
+  const dkron::testing_support::TemporaryDirectory directory;
   LedPeriods first;
   first.open(directory.path(), {});
-  EXPECT_FALSE(was_at_work(first.list(), at(100)));
-  first.begin(at(100));
-  first.begin(at(150));
-  EXPECT_TRUE(was_at_work(first.list(), at(100)));
-  EXPECT_TRUE(was_at_work(first.list(), at(9000)));
+  EXPECT_FALSE(was_at_work(first.list(), unix_time(100)));
+  first.begin(unix_time(100));
+  first.begin(unix_time(150));
+  EXPECT_TRUE(was_at_work(first.list(), unix_time(100)));
+  EXPECT_TRUE(was_at_work(first.list(), unix_time(9000)));
 
   // Killed; the last that it heard of was a change at 200.
   LedPeriods second;
-  second.open(directory.path(), at(200));
-  EXPECT_TRUE(was_at_work(second.list(), at(189)));
-  EXPECT_FALSE(was_at_work(second.list(), at(190)));
-  second.begin(at(300));
-  second.end(at(400));
-  EXPECT_FALSE(was_at_work(second.list(), at(250)));
-  EXPECT_TRUE(was_at_work(second.list(), at(389)));
-  EXPECT_FALSE(was_at_work(second.list(), at(390)));
+  second.open(directory.path(), unix_time(200));
+  EXPECT_TRUE(was_at_work(second.list(), unix_time(189)));
+  EXPECT_FALSE(was_at_work(second.list(), unix_time(190)));
+  second.begin(unix_time(300));
+  second.end(unix_time(400));
+  EXPECT_FALSE(was_at_work(second.list(), unix_time(250)));
+  EXPECT_TRUE(was_at_work(second.list(), unix_time(389)));
+  EXPECT_FALSE(was_at_work(second.list(), unix_time(390)));
 }
 
 TEST(LedPeriods, keeps_the_newest) {
-  const testing_support::TemporaryDirectory directory;
+  const dkron::testing_support::TemporaryDirectory directory;
   LedPeriods periods;
   periods.open(directory.path(), {});
   for (int i = 0; i < 40; ++i) {
-    periods.begin(at(100 + 20 * i));
-    periods.end(at(115 + 20 * i));
+    periods.begin(unix_time(100 + 20 * i));
+    periods.end(unix_time(115 + 20 * i));
   }
   EXPECT_EQ(periods.list().size(), LedPeriods::kMaxKept);
-  EXPECT_TRUE(was_at_work(periods.list(), at(880))) << "from 880 to 895";
+  EXPECT_TRUE(was_at_work(periods.list(), unix_time(880))) << "from 880 to 895";
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ std::optional<FoundServer> find_led(const std::vector<raft::Server>& servers,
   return foreign;
 }
 
-bool is_foreign(const FoundServer& server, std::uint64_t own_cluster) {
+bool is_of_another_cluster(const FoundServer& server, std::uint64_t own_cluster) {
   return server.standing.cluster_id != 0 && server.standing.cluster_id != own_cluster;
 }
 
@@ -119,7 +119,7 @@ Result<void> check_before_recovery(const Path& data, const std::string& node_nam
   own->recovery_epoch = 0;
   const auto led = find_led(recover::find_left_out(data, node_name), *own, tls);
   if (!led) return {};
-  if (is_foreign(*led, own->cluster_id))
+  if (is_of_another_cluster(*led, own->cluster_id))
     return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
   return fail(
       ErrorCode::Conflict,
@@ -141,7 +141,7 @@ Result<void> check_after_recovery(const Path& data, const rpc::Client::Options::
   own->last_index = log->last_index();
   const auto led = find_led(left_behind->servers, *own, tls);
   if (!led) return {};
-  if (is_foreign(*led, own->cluster_id))
+  if (is_of_another_cluster(*led, own->cluster_id))
     return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
   const std::uint64_t recoveries = raft::recovery_count(own->recovery_epoch);
   const RecoveredGroup group{own->cluster_id,

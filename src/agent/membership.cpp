@@ -27,7 +27,7 @@ api::Member shown(const gossip::Member& member) {
   return row;
 }
 
-std::uint64_t number_of(const gossip::Tags& tags, std::string_view key) {
+std::uint64_t number_in_tag(const gossip::Tags& tags, std::string_view key) {
   const std::string text = tag_of(tags, key);
   std::uint64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
@@ -35,7 +35,7 @@ std::uint64_t number_of(const gossip::Tags& tags, std::string_view key) {
 }
 
 std::uint64_t epoch_of(const gossip::Tags& tags) {
-  return number_of(tags, kRecoveryEpochTag);
+  return number_in_tag(tags, kRecoveryEpochTag);
 }
 
 // Of the same cluster, so others may go on speaking of it.
@@ -195,9 +195,9 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
   } else {
     remember_refused(name, tags, checked.error());
     // This server might lead others of its time, and launch what the cluster launches as well.
-    const std::uint64_t cluster_id = number_of(own_tags_, kClusterIdTag);
+    const std::uint64_t cluster_id = number_in_tag(own_tags_, kClusterIdTag);
     const std::uint64_t own_epoch = epoch_of(own_tags_);
-    if (cluster_id == number_of(tags, kClusterIdTag) && own_epoch < epoch_of(tags)) {
+    if (cluster_id == number_in_tag(tags, kClusterIdTag) && own_epoch < epoch_of(tags)) {
       handlers_.on_later_recovery({name, tag_of(tags, "rpc_addr"), cluster_id, own_epoch,
                                    why_outdated(name, own_epoch, epoch_of(tags))});
     }

@@ -36,7 +36,7 @@ std::string masked(const std::vector<std::string>& arguments) {
 }
 
 // "Job: a, scheduled at: @every 1s, tags:map[k:v]"
-std::string describe(const model::Job& job) {
+std::string describe_job(const model::Job& job) {
   std::string text = "Job: " + job.name + ", scheduled at: " + job.schedule + ", tags:map[";
   if (job.tags) {
     for (const auto& [key, value] : *job.tags)
@@ -53,7 +53,7 @@ std::string list_entries(const store::Reader& reader) {
     if (count > 0) json += ", ";
     model::append_json_string(&json, job.name);
     json += ": ";
-    model::append_json_string(&json, describe(job));
+    model::append_json_string(&json, describe_job(job));
     return ++count < kMostEntries;
   });
   if (!visited) log::error("agent: the jobs cannot be shown", {{"error", visited.error()}});

@@ -13,7 +13,7 @@ using model::News;
 namespace {
 
 // Reads what is told.
-constexpr const char* kStoreLane = "store";
+constexpr const char* kReadingLane = "store";
 
 // Adds what the store has of the job and its run. False: the job was deleted.
 Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Report* report) {
@@ -172,10 +172,10 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
   const std::size_t size_bytes = report.execution.output.size();
   // Until it is known what there is to send.
   const auto errand = std::make_shared<Errand>(
-      notify::Notification{std::string(to_string(news)), kStoreLane, size_bytes, {}},
+      notify::Notification{std::string(to_string(news)), kReadingLane, size_bytes, {}},
       report.execution.job_name);
   lanes_.try_post(
-      kStoreLane,
+      kReadingLane,
       [this, errand, uid, report = std::move(report), settings = settings_]() mutable {
         const Result<bool> is_there =
             report.job.uid != 0 ? Result<bool>(true) : complete(store_.reader(), uid, &report);

@@ -45,7 +45,7 @@ void remove_abandoned(const Path& directory) {
   }
 }
 
-std::string name_of(Instant time) {
+std::string file_name_of(Instant time) {
   std::string text = format_rfc3339(Instant::from_unix(time.unix_seconds()));
   std::erase_if(text, [](char c) { return c == ':' || c == '-'; });
   return "dkron-" + text;
@@ -95,7 +95,7 @@ Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Me
     return fail(done.error());
   }
   const Path path =
-      directory / (name_of(meta.time) + "-" + std::to_string(written->index) + kSuffix);
+      directory / (file_name_of(meta.time) + "-" + std::to_string(written->index) + kSuffix);
   std::filesystem::rename(part, path, error);
   if (error) return fail_errno(path.string(), error.value());
   if (auto synced = fsync_directory(directory); !synced) return fail(synced.error());

@@ -10,7 +10,7 @@ namespace dkron::api {
 namespace {
 
 template <class Number>
-bool read_number(std::string_view text, Number* number) {
+bool read_part_of_id(std::string_view text, Number* number) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
   return error == std::errc() && end == text.data() + text.size();
 }
@@ -167,8 +167,9 @@ void EventFeed::serve(const ExchangePtr& exchange) {
 void EventFeed::go_on_behind(std::string_view last_id, const Client& client) const {
   Id id;
   const std::size_t dash = last_id.find('-');
-  const bool is_ours = dash != last_id.npos && read_number(last_id.substr(0, dash), &id.first) &&
-                       read_number(last_id.substr(dash + 1), &id.second);
+  const bool is_ours = dash != last_id.npos &&
+                       read_part_of_id(last_id.substr(0, dash), &id.first) &&
+                       read_part_of_id(last_id.substr(dash + 1), &id.second);
   if (!is_ours || !complete_behind_ || id < *complete_behind_) {
     client.stream->write(event_text("reset", "{}"));
     return;

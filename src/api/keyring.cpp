@@ -33,7 +33,7 @@ json::object counts(const std::map<std::string, std::size_t>& map, bool as_finge
   return object;
 }
 
-std::string to_json(const gossip::KeyReport& report, bool as_fingerprints) {
+std::string key_report_json(const gossip::KeyReport& report, bool as_fingerprints) {
   json::object messages;
   for (const auto& [member, message] : report.messages) messages[member] = message;
   const json::object object{{"members", report.members},
@@ -65,7 +65,7 @@ void Api::add_keyring_routes() {
             if (!report) return exchange->error(report.error());
             // Some members did not follow: the report says which and why.
             const bool is_whole = report->errors == 0 && report->responses >= report->members;
-            exchange->json(is_whole ? 200 : 500, to_json(*report, as_fingerprints));
+            exchange->json(is_whole ? 200 : 500, key_report_json(*report, as_fingerprints));
           });
     });
   };

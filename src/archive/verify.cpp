@@ -19,7 +19,7 @@ struct Source {
   std::uint64_t size_bytes = 0;
 };
 
-Source open_source(const Path& path) {
+Source open_source_at(const Path& path) {
   std::error_code ignored;
   return {Reader::open(path), path.string(), std::filesystem::file_size(path, ignored)};
 }
@@ -78,14 +78,14 @@ Result<Verified> verify_all(const Source& source, const Path& parent) {
 }  // namespace
 
 Result<Contents> decode(const Path& path, const std::function<void(const Row&)>& on_row) {
-  return read_all(open_source(path), [&on_row](const Row& row) -> Result<void> {
+  return read_all(open_source_at(path), [&on_row](const Row& row) -> Result<void> {
     if (on_row) on_row(row);
     return {};
   });
 }
 
 Result<Verified> verify(const Path& path, const Path& scratch) {
-  return verify_all(open_source(path), scratch);
+  return verify_all(open_source_at(path), scratch);
 }
 
 Result<Verified> verify_bytes(std::string_view bytes, const Path& scratch) {

@@ -8,10 +8,6 @@
 namespace dkron {
 namespace {
 
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
-
 // Nanoseconds of a unit, 0 for an unknown one.
 std::uint64_t unit_nanos(std::string_view unit) {
   if (unit == "ns") return 1;
@@ -28,7 +24,7 @@ constexpr std::uint64_t kLimit = std::uint64_t{1} << 63;
 // Digits before the point. False on overflow.
 bool take_integer(std::string_view* s, std::uint64_t* value) {
   *value = 0;
-  while (!s->empty() && is_digit(s->front())) {
+  while (!s->empty() && go::is_digit(s->front())) {
     if (*value > kLimit / 10) return false;
     *value = *value * 10 + static_cast<std::uint64_t>(s->front() - '0');
     if (*value > kLimit) return false;
@@ -42,7 +38,7 @@ void take_fraction(std::string_view* s, std::uint64_t* fraction, double* scale) 
   *fraction = 0;
   *scale = 1;
   bool full = false;
-  while (!s->empty() && is_digit(s->front())) {
+  while (!s->empty() && go::is_digit(s->front())) {
     if (!full) {
       if (*fraction > (kLimit - 1) / 10) {
         full = true;
@@ -84,7 +80,7 @@ Result<Duration> parse_duration(std::string_view text) {
 
   std::uint64_t total = 0;
   while (!s.empty()) {
-    if (s.front() != '.' && !is_digit(s.front())) return malformed();
+    if (s.front() != '.' && !go::is_digit(s.front())) return malformed();
     const std::size_t before = s.size();
     std::uint64_t value = 0;
     if (!take_integer(&s, &value)) return malformed();
@@ -101,7 +97,7 @@ Result<Duration> parse_duration(std::string_view text) {
     if (!has_integer && !has_fraction) return malformed();
 
     std::size_t length = 0;
-    while (length < s.size() && s[length] != '.' && !is_digit(s[length])) ++length;
+    while (length < s.size() && s[length] != '.' && !go::is_digit(s[length])) ++length;
     if (length == 0) {
       return fail(ErrorCode::InvalidArgument,
                   "time: missing unit in duration " + go::quote_for_time(text));

@@ -40,4 +40,8 @@ Result<std::int64_t> parse_int(std::string_view text);
 // `strconv.ParseBool: parsing "x": invalid syntax`.
 Result<bool> parse_bool(std::string_view text);
 
+inline bool is_digit(char c) {
+  return c >= '0' && c <= '9';
+}
+
 }  // namespace dkron::go

@@ -8,7 +8,7 @@ namespace dkron::cli {
 
 namespace {
 
-Result<int> check(const config::Sources& sources) {
+Result<int> check_sources(const config::Sources& sources) {
   const auto lines = agent::check_settings(sources);
   if (!lines) return fail(lines.error());
   for (const std::string& line : *lines) std::printf("%s\n", line.c_str());
@@ -53,7 +53,8 @@ Command agent_command(std::vector<std::string> command_line) {
     auto sources = process_settings();
     if (!sources) return fail(sources.error());
     sources->flags = flags;
-    if (flags.get("check-config", config::agent_options()) == "true") return check(*sources);
+    if (flags.get("check-config", config::agent_options()) == "true")
+      return check_sources(*sources);
     return agent::run_agent(*sources, command_line);
   };
   return command;

@@ -10,7 +10,7 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kListOptions{kApiAddr, kFormat};
+constexpr std::array kCalendarListOptions{kApiAddr, kFormat};
 
 std::string calendar_path(const std::string& name) {
   return "/v1/calendars/" + net::encode_segment(name);
@@ -31,7 +31,7 @@ std::string calendar_table(const json::array& calendars) {
 
 Result<int> list_calendars(const Flags& flags) {
   if (!flags.positional.empty()) return usage_error("no argument is expected");
-  return print_list(flags, kListOptions, "/v1/calendars", calendar_table);
+  return print_list(flags, kCalendarListOptions, "/v1/calendars", calendar_table);
 }
 
 Result<int> get_calendar(const Flags& flags) {
@@ -74,7 +74,7 @@ Command calendar_command() {
   group.commands = {
       {"delete", "Delete calendars", "", "NAME...", kPlainOptions, delete_calendars, {}},
       {"get", "Show a calendar as JSON", "", "NAME", kPlainOptions, get_calendar, {}},
-      {"list", "List calendars", "", "", kListOptions, list_calendars, {}},
+      {"list", "List calendars", "", "", kCalendarListOptions, list_calendars, {}},
       {"set",
        "Create or replace a calendar from a file",
        "Creates or replaces a calendar. The file holds {\"dates\": [\"2026-12-25\", ...]} or what "

@@ -11,7 +11,7 @@ namespace {
 
 using config::Option;
 
-constexpr std::array kOptions{
+constexpr std::array kCompletionOptions{
     Option{"no-descriptions", config::Type::Bool, "", "Without descriptions of the candidates"}};
 constexpr int kFiles = 0;  // What the shell does by itself.
 constexpr int kNoFiles = 4;
@@ -62,10 +62,10 @@ Command script_command(const ShellScript& script) {
   command.summary = "Print the script for " + command.name;
   command.description = "Prints the script that lets " + command.name +
                         " complete dkron's commands and flags.\n" + script.how_to_load;
-  command.options = kOptions;
+  command.options = kCompletionOptions;
   command.takes = Command::Arguments::None;
   command.run = [&script](const config::Flags& flags) -> Result<int> {
-    const bool is_short = config::read_bool(flags.get("no-descriptions", kOptions));
+    const bool is_short = config::read_bool(flags.get("no-descriptions", kCompletionOptions));
     const std::string mark = "%ask%";
     std::string text = script.text;
     text.replace(text.find(mark), mark.size(), is_short ? "__completeNoDesc" : "__complete");

@@ -15,8 +15,8 @@ namespace {
 
 using config::Option;
 
-constexpr std::array kOptions{Option{"dir", config::Type::String, "/tmp/dkrondoc/",
-                                     "Directory that the pages are written to"}};
+constexpr std::array kDocOptions{Option{"dir", config::Type::String, "/tmp/dkrondoc/",
+                                        "Directory that the pages are written to"}};
 
 std::string slug_of(std::string path) {
   std::replace(path.begin(), path.end(), ' ', '_');
@@ -79,9 +79,9 @@ Command doc_command(const Command& root) {
   command.summary = "Write a Markdown page for each command";
   command.description =
       "Writes a Markdown page for each command, with a head that generators of web sites read.";
-  command.options = kOptions;
+  command.options = kDocOptions;
   command.run = [&root](const config::Flags& flags) -> Result<int> {
-    const std::string directory = flags.get("dir", kOptions);
+    const std::string directory = flags.get("dir", kDocOptions);
     std::error_code error;
     if (!std::filesystem::exists(directory, error)) {
       std::printf("Directory %s does not exist, creating...\n", directory.c_str());

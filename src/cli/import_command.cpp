@@ -16,9 +16,9 @@ namespace {
 
 constexpr Option kDisabled{"disabled", Type::Bool, "",
                            "Import the jobs disabled, so that they do not run in both clusters"};
-constexpr std::array kOptions{kApiAddr, kDisabled};
+constexpr std::array kImportOptions{kApiAddr, kDisabled};
 constexpr std::size_t kExportLimitBytes = std::size_t{1024} * 1024 * 1024;
-constexpr std::string_view kPath = "/v1/jobs";
+constexpr std::string_view kImportPath = "/v1/jobs";
 
 // As its GET /v1/jobs would answer.
 Result<std::string> read_data_directory(const Path& directory) {
@@ -53,8 +53,8 @@ Result<std::string> read_export(const std::string& source) {
       (source.find(':') != source.npos && !std::filesystem::exists(source, error));
   if (!is_address) return read_file(source, kExportLimitBytes);
   std::string address = source;
-  if (const auto path = address.find(kPath); path != address.npos) address.resize(path);
-  return ApiClient(address).call("GET", std::string(kPath), {}, minutes(5));
+  if (const auto path = address.find(kImportPath); path != address.npos) address.resize(path);
+  return ApiClient(address).call("GET", std::string(kImportPath), {}, minutes(5));
 }
 
 // A job is refused while its parent is not there.
@@ -104,7 +104,7 @@ Result<int> import_jobs(const Flags& flags) {
   auto value = parse_definitions(*text);
   if (!value) return fail(value.error());
   if (!value->is_array()) return fail(ErrorCode::Corrupt, source + " holds no list of jobs");
-  const bool disables = config::read_bool(flags.get("disabled", kOptions));
+  const bool disables = config::read_bool(flags.get("disabled", kImportOptions));
   JobUpload upload(client_of(flags));
   const ParentsFirst ordered(value->get_array());
   for (const json::value* job : ordered.jobs()) {
@@ -129,7 +129,7 @@ Command import_command() {
       "so\n"
       "it can be repeated. Their definitions come along, their counters and executions do not.";
   command.arguments = "SOURCE";
-  command.options = kOptions;
+  command.options = kImportOptions;
   command.run = import_jobs;
   command.is_ours = true;
   return command;

@@ -10,9 +10,9 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kListOptions{kApiAddr, kFormat,
-                                  Option{"filter", Type::String, "", "Part of the job's name"},
-                                  Option{"limit", Type::Int, "1000", "Most jobs to show"}};
+constexpr std::array kJobListOptions{kApiAddr, kFormat,
+                                     Option{"filter", Type::String, "", "Part of the job's name"},
+                                     Option{"limit", Type::Int, "1000", "Most jobs to show"}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Most executions to show"},
     Option{"output", Type::Bool, "", "Show what the executions printed"}};
@@ -37,9 +37,10 @@ std::string job_table(const json::array& jobs) {
 }
 
 Result<int> list_jobs(const Flags& flags) {
-  std::string path = "/v1/jobs?_start=0&_end=" + flags.get("limit", kListOptions);
-  if (flags.has("filter")) path += "&q=" + net::encode_segment(flags.get("filter", kListOptions));
-  return print_list(flags, kListOptions, path, job_table);
+  std::string path = "/v1/jobs?_start=0&_end=" + flags.get("limit", kJobListOptions);
+  if (flags.has("filter"))
+    path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
+  return print_list(flags, kJobListOptions, path, job_table);
 }
 
 // ---- get, delete
@@ -164,7 +165,7 @@ Command job_command() {
        list_executions,
        {}},
       {"get", "Show a job as JSON", "", "NAME", kPlainOptions, get_job, {}},
-      {"list", "List jobs", "", "", kListOptions, list_jobs, {}},
+      {"list", "List jobs", "", "", kJobListOptions, list_jobs, {}},
       {"logs",
        "Show what a run has written",
        "Shows the output of an execution, the newest one when none is named.",

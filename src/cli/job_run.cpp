@@ -29,7 +29,7 @@ constexpr Duration kAgainPause = seconds(1);
 constexpr Duration kRecordLimit = seconds(1);
 constexpr Duration kRecordPause = milliseconds(40);
 
-std::string describe(const json::object& execution) {
+std::string describe_execution(const json::object& execution) {
   return "execution " + text_of(execution, "id") + ", attempt " + text_of(execution, "attempt") +
          ": " + execution_result(execution);
 }
@@ -42,7 +42,7 @@ std::map<std::string, std::string> show_executions(const json::array& executions
   for (const json::value& value : executions) {
     const json::object* execution = value.if_object();
     if (execution == nullptr || text_of(*execution, "group_id") != group) continue;
-    print_line(describe(*execution));
+    print_line(describe_execution(*execution));
     const std::string node = text_of(*execution, "node_name");
     const std::string attempt = text_of(*execution, "attempt");
     if (attempt != "1" && results.count(node) == 0) {

@@ -13,8 +13,8 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kOptions{kApiAddr, kFormat};
-constexpr char kPath[] = "/v1/agent/keyring";
+constexpr std::array kKeysOptions{kApiAddr, kFormat};
+constexpr char kKeysPath[] = "/v1/agent/keyring";
 // A query among the members lasts seconds; large clusters take longer.
 constexpr Duration kTimeout = minutes(2);
 
@@ -49,7 +49,7 @@ void print_messages(const json::object& report) {
 
 // Prints what the members said; status 1 when one of them did not follow.
 Result<int> show_report(const Flags& flags, const std::string& body, bool is_list) {
-  const auto as_json = wants_json(flags, kOptions);
+  const auto as_json = wants_json(flags, kKeysOptions);
   if (!as_json) return fail(as_json.error());
   const auto value = parse(body);
   if (!value) return fail(value.error());
@@ -70,8 +70,9 @@ Result<int> show_report(const Flags& flags, const std::string& body, bool is_lis
   return is_whole ? 0 : 1;
 }
 
-Result<int> ask(const Flags& flags, const std::string& method, std::string body, bool is_list) {
-  const auto answer = client_of(flags).ask(method, kPath, std::move(body), kTimeout);
+Result<int> ask_keyring(const Flags& flags, const std::string& method, std::string body,
+                        bool is_list) {
+  const auto answer = client_of(flags).ask(method, kKeysPath, std::move(body), kTimeout);
   if (!answer) return fail(answer.error());
   const bool is_report =
       answer->status == 200 || (answer->status == 500 && answer->body.starts_with("{\"members\""));
@@ -81,14 +82,14 @@ Result<int> ask(const Flags& flags, const std::string& method, std::string body,
 
 Result<int> list_keys(const Flags& flags) {
   if (!flags.positional.empty()) return usage_error("no argument is expected");
-  return ask(flags, "GET", {}, true);
+  return ask_keyring(flags, "GET", {}, true);
 }
 
 std::function<Result<int>(const Flags&)> change(const std::string& method) {
   return [method](const Flags& flags) -> Result<int> {
     if (flags.positional.size() != 1) return usage_error("one key in Base64 is needed");
     const json::object body{{"key", flags.positional.front()}};
-    return ask(flags, method, json::serialize(body), false);
+    return ask_keyring(flags, method, json::serialize(body), false);
   };
 }
 
@@ -102,10 +103,10 @@ Command keys_command() {
       "Shows and changes the keys that encrypt gossip, on all members at once. To rotate a key:\n"
       "install the new one, use it, remove the old one. Talks to a node on this machine.";
   group.commands = {
-      {"install", "Add a key on all members", "", "KEY", kOptions, change("POST"), {}},
-      {"list", "Show the keys and how many members have them", "", "", kOptions, list_keys, {}},
-      {"remove", "Remove a key from all members", "", "KEY", kOptions, change("DELETE"), {}},
-      {"use", "Encrypt with that key from now on", "", "KEY", kOptions, change("PUT"), {}},
+      {"install", "Add a key on all members", "", "KEY", kKeysOptions, change("POST"), {}},
+      {"list", "Show the keys and how many members have them", "", "", kKeysOptions, list_keys, {}},
+      {"remove", "Remove a key from all members", "", "KEY", kKeysOptions, change("DELETE"), {}},
+      {"use", "Encrypt with that key from now on", "", "KEY", kKeysOptions, change("PUT"), {}},
   };
   return group;
 }

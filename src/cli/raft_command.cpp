@@ -14,17 +14,17 @@ namespace dkron::cli {
 namespace {
 
 constexpr Option kPeerId{"peer-id", Type::String, "", "Name of the server to remove"};
-constexpr Option kForce{"force", Type::Bool, "",
-                        "Do it although the server is alive, or the quorum is at risk"};
+constexpr Option kForceRemoval{"force", Type::Bool, "",
+                               "Do it although the server is alive, or the quorum is at risk"};
 constexpr Option kTo{"to", Type::String, "",
                      "Name of the server that is to lead; by default any that is up to date"};
 constexpr Option kNode{"node", Type::String, "",
                        "Name of a dead node that is to leave, instead of the one that is called"};
 
 constexpr std::array kLeaveOptions{kCallOptions[0], kCallOptions[1], kCallOptions[2],
-                                   kCallOptions[3], kNode,           kForce};
-constexpr std::array kListOptions{kFormat};
-constexpr std::array kRemoveOptions{kPeerId, kForce};
+                                   kCallOptions[3], kNode,           kForceRemoval};
+constexpr std::array kPeerListOptions{kFormat};
+constexpr std::array kRemoveOptions{kPeerId, kForceRemoval};
 constexpr std::array kTransferOptions{kTo};
 
 // With a leader: "s4, s5 do not answer: 3 of 5 voting servers are there, and 3 are needed". Empty:
@@ -65,7 +65,7 @@ void print_peers(const rpc::RaftConfiguration& configuration) {
 }
 
 Result<int> list_peers(const Flags& flags) {
-  auto as_json = wants_json(flags, kListOptions);
+  auto as_json = wants_json(flags, kPeerListOptions);
   if (!as_json) return fail(as_json.error());
   auto configuration = call_node<rpc::RaftConfiguration>(
       flags, "RaftGetConfiguration", [](rpc::Client& client, const std::string& to, auto done) {
@@ -120,8 +120,8 @@ Result<int> leave(const Flags& flags) {
   return 0;
 }
 
-Command make(std::string name, std::string summary, std::span<const Option> options,
-             std::function<Result<int>(const Flags&)> run) {
+Command raft_subcommand(std::string name, std::string summary, std::span<const Option> options,
+                        std::function<Result<int>(const Flags&)> run) {
   Command command;
   command.name = std::move(name);
   command.summary = std::move(summary);
@@ -133,7 +133,8 @@ Command make(std::string name, std::string summary, std::span<const Option> opti
 }  // namespace
 
 Command leave_command() {
-  Command command = make("leave", "Take a node out of the cluster for good", kLeaveOptions, leave);
+  Command command =
+      raft_subcommand("leave", "Take a node out of the cluster for good", kLeaveOptions, leave);
   command.description =
       "Takes a node out of the cluster for good and ends it: by default the one that answers at\n"
       "--rpc-addr, with --node a dead one. A server gives up its vote. It is refused when the\n"
@@ -147,10 +148,10 @@ Command raft_command() {
   group.summary = "Show and change the group of servers";
   group.shared = kCallOptions;
   group.commands = {
-      make("list-peers", "List the servers of the group", kListOptions, list_peers),
-      make("remove-peer", "Remove a server from the group", kRemoveOptions, remove_peer),
-      make("transfer-leadership", "Hand leadership to another server", kTransferOptions,
-           transfer_leadership)};
+      raft_subcommand("list-peers", "List the servers of the group", kPeerListOptions, list_peers),
+      raft_subcommand("remove-peer", "Remove a server from the group", kRemoveOptions, remove_peer),
+      raft_subcommand("transfer-leadership", "Hand leadership to another server", kTransferOptions,
+                      transfer_leadership)};
   group.commands.back().is_ours = true;
   return group;
 }

@@ -11,18 +11,19 @@ constexpr Option kOut{"out", Type::String, "recovery-plan.json", "File that gets
 constexpr Option kUpTo{"up-to", Type::Int, "", "Drop the log's entries behind this index"};
 constexpr Option kDropUncertain{"drop-uncertain", Type::Bool, "",
                                 "Drop entries of which nobody knows whether they were committed"};
-constexpr Option kForce{"force", Type::Bool, "", "Plan although a majority of the servers is left"};
+constexpr Option kForcePlan{"force", Type::Bool, "",
+                            "Plan although a majority of the servers is left"};
 constexpr Option kPlan{"plan", Type::String, "recovery-plan.json", "File with the plan"};
 constexpr Option kAddress{"address", Type::String, "",
                           "host:port of this server's RPC port, when it has changed"};
 constexpr Option kDryRun{"dry-run", Type::Bool, "",
                          "Try it in a scratch directory, and say what the result would be"};
 
-constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForce};
+constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForcePlan};
 constexpr Option kDespite{"force", Type::Bool, "", "Do it although a lost server answers"};
 constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite};
 
-Result<recover::PlanOptions> read_options(const Flags& flags) {
+Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
   recover::PlanOptions options;
   options.drop_uncertain = config::read_bool(flags.get("drop-uncertain", kPlanOptions));
   options.despite_quorum = config::read_bool(flags.get("force", kPlanOptions));
@@ -49,7 +50,7 @@ Result<int> plan_recovery(const Flags& flags) {
   }
   auto as_json = wants_json(flags, kPlanOptions);
   if (!as_json) return fail(as_json.error());
-  auto options = read_options(flags);
+  auto options = read_plan_options(flags);
   if (!options) return fail(options.error());
   std::vector<recover::Inspection> reports;
   for (const std::string& where : flags.positional) {

@@ -15,7 +15,7 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kOptions{kDataDir};
+constexpr std::array kRecoverOptions{kDataDir};
 constexpr Duration kDialLimit = seconds(2);
 
 using Rows = std::vector<std::pair<std::string, std::string>>;
@@ -76,7 +76,7 @@ void add_log(const recover::Inspection& found, Rows* rows) {
 }  // namespace
 
 Result<Path> data_directory(const Flags& flags) {
-  if (flags.has("data-dir")) return Path(flags.get("data-dir", kOptions));
+  if (flags.has("data-dir")) return Path(flags.get("data-dir", kRecoverOptions));
   auto sources = process_settings();
   if (!sources) return fail(sources.error());
   if (const auto file = flags.given.find("config"); file != flags.given.end())

@@ -19,7 +19,8 @@ constexpr std::array kSaveOptions{
            "Take what the server has, also when there is no leader to ask whether that is all"},
     Option{"data-dir", Type::String, "",
            "Take the state on disk of a server that does not run, from this data directory"}};
-constexpr std::array kInspectOptions{kFormat, Option{"jobs", Type::Bool, "", "List the jobs, too"}};
+constexpr std::array kSnapshotInspectOptions{kFormat,
+                                             Option{"jobs", Type::Bool, "", "List the jobs, too"}};
 
 using recover::ToldEntry;
 
@@ -152,15 +153,15 @@ Result<void> print_jobs(const Path& file, bool as_json) {
   return read ? Result<void>() : fail(read.error());
 }
 
-Result<int> inspect(const Flags& flags) {
-  const auto as_json = wants_json(flags, kInspectOptions);
+Result<int> inspect_snapshot(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSnapshotInspectOptions);
   if (!as_json) return fail(as_json.error());
   const auto file = single_file(flags);
   if (!file) return fail(file.error());
   const auto contents = archive::decode(*file);
   if (!contents) return fail(contents.error());
   print(*as_json ? to_json(*contents) : to_text(*contents));
-  const bool with_jobs = config::read_bool(flags.get("jobs", kInspectOptions));
+  const bool with_jobs = config::read_bool(flags.get("jobs", kSnapshotInspectOptions));
   if (with_jobs) {
     print(*as_json ? ",\"jobs\":[" : "Jobs:\n");
     if (auto printed = print_jobs(*file, *as_json); !printed) return fail(printed.error());
@@ -208,8 +209,9 @@ Result<int> verify(const Flags& flags) {
   return 0;
 }
 
-Command make(std::string name, std::string summary, std::string description,
-             std::span<const Option> options, std::function<Result<int>(const Flags&)> run) {
+Command snapshot_subcommand(std::string name, std::string summary, std::string description,
+                            std::span<const Option> options,
+                            std::function<Result<int>(const Flags&)> run) {
   Command command;
   command.name = std::move(name);
   command.summary = std::move(summary);
@@ -236,32 +238,35 @@ Command snapshot_command() {
   Command group;
   group.name = "snapshot";
   group.summary = "Saves and restores the state of the cluster";
-  Command jobs =
-      make("jobs", "Prints jobs of a snapshot as JSON",
-           "Prints the definitions of the jobs with these names, or of all, as `dkron job apply`\n"
-           "takes them. Needs no server.",
-           {}, extract_jobs);
+  Command jobs = snapshot_subcommand(
+      "jobs", "Prints jobs of a snapshot as JSON",
+      "Prints the definitions of the jobs with these names, or of all, as `dkron job apply`\n"
+      "takes them. Needs no server.",
+      {}, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
   group.commands = {
-      make("save", "Saves the state of the cluster to a file",
-           "Saves jobs, their executions and their ledgers, as they are at one moment, to a file;\n"
-           "then reads the file again and checks it.",
-           kSaveOptions, save),
-      make("inspect", "Shows what a snapshot holds",
-           "Shows where a snapshot comes from and what it holds. Needs no server.", kInspectOptions,
-           inspect),
+      snapshot_subcommand(
+          "save", "Saves the state of the cluster to a file",
+          "Saves jobs, their executions and their ledgers, as they are at one moment, to a file;\n"
+          "then reads the file again and checks it.",
+          kSaveOptions, save),
+      snapshot_subcommand("inspect", "Shows what a snapshot holds",
+                          "Shows where a snapshot comes from and what it holds. Needs no server.",
+                          kSnapshotInspectOptions, inspect_snapshot),
       std::move(jobs),
-      make("verify", "Checks whether a snapshot can be restored",
-           "Checks the sums of a snapshot, decodes everything in it, and looks whether it fits\n"
-           "together. Needs no server. Ends with status 1 when it could not be restored.",
-           {}, verify),
-      make("restore", "Makes the state of a snapshot that of the cluster",
-           "Replaces jobs, executions and ledgers of a running cluster by those of a snapshot, on "
-           "all\n"
-           "servers at the same moment. The servers stay the same. Before that it saves the "
-           "present\n"
-           "state beside FILE, shows what will change, and asks.",
-           restore_options(), restore_snapshot)};
+      snapshot_subcommand(
+          "verify", "Checks whether a snapshot can be restored",
+          "Checks the sums of a snapshot, decodes everything in it, and looks whether it fits\n"
+          "together. Needs no server. Ends with status 1 when it could not be restored.",
+          {}, verify),
+      snapshot_subcommand(
+          "restore", "Makes the state of a snapshot that of the cluster",
+          "Replaces jobs, executions and ledgers of a running cluster by those of a snapshot, on "
+          "all\n"
+          "servers at the same moment. The servers stay the same. Before that it saves the "
+          "present\n"
+          "state beside FILE, shows what will change, and asks.",
+          restore_options(), restore_snapshot)};
   group.is_ours = true;
   return group;
 }

@@ -58,8 +58,8 @@ Result<void> put_in_place(const Path& from, const Path& to) {
 }
 
 // `fill` writes a file of that name.
-Result<archive::Contents> save(const Path& file,
-                               const std::function<Result<void>(const Path&)>& fill) {
+Result<archive::Contents> save_as(const Path& file,
+                                  const std::function<Result<void>(const Path&)>& fill) {
   const Path part = file.string() + ".part";
   Result<archive::Contents> contents;
   auto saved = fill(part);
@@ -76,13 +76,13 @@ Result<archive::Contents> save(const Path& file,
 }  // namespace
 
 Result<archive::Contents> save_snapshot(const ApiClient& client, const Path& file, bool is_stale) {
-  return save(file, [&](const Path& part) { return download(client, part, is_stale); });
+  return save_as(file, [&](const Path& part) { return download(client, part, is_stale); });
 }
 
 Result<archive::Contents> save_state_of(const Path& data_directory, const Path& file,
                                         std::string* problem) {
-  return save(file,
-              [&](const Path& part) { return write_state_of(data_directory, part, problem); });
+  return save_as(file,
+                 [&](const Path& part) { return write_state_of(data_directory, part, problem); });
 }
 
 std::string summary_of(const archive::Contents& contents) {

@@ -8,10 +8,10 @@
 namespace dkron::cron {
 namespace {
 
-constexpr std::int64_t kDay = 86400;
+constexpr std::int64_t kDaySeconds = 86400;
 // Years the calendar arithmetic of <chrono> can hold, with room for the horizon.
-constexpr std::int64_t kLeastSeconds = std::int64_t{-20000} * 366 * kDay;
-constexpr std::int64_t kMostSeconds = std::int64_t{20000} * 366 * kDay;
+constexpr std::int64_t kLeastSeconds = std::int64_t{-20000} * 366 * kDaySeconds;
+constexpr std::int64_t kMostSeconds = std::int64_t{20000} * 366 * kDaySeconds;
 
 // Local seconds: what a clock in the zone shows, counted as if it were UTC since 1970.
 using LocalSeconds = std::int64_t;
@@ -106,18 +106,18 @@ std::optional<std::int64_t> next_day(const FieldSet& f, const Days* days, std::i
 std::optional<LocalSeconds> find_match(const FieldSet& f, const Days* days, LocalSeconds from,
                                        LocalSeconds end) {
   if (from >= end) return std::nullopt;
-  const std::int64_t today = floor_div(from, kDay);
-  const std::int64_t last_day = floor_div(end - 1, kDay);
+  const std::int64_t today = floor_div(from, kDaySeconds);
+  const std::int64_t last_day = floor_div(end - 1, kDaySeconds);
   auto day = next_day(f, days, today, last_day);
   if (!day) return std::nullopt;
-  auto time = next_time(f, *day == today ? from - today * kDay : 0);
+  auto time = next_time(f, *day == today ? from - today * kDaySeconds : 0);
   if (!time) {
     // Nothing is left of today; any other matching day has a first time.
     day = next_day(f, days, today + 1, last_day);
     if (!day) return std::nullopt;
     time = next_time(f, 0);
   }
-  const LocalSeconds match = *day * kDay + *time;
+  const LocalSeconds match = *day * kDaySeconds + *time;
   return match < end ? std::optional(match) : std::nullopt;
 }
 
@@ -142,7 +142,7 @@ Instant next_activation(const FieldSet& fields, const TimeZone& zone, DstPolicy 
   if (selects_no_date(fields)) return {};
   std::int64_t at = t.unix_seconds();
   if (at < kLeastSeconds || at > kMostSeconds) return {};
-  const std::int64_t horizon = at + kHorizonYears * 366 * kDay;
+  const std::int64_t horizon = at + kHorizonYears * 366 * kDaySeconds;
   const bool is_special = policy != DstPolicy::Reference && !fields.is_star_hour;
 
   std::int64_t offset = offset_at(zone, at);

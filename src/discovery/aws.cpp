@@ -11,7 +11,7 @@ namespace {
 constexpr int kInstancesPerPage = 500;
 
 // What one call asks for, page by page.
-struct Listing {
+struct AwsListing {
   ApiUrl api;
   std::string region;
   AwsCredentials credentials;
@@ -45,7 +45,7 @@ Result<ApiUrl> find_api(const CloudSession& session, const std::string& region) 
   return session.failed(ErrorCode::InvalidArgument, "the address of the API has a query");
 }
 
-Result<Listing> make_listing(CloudSession* session) {
+Result<AwsListing> make_aws_listing(CloudSession* session) {
   const std::string service = session->setting("service");
   const bool names_task =
       !session->setting("ecs_cluster").empty() || !session->setting("ecs_family").empty();
@@ -61,7 +61,7 @@ Result<Listing> make_listing(CloudSession* session) {
   }
   const auto type = read_type(*session);
   if (!type) return fail(type.error());
-  Listing listing;
+  AwsListing listing;
   listing.type = *type;
   auto region = find_aws_region(session);
   if (!region) return fail(std::move(region.error()));
@@ -79,8 +79,8 @@ Result<Listing> make_listing(CloudSession* session) {
   return listing;
 }
 
-Result<AddressPage> ask_page(const CloudSession& session, const Listing& listing,
-                             const std::string& page) {
+Result<AddressPage> ask_aws_page(const CloudSession& session, const AwsListing& listing,
+                                 const std::string& page) {
   CloudRequest request{.what = "error describing instances",
                        .url = listing.api.origin + listing.api.path,
                        .method = "POST"};
@@ -109,10 +109,10 @@ Result<Addresses> aws_provider(const Query& query) {
 
 Result<Addresses> find_aws_instances(const Query& query, const Environment& environment) {
   CloudSession session("aws", query, environment);
-  const auto listing = make_listing(&session);
+  const auto listing = make_aws_listing(&session);
   if (!listing) return fail(listing.error());
   return session.collect(
-      [&](const std::string& page) { return ask_page(session, *listing, page); });
+      [&](const std::string& page) { return ask_aws_page(session, *listing, page); });
 }
 
 }  // namespace dkron::discovery

@@ -12,9 +12,9 @@
 namespace dkron::discovery {
 namespace {
 
-constexpr std::size_t kFileLimit = std::size_t{256} * 1024;
+constexpr std::size_t kAwsFileLimit = std::size_t{256} * 1024;
 constexpr const char* kContainerHost = "http://169.254.170.2";
-constexpr const char* kMetadataHost = "http://169.254.169.254";
+constexpr const char* kAwsMetadataHost = "http://169.254.169.254";
 constexpr const char* kRoles = "/latest/meta-data/iam/security-credentials/";
 
 // Nothing when the source does not exist here.
@@ -52,7 +52,7 @@ Found from_file(CloudSession* session) {
   std::string path = session->setting("", {"AWS_SHARED_CREDENTIALS_FILE"});
   const bool is_asked_for = !profile.empty() || !path.empty();
   if (path.empty()) path = session->setting("", {"HOME"}) + "/.aws/credentials";
-  const auto text = read_file(path, kFileLimit);
+  const auto text = read_file(path, kAwsFileLimit);
   if (!text) {
     if (!is_asked_for) return std::nullopt;
     return session->failed(text.error().code, "credentials file: " + text.error().message);
@@ -81,7 +81,7 @@ Found from_container(CloudSession* session) {
   std::string token = session->setting("", {"AWS_CONTAINER_AUTHORIZATION_TOKEN"});
   const std::string file = session->setting("", {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"});
   if (!file.empty()) {  // Counts more, since it is kept fresh.
-    auto text = read_file(file, kFileLimit);
+    auto text = read_file(file, kAwsFileLimit);
     if (!text)
       return session->failed(text.error().code, request.what + ": " + text.error().message);
     token = go::trim_space(*text);
@@ -98,7 +98,7 @@ Found from_container(CloudSession* session) {
 Result<std::string> ask_instance(CloudSession* session, const std::string& path,
                                  const std::string& token) {
   std::string host = session->setting("", {"AWS_EC2_METADATA_SERVICE_ENDPOINT"});
-  if (host.empty()) host = kMetadataHost;
+  if (host.empty()) host = kAwsMetadataHost;
   while (host.ends_with('/')) host.pop_back();
   CloudRequest request{.what = "error asking the instance's metadata", .url = host + path};
   request.is_metadata = true;

@@ -10,12 +10,12 @@ namespace {
 using test::make_query;
 using test::show;
 
-std::string instance(const std::string& fields, const std::string& state = "running") {
+std::string aws_instance(const std::string& fields, const std::string& state = "running") {
   return "<item><instancesSet><item><instanceState><code>16</code><name>" + state +
          "</name></instanceState>" + fields + "</item></instancesSet></item>";
 }
 
-std::string list(const std::string& reservations, const std::string& next = "") {
+std::string aws_list(const std::string& reservations, const std::string& next = "") {
   return R"(<?xml version="1.0" encoding="UTF-8"?>
 <DescribeInstancesResponse xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><reservationSet>)" +
          reservations + "</reservationSet>" +
@@ -23,38 +23,39 @@ std::string list(const std::string& reservations, const std::string& next = "") 
          "</DescribeInstancesResponse>";
 }
 
-std::string addresses_of(const std::string& xml, AwsAddressType type = AwsAddressType::PrivateV4) {
+std::string aws_addresses(const std::string& xml, AwsAddressType type = AwsAddressType::PrivateV4) {
   const auto page = parse_aws_instances(xml, type, 8946);
   return page ? show(page->addresses) : "error: " + page.error().message;
 }
 
-const std::string kOne = instance("<privateIpAddress>10.0.0.1</privateIpAddress>");
-const std::string kTwo = instance("<privateIpAddress>10.0.0.2</privateIpAddress>");
+const std::string kOne = aws_instance("<privateIpAddress>10.0.0.1</privateIpAddress>");
+const std::string kTwo = aws_instance("<privateIpAddress>10.0.0.2</privateIpAddress>");
 
 TEST(AwsInstances, give_the_kind_of_address_that_is_asked_for) {
-  const std::string xml = list(instance(
+  const std::string xml = aws_list(aws_instance(
       "<privateIpAddress>10.0.0.1</privateIpAddress><ipAddress>54.1.2.3</ipAddress>"
       "<networkInterfaceSet><item><ipv6AddressesSet><item><ipv6Address>2600::1</ipv6Address></item>"
       "<item><ipv6Address>2600::2</ipv6Address></item></ipv6AddressesSet></item>"
       "</networkInterfaceSet>"));
-  EXPECT_EQ(addresses_of(xml), "10.0.0.1:8946");
-  EXPECT_EQ(addresses_of(xml, AwsAddressType::PublicV4), "54.1.2.3:8946");
-  EXPECT_EQ(addresses_of(xml, AwsAddressType::PublicV6), "[2600::1]:8946 [2600::2]:8946");
+  EXPECT_EQ(aws_addresses(xml), "10.0.0.1:8946");
+  EXPECT_EQ(aws_addresses(xml, AwsAddressType::PublicV4), "54.1.2.3:8946");
+  EXPECT_EQ(aws_addresses(xml, AwsAddressType::PublicV6), "[2600::1]:8946 [2600::2]:8946");
 }
 
 TEST(AwsInstances, are_left_out_when_they_do_not_run_or_have_no_address) {
-  EXPECT_EQ(addresses_of(list(instance("<privateIpAddress>10.0.0.9</privateIpAddress>", "stopped") +
-                              instance("") + instance("<privateIpAddress>name</privateIpAddress>") +
-                              "<item/>" + kOne)),
+  EXPECT_EQ(aws_addresses(aws_list(
+                aws_instance("<privateIpAddress>10.0.0.9</privateIpAddress>", "stopped") +
+                aws_instance("") + aws_instance("<privateIpAddress>name</privateIpAddress>") +
+                "<item/>" + kOne)),
             "10.0.0.1:8946");
-  EXPECT_EQ(addresses_of(list("")), "");
+  EXPECT_EQ(aws_addresses(aws_list("")), "");
 }
 
 TEST(AwsInstances, are_an_error_when_the_answer_is_odd) {
   for (const std::string& xml :
        {std::string(), std::string("<"), std::string("{}"), std::string("<html/>"),
-        list(kOne).substr(0, 200), std::string(1'000'000, '<')}) {
-    EXPECT_EQ(addresses_of(xml), "error: the answer of the API is no list of instances");
+        aws_list(kOne).substr(0, 200), std::string(1'000'000, '<')}) {
+    EXPECT_EQ(aws_addresses(xml), "error: the answer of the API is no list of instances");
   }
   std::string deep;
   for (int i = 0; i < 1'000'000; ++i) deep += "<a>";
@@ -83,7 +84,7 @@ class AwsTest : public test::CloudTest {
                   {"AWS_ENDPOINT_URL", "http://unused.invalid"},
                   {"AWS_EC2_METADATA_SERVICE_ENDPOINT", url_ + "/"},
                   {"HOME", directory_.path().string()}};
-    on("POST /", list(kOne));
+    on("POST /", aws_list(kOne));
   }
   std::string ask(const Parameters& more = {}) {
     Parameters parameters{{"tag_key", "role"}, {"tag_value", "dkron"}};
@@ -122,10 +123,10 @@ TEST_F(AwsTest, asks_for_running_instances_with_the_tag) {
 TEST_F(AwsTest, follows_the_pages) {
   on("POST /", [](const net::Request& request) {
     const bool is_second = request.body.ends_with("&NextToken=to%2Bken%3D");
-    return says(200, is_second ? list(kTwo) : list(kOne, "to+ken="));
+    return says(200, is_second ? aws_list(kTwo) : aws_list(kOne, "to+ken="));
   });
   EXPECT_EQ(ask_with_keys(), "10.0.0.1:8946 10.0.0.2:8946");
-  on("POST /", list("", "again"));
+  on("POST /", aws_list("", "again"));
   EXPECT_EQ(ask_with_keys(), "error: discover-aws: the list has more than 64 pages");
 }
 

@@ -12,15 +12,15 @@ namespace {
 
 // That of the interfaces of scale sets, which the other list knows, too.
 constexpr const char* kApiVersion = "?api-version=2018-10-01";
-constexpr const char* kMetadataHost = "http://169.254.169.254";
+constexpr const char* kAzureMetadataHost = "http://169.254.169.254";
 
-struct Cloud {
+struct AzureCloud {
   std::array<std::string_view, 3> names;
   const char* authority;
   const char* manager;
 };
 
-constexpr std::array<Cloud, 3> kClouds = {{
+constexpr std::array<AzureCloud, 3> kAzureClouds = {{
     {{"public", "azurepubliccloud", "azurecloud"},
      "https://login.microsoftonline.com",
      "https://management.azure.com"},
@@ -33,7 +33,7 @@ constexpr std::array<Cloud, 3> kClouds = {{
 }};
 
 // What one call asks for, page by page.
-struct Listing {
+struct AzureListing {
   ApiUrl manager;
   std::string first_path;
   std::string token;
@@ -46,9 +46,9 @@ std::string without_slash(std::string url) {
   return url;
 }
 
-Result<std::string> ask_machine(const CloudSession& session, const std::string& path) {
+Result<std::string> ask_azure_machine(const CloudSession& session, const std::string& path) {
   std::string host = session.setting("", {"AZURE_POD_IDENTITY_AUTHORITY_HOST"});
-  if (host.empty()) host = kMetadataHost;
+  if (host.empty()) host = kAzureMetadataHost;
   CloudRequest request{.what = "error asking the machine's metadata",
                        .url = without_slash(host) + "/metadata/" + path};
   request.headers = {{"Metadata", "true"}};
@@ -62,7 +62,7 @@ Result<std::string> ask_identity(const CloudSession& session, const AzureCloud& 
   std::string path = "identity/oauth2/token?api-version=2018-02-01&resource=" +
                      net::encode_query(cloud.manager + "/");
   if (!client.empty()) path += "&client_id=" + net::encode_query(client);
-  auto body = ask_machine(session, path);
+  auto body = ask_azure_machine(session, path);
   if (body) return body;
   return fail_with_hint(body.error(), "without a managed identity secret_access_key is needed");
 }
@@ -105,16 +105,16 @@ Result<std::string> find_subscription(const CloudSession& session) {
   std::string given =
       session.setting("subscription_id", {"ARM_SUBSCRIPTION_ID", "AZURE_SUBSCRIPTION_ID"});
   if (!given.empty()) return given;
-  const auto own =
-      ask_machine(session, "instance/compute/subscriptionId?api-version=2021-02-01&format=text");
+  const auto own = ask_azure_machine(
+      session, "instance/compute/subscriptionId?api-version=2021-02-01&format=text");
   if (!own) {
     return fail_with_hint(own.error(), "outside of Azure subscription_id is needed");
   }
   return std::string(go::trim_space(*own));
 }
 
-Result<Listing> make_listing(CloudSession* session) {
-  Listing listing;
+Result<AzureListing> make_azure_listing(CloudSession* session) {
+  AzureListing listing;
   listing.tag_name = session->setting("tag_name");
   listing.tag_value = session->setting("tag_value");
   const std::string group = session->setting("resource_group");
@@ -152,8 +152,8 @@ Result<Listing> make_listing(CloudSession* session) {
 }
 
 // `page` is a whole URL that the answer before named; the token stays with the host it is for.
-Result<AddressPage> ask_page(const CloudSession& session, const Listing& listing,
-                             const std::string& page) {
+Result<AddressPage> ask_azure_page(const CloudSession& session, const AzureListing& listing,
+                                   const std::string& page) {
   std::string path = listing.first_path;
   if (!page.empty()) {
     const auto next = split_api_url(page);
@@ -181,10 +181,10 @@ Result<Addresses> azure_provider(const Query& query) {
 
 Result<Addresses> find_azure_interfaces(const Query& query, const Environment& environment) {
   CloudSession session("azure", query, environment);
-  const auto listing = make_listing(&session);
+  const auto listing = make_azure_listing(&session);
   if (!listing) return fail(listing.error());
   return session.collect(
-      [&](const std::string& page) { return ask_page(session, *listing, page); });
+      [&](const std::string& page) { return ask_azure_page(session, *listing, page); });
 }
 
 Result<AzureCloud> find_azure_cloud(const CloudSession& session) {
@@ -194,10 +194,11 @@ Result<AzureCloud> find_azure_cloud(const CloudSession& session) {
   std::string name =
       ascii_lower(session.setting("environment", {"ARM_ENVIRONMENT", "AZURE_ENVIRONMENT"}));
   if (name.empty()) name = "public";
-  const auto known = std::find_if(kClouds.begin(), kClouds.end(), [&name](const Cloud& entry) {
-    return std::find(entry.names.begin(), entry.names.end(), name) != entry.names.end();
-  });
-  if (known == kClouds.end()) {
+  const auto known =
+      std::find_if(kAzureClouds.begin(), kAzureClouds.end(), [&name](const AzureCloud& entry) {
+        return std::find(entry.names.begin(), entry.names.end(), name) != entry.names.end();
+      });
+  if (known == kAzureClouds.end()) {
     return session.failed(ErrorCode::InvalidArgument,
                           "environment is public, usgovernment or china; for another one set "
                           "AZURE_AUTHORITY_HOST and ARM_ENDPOINT");

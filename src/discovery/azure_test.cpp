@@ -17,13 +17,13 @@ std::string interface(const std::string& configurations, const std::string& tags
   return R"({"tags":{)" + tags + R"(},"properties":{"ipConfigurations":[)" + configurations + "]}}";
 }
 
-std::string list(const std::string& interfaces, const std::string& next = "") {
+std::string azure_list(const std::string& interfaces, const std::string& next = "") {
   return R"({"value":[)" + interfaces + "]" +
          (next.empty() ? "" : R"(,"nextLink":")" + next + "\"") + "}";
 }
 
-std::string addresses_of(const std::string& json, const std::string& name = "",
-                         const std::string& value = "") {
+std::string azure_addresses(const std::string& json, const std::string& name = "",
+                            const std::string& value = "") {
   const auto page = parse_azure_interfaces(json, name, value, 8946);
   return page ? show(page->addresses) : "error: " + page.error().message;
 }
@@ -31,22 +31,23 @@ std::string addresses_of(const std::string& json, const std::string& name = "",
 const std::string kTag = R"("Role":"dkron")";
 
 TEST(AzureInterfaces, count_with_their_primary_address_when_they_have_the_tag) {
-  const std::string json =
-      list(interface(configuration("10.0.0.1") + "," + configuration("10.0.0.2", true), kTag) +
-           "," + interface(configuration("10.0.0.3") + "," + configuration("10.0.0.4"), kTag) +
-           "," + interface(configuration("10.0.0.5"), R"("role":"Dkron")") + "," +
-           interface(configuration("10.0.0.6")));
-  EXPECT_EQ(addresses_of(json, "role", "dkron"), "10.0.0.2:8946 10.0.0.3:8946");
-  EXPECT_EQ(addresses_of(json), "10.0.0.2:8946 10.0.0.3:8946 10.0.0.5:8946 10.0.0.6:8946");
+  const std::string json = azure_list(
+      interface(configuration("10.0.0.1") + "," + configuration("10.0.0.2", true), kTag) + "," +
+      interface(configuration("10.0.0.3") + "," + configuration("10.0.0.4"), kTag) + "," +
+      interface(configuration("10.0.0.5"), R"("role":"Dkron")") + "," +
+      interface(configuration("10.0.0.6")));
+  EXPECT_EQ(azure_addresses(json, "role", "dkron"), "10.0.0.2:8946 10.0.0.3:8946");
+  EXPECT_EQ(azure_addresses(json), "10.0.0.2:8946 10.0.0.3:8946 10.0.0.5:8946 10.0.0.6:8946");
 }
 
 TEST(AzureInterfaces, are_left_out_or_an_error_when_their_json_is_odd) {
-  EXPECT_EQ(addresses_of(R"({"value":[1,{},{"tags":7},{"properties":{"ipConfigurations":[null,{},
+  EXPECT_EQ(azure_addresses(R"({"value":[1,{},{"tags":7},{"properties":{"ipConfigurations":[null,{},
                              {"properties":{"privateIPAddress":"name","primary":true}},
                              {"properties":{"privateIPAddress":"10.0.0.1","primary":"x"}}]}}]})"),
             "10.0.0.1:8946");
   for (const char* text : {"", "[]", "{", "{}", R"({"value":{}})"}) {
-    EXPECT_EQ(addresses_of(text), "error: the answer of the API is no list of network interfaces");
+    EXPECT_EQ(azure_addresses(text),
+              "error: the answer of the API is no list of network interfaces");
   }
 }
 
@@ -62,7 +63,7 @@ class AzureTest : public test::CloudTest {
     on("POST /login/ten/oauth2/v2.0/token", R"({"access_token":"eyJ.app"})");
     on("GET /metadata/identity/oauth2/token", R"({"access_token":"eyJ.machine"})");
     on("GET /metadata/instance/compute/subscriptionId", "sub");
-    on(kInterfaces, list(interface(configuration("10.0.0.1"), kTag)));
+    on(kInterfaces, azure_list(interface(configuration("10.0.0.1"), kTag)));
   }
   std::string ask(Parameters parameters) {
     return show(find_azure_interfaces(make_query(std::move(parameters)), environment()));
@@ -114,20 +115,20 @@ TEST_F(AzureTest, asks_as_the_machine_when_there_is_no_secret) {
 TEST_F(AzureTest, lists_the_interfaces_of_a_scale_set) {
   on("GET /subscriptions/sub/resourceGroups/my%20group/providers/Microsoft.Compute/"
      "virtualMachineScaleSets/set/networkInterfaces",
-     list(interface(configuration("10.0.0.7"))));
+     azure_list(interface(configuration("10.0.0.7"))));
   EXPECT_EQ(ask({{"resource_group", "my group"}, {"vm_scale_set", "set"}}), "10.0.0.7:8946");
 }
 
 TEST_F(AzureTest, follows_the_pages_on_the_same_host_only) {
   const std::string first = interface(configuration("10.0.0.1"), kTag);
-  on(kInterfaces, list(first, url_ + "/next?$skipToken=x"));
-  on("GET /next", list(interface(configuration("10.0.0.2"), kTag)));
+  on(kInterfaces, azure_list(first, url_ + "/next?$skipToken=x"));
+  on("GET /next", azure_list(interface(configuration("10.0.0.2"), kTag)));
   EXPECT_EQ(ask_for_tag(kApplication), "10.0.0.1:8946 10.0.0.2:8946");
   EXPECT_EQ(targets().back(), "GET /next?$skipToken=x");
   for (const std::string& link :
        {std::string("http://example.com/next"), std::string("/next"), std::string("x"),
         "https" + url_.substr(4) + "/next", url_ + "@example.com/next", url_ + "0/next"}) {
-    on(kInterfaces, list(first, link));
+    on(kInterfaces, azure_list(first, link));
     EXPECT_EQ(ask_for_tag(kApplication),
               "error: discover-azure: the next page of the list is at another host")
         << link;

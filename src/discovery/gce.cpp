@@ -37,7 +37,7 @@ Result<GceFilter> read_filter(const CloudSession& session) {
   return session.failed(ErrorCode::InvalidArgument, "zone_pattern: " + zones.error());
 }
 
-bool has_tag(const json::object* instance, std::string_view tag) {
+bool has_network_tag(const json::object* instance, std::string_view tag) {
   const json::array* tags = find_array(find_object(instance, "tags"), "items");
   if (tags == nullptr) return false;
   for (const json::value& value : *tags) {
@@ -49,12 +49,13 @@ bool has_tag(const json::object* instance, std::string_view tag) {
 
 bool matches(const json::object* instance, const GceFilter& filter) {
   if (find_text(instance, "status") != "RUNNING") return false;
-  if (!filter.tag.empty() && !has_tag(instance, filter.tag)) return false;
+  if (!filter.tag.empty() && !has_network_tag(instance, filter.tag)) return false;
   return filter.label_key.empty() ||
          find_text(find_object(instance, "labels"), filter.label_key) == filter.label_value;
 }
 
-std::optional<config::HostPort> address_of(const json::object* instance, std::uint16_t port) {
+std::optional<config::HostPort> address_of_instance(const json::object* instance,
+                                                    std::uint16_t port) {
   const json::array* interfaces = find_array(instance, "networkInterfaces");
   if (interfaces == nullptr) return std::nullopt;
   for (const json::value& interface : *interfaces) {
@@ -132,7 +133,7 @@ Result<AddressPage> parse_gce_instances(std::string_view text, const GceFilter& 
     for (const json::value& instance : *instances) {
       if (page.addresses.size() >= kMaxAddresses) return page;
       if (!matches(instance.if_object(), filter)) continue;
-      if (auto address = address_of(instance.if_object(), port)) {
+      if (auto address = address_of_instance(instance.if_object(), port)) {
         page.addresses.push_back(std::move(*address));
       }
     }

@@ -23,7 +23,7 @@ std::string instance(const std::string& ip, const std::string& tags = R"("dkron"
          R"(},"networkInterfaces":[{"networkIP":")" + ip + R"("}]})";
 }
 
-std::string list(const std::string& zones, const std::string& next = "") {
+std::string gce_list(const std::string& zones, const std::string& next = "") {
   return R"({"items":{)" + zones + "}" +
          (next.empty() ? "" : R"(,"nextPageToken":")" + next + "\"") + "}";
 }
@@ -38,13 +38,13 @@ std::string addresses_of(const std::string& json, const GceFilter& filter) {
 }
 
 TEST(GceInstances, match_all_filters_that_are_given) {
-  const std::string json =
-      list(zone("europe-west1-b", instance("10.0.0.1", R"("web","dkron")") + "," +
-                                      instance("10.0.0.2", R"("web")", R"("role":"dkron")") + "," +
-                                      instance("10.0.0.3", R"("dkron")", R"("role":"dkron")") +
-                                      "," + instance("10.0.0.4", R"("dkron")", "", "STOPPING")) +
-           "," + zone("us-east1-c", instance("10.1.0.1")) +
-           R"(,"zones/asia-east1-a":{"warning":{"code":"NO_RESULTS_ON_PAGE"}})");
+  const std::string json = gce_list(
+      zone("europe-west1-b", instance("10.0.0.1", R"("web","dkron")") + "," +
+                                 instance("10.0.0.2", R"("web")", R"("role":"dkron")") + "," +
+                                 instance("10.0.0.3", R"("dkron")", R"("role":"dkron")") + "," +
+                                 instance("10.0.0.4", R"("dkron")", "", "STOPPING")) +
+      "," + zone("us-east1-c", instance("10.1.0.1")) +
+      R"(,"zones/asia-east1-a":{"warning":{"code":"NO_RESULTS_ON_PAGE"}})");
   EXPECT_EQ(addresses_of(json, {"dkron", "", "", ""}), "10.0.0.1:8946 10.0.0.3:8946 10.1.0.1:8946");
   EXPECT_EQ(addresses_of(json, {"", "role", "dkron", ""}), "10.0.0.2:8946 10.0.0.3:8946");
   EXPECT_EQ(addresses_of(json, {"dkron", "role", "dkron", ""}), "10.0.0.3:8946");
@@ -54,11 +54,12 @@ TEST(GceInstances, match_all_filters_that_are_given) {
 
 TEST(GceInstances, are_left_out_or_an_error_when_their_json_is_odd) {
   const GceFilter filter{"dkron", "", "", ""};
-  EXPECT_EQ(addresses_of(list(R"("a":1,"b":{"instances":7},)" +
-                              zone("c", "1,{}," + instance("name") + "," +
-                                            instance("fd00::1", "7") + "," + instance("fd00::2"))),
-                         filter),
-            "[fd00::2]:8946");
+  EXPECT_EQ(
+      addresses_of(gce_list(R"("a":1,"b":{"instances":7},)" +
+                            zone("c", "1,{}," + instance("name") + "," + instance("fd00::1", "7") +
+                                          "," + instance("fd00::2"))),
+                   filter),
+      "[fd00::2]:8946");
   EXPECT_EQ(addresses_of(R"({"kind":"compute#instanceAggregatedList"})", filter), "");
   for (const char* text : {"", "[]", "{", R"({"items":[]})"}) {
     EXPECT_EQ(addresses_of(text, filter), "error: the answer of the API is no list of instances");
@@ -90,7 +91,7 @@ class GceTest : public test::CloudTest {
        R"({"access_token":"ya29.machine","expires_in":3599,"token_type":"Bearer"})");
     on("GET /computeMetadata/v1/project/project-id", "my-project");
     on("GET /compute/v1/projects/my-project/aggregated/instances",
-       list(zone("a", instance("10.0.0.1"))));
+       gce_list(zone("a", instance("10.0.0.1"))));
   }
   std::string ask(const Parameters& more = {}) {
     Parameters parameters{{"tag_value", "dkron"}};
@@ -125,9 +126,9 @@ TEST_F(GceTest, follows_the_pages_of_the_project_that_is_named) {
   on("GET /compute/v1/projects/example.com:a/aggregated/instances",
      [](const net::Request& request) {
        const auto* page = request.find_query("pageToken");
-       if (page == nullptr) return says(200, list(zone("a", instance("10.0.0.1")), "a+b"));
+       if (page == nullptr) return says(200, gce_list(zone("a", instance("10.0.0.1")), "a+b"));
        EXPECT_EQ(page->value, "a+b");
-       return says(200, list(zone("b", instance("10.0.0.2"))));
+       return says(200, gce_list(zone("b", instance("10.0.0.2"))));
      });
   EXPECT_EQ(ask({{"project_name", "example.com:a"}}), "10.0.0.1:8946 10.0.0.2:8946");
 }

@@ -16,11 +16,11 @@
 namespace dkron::discovery {
 namespace {
 
-constexpr std::size_t kFileLimit = std::size_t{64} * 1024;
+constexpr std::size_t kGoogleFileLimit = std::size_t{64} * 1024;
 constexpr std::int64_t kAssertionSeconds = 600;
 constexpr const char* kScope = "https://www.googleapis.com/auth/compute.readonly";
 constexpr const char* kGrant = "urn:ietf:params:oauth:grant-type:jwt-bearer";
-constexpr const char* kMetadataHost = "169.254.169.254";
+constexpr const char* kGoogleMetadataHost = "169.254.169.254";
 
 // The alphabet for URLs, without padding.
 std::string encode_base64_url(std::string_view bytes) {
@@ -67,8 +67,8 @@ Result<std::string> read_token(CloudSession* session, const std::string& what,
   return token;
 }
 
-Result<GoogleAccess> from_file(CloudSession* session, const std::string& path) {
-  const auto text = read_file(path, kFileLimit);
+Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& path) {
+  const auto text = read_file(path, kGoogleFileLimit);
   if (!text) return session->failed(text.error().code, "credentials: " + text.error().message);
   const auto account = parse_service_account(*text);
   if (!account) return session->failed(account.error().code, path + ": " + account.error().message);
@@ -87,9 +87,9 @@ Result<GoogleAccess> from_file(CloudSession* session, const std::string& path) {
   return GoogleAccess{std::move(*token), account->project};
 }
 
-Result<std::string> ask_machine(const CloudSession& session, const std::string& path) {
+Result<std::string> ask_google_machine(const CloudSession& session, const std::string& path) {
   std::string host = session.setting("", {"GCE_METADATA_HOST"});
-  if (host.empty()) host = kMetadataHost;
+  if (host.empty()) host = kGoogleMetadataHost;
   CloudRequest request{.what = "error asking the machine's metadata",
                        .url = "http://" + host + "/computeMetadata/v1/" + path};
   request.headers = {{"Metadata-Flavor", "Google"}};
@@ -101,11 +101,11 @@ Result<std::string> ask_machine(const CloudSession& session, const std::string& 
 
 Result<GoogleAccess> from_machine(CloudSession* session, bool needs_project) {
   auto token = read_token(session, "the machine's service account",
-                          ask_machine(*session, "instance/service-accounts/default/token"));
+                          ask_google_machine(*session, "instance/service-accounts/default/token"));
   if (!token) return fail(std::move(token.error()));
   GoogleAccess access{std::move(*token), ""};
   if (!needs_project) return access;
-  const auto project = ask_machine(*session, "project/project-id");
+  const auto project = ask_google_machine(*session, "project/project-id");
   if (!project) return fail(project.error());
   access.project = go::trim_space(*project);
   return access;
@@ -115,7 +115,7 @@ Result<GoogleAccess> from_machine(CloudSession* session, bool needs_project) {
 
 Result<GoogleAccess> find_google_access(CloudSession* session, bool needs_project) {
   const std::string path = session->setting("credentials_file", {"GOOGLE_APPLICATION_CREDENTIALS"});
-  return path.empty() ? from_machine(session, needs_project) : from_file(session, path);
+  return path.empty() ? from_machine(session, needs_project) : token_from_file(session, path);
 }
 
 Result<ServiceAccount> parse_service_account(std::string_view text) {

@@ -15,9 +15,9 @@ constexpr int kPodsPerPage = 100;
 constexpr int kPageLimit = 64;  // Pods that do not run fill pages, too.
 constexpr std::size_t kPageBytesLimit = std::size_t{8} * 1024 * 1024;
 constexpr std::size_t kSecretLimit = std::size_t{64} * 1024;
-constexpr std::size_t kShownLimit = 200;
+constexpr std::size_t kShownStatusLimit = 200;
 
-tl::unexpected<Error> failed(ErrorCode code, const std::string& text) {
+tl::unexpected<Error> k8s_failed(ErrorCode code, const std::string& text) {
   return fail(code, "discover-k8s: " + text);
 }
 
@@ -42,27 +42,27 @@ std::string encode_query(std::string_view text) {
 Result<std::string> read_secret(const KubernetesAccess& access, const char* name) {
   auto content = read_file(access.service_account / name, kSecretLimit);
   if (!content) {
-    return failed(content.error().code,
-                  "error loading in-cluster config: " + content.error().message);
+    return k8s_failed(content.error().code,
+                      "error loading in-cluster config: " + content.error().message);
   }
   return std::string(go::trim_space(*content));
 }
 
 // What one call asks for, page by page.
-struct Listing {
+struct PodListing {
   std::string url;  // Without `continue`.
   std::string token;
   std::string ca_file;
   bool host_network = false;
 };
 
-Result<Listing> make_listing(const Query& query, const KubernetesAccess& access) {
-  Listing listing;
+Result<PodListing> make_listing(const Query& query, const KubernetesAccess& access) {
+  PodListing listing;
   if (const std::string_view text = query.parameter("host_network"); !text.empty()) {
     const auto flag = go::parse_bool(text);
     if (!flag) {
-      return failed(ErrorCode::InvalidArgument,
-                    "host_network must be boolean value: " + flag.error().message);
+      return k8s_failed(ErrorCode::InvalidArgument,
+                        "host_network must be boolean value: " + flag.error().message);
     }
     listing.host_network = *flag;
   }
@@ -88,11 +88,11 @@ Result<Listing> make_listing(const Query& query, const KubernetesAccess& access)
 
 // The first line of what the server says, for people.
 std::string shown(std::string_view body) {
-  return go::quote(body.substr(0, std::min(kShownLimit, body.find('\n'))));
+  return go::quote(body.substr(0, std::min(kShownStatusLimit, body.find('\n'))));
 }
 
-Result<std::string> fetch_page(const Listing& listing, const std::string& page, Duration left) {
-  if (left <= Duration(0)) return failed(ErrorCode::Timeout, "error listing pods: i/o timeout");
+Result<std::string> fetch_page(const PodListing& listing, const std::string& page, Duration left) {
+  if (left <= Duration(0)) return k8s_failed(ErrorCode::Timeout, "error listing pods: i/o timeout");
   net::FetchOptions options;
   options.url = listing.url;
   if (!page.empty()) options.url += "&continue=" + encode_query(page);
@@ -103,16 +103,16 @@ Result<std::string> fetch_page(const Listing& listing, const std::string& page, 
   options.ca_file = listing.ca_file;
   auto answer = net::http_fetch(options);
   if (!answer) {
-    return failed(answer.error().code, "error listing pods: " + answer.error().message);
+    return k8s_failed(answer.error().code, "error listing pods: " + answer.error().message);
   }
   if (answer->status != 200) {
-    return failed(ErrorCode::Unavailable, "error listing pods: the API server answered " +
-                                              std::to_string(answer->status) + " " +
-                                              shown(answer->body));
+    return k8s_failed(ErrorCode::Unavailable, "error listing pods: the API server answered " +
+                                                  std::to_string(answer->status) + " " +
+                                                  shown(answer->body));
   }
   if (answer->body_truncated) {
-    return failed(ErrorCode::TooLarge, "error listing pods: an answer of more than " +
-                                           std::to_string(kPageBytesLimit) + " bytes");
+    return k8s_failed(ErrorCode::TooLarge, "error listing pods: an answer of more than " +
+                                               std::to_string(kPageBytesLimit) + " bytes");
   }
   return std::move(answer->body);
 }
@@ -123,13 +123,13 @@ Result<KubernetesAccess> in_cluster_access() {
   const char* host = std::getenv("KUBERNETES_SERVICE_HOST");
   const char* port = std::getenv("KUBERNETES_SERVICE_PORT");
   if (host == nullptr || port == nullptr || *host == '\0' || *port == '\0') {
-    return failed(ErrorCode::Unavailable,
-                  "error loading in-cluster config: KUBERNETES_SERVICE_HOST and "
-                  "KUBERNETES_SERVICE_PORT must be defined");
+    return k8s_failed(ErrorCode::Unavailable,
+                      "error loading in-cluster config: KUBERNETES_SERVICE_HOST and "
+                      "KUBERNETES_SERVICE_PORT must be defined");
   }
   const auto number = go::parse_int(port);
   if (!number || *number < 1 || *number > 65'535) {
-    return failed(ErrorCode::InvalidArgument, "KUBERNETES_SERVICE_PORT is no port");
+    return k8s_failed(ErrorCode::InvalidArgument, "KUBERNETES_SERVICE_PORT is no port");
   }
   return KubernetesAccess{
       "https://" + config::join_host_port(host, static_cast<std::uint16_t>(*number)),
@@ -138,9 +138,10 @@ Result<KubernetesAccess> in_cluster_access() {
 
 Result<Addresses> k8s_provider(const Query& query) {
   if (!query.parameter("kubeconfig").empty()) {
-    return failed(ErrorCode::InvalidArgument,
-                  "kubeconfig is not supported, only the service account of the pod; outside of a "
-                  "cluster use provider=exec with kubectl");
+    return k8s_failed(
+        ErrorCode::InvalidArgument,
+        "kubeconfig is not supported, only the service account of the pod; outside of a "
+        "cluster use provider=exec with kubectl");
   }
   const auto access = in_cluster_access();
   if (!access) return fail(access.error());
@@ -156,13 +157,13 @@ Result<Addresses> list_pods(const Query& query, const KubernetesAccess& access) 
     const auto body = fetch_page(*listing, page, query.time_left());
     if (!body) return fail(body.error());
     auto pods = parse_pods(*body, listing->host_network, query.default_port);
-    if (!pods) return failed(pods.error().code, pods.error().message);
+    if (!pods) return k8s_failed(pods.error().code, pods.error().message);
     found.insert(found.end(), pods->addresses.begin(), pods->addresses.end());
     page = std::move(pods->next_page);
     if (page.empty() || found.size() >= kMaxAddresses) return found;
   }
-  return failed(ErrorCode::TooLarge, "more than " + std::to_string(kPageLimit * kPodsPerPage) +
-                                         " pods match; narrow the label_selector");
+  return k8s_failed(ErrorCode::TooLarge, "more than " + std::to_string(kPageLimit * kPodsPerPage) +
+                                             " pods match; narrow the label_selector");
 }
 
 }  // namespace dkron::discovery

@@ -54,8 +54,8 @@ std::optional<std::uint16_t> port_of(const json::object& pod, bool host_network,
   return number ? to_port(*number) : std::nullopt;
 }
 
-std::optional<config::HostPort> address_of(const json::object& pod, bool host_network,
-                                           std::uint16_t default_port) {
+std::optional<config::HostPort> address_of_pod(const json::object& pod, bool host_network,
+                                               std::uint16_t default_port) {
   const json::object* status = find_object(&pod, "status");
   if (find_text(status, "phase") != "Running") return std::nullopt;
   const std::string ip(find_text(status, host_network ? "hostIP" : "podIP"));
@@ -80,7 +80,7 @@ Result<PodPage> parse_pods(std::string_view text, bool host_network, std::uint16
     if (page.addresses.size() >= kMaxAddresses) break;
     const json::object* pod = item.if_object();
     if (pod == nullptr) continue;
-    if (auto address = address_of(*pod, host_network, default_port)) {
+    if (auto address = address_of_pod(*pod, host_network, default_port)) {
       page.addresses.push_back(std::move(*address));
     }
   }

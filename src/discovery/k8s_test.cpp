@@ -19,12 +19,12 @@ std::string pod(const std::string& ip, const std::string& more_metadata = "",
          R"(","hostIP":"192.168.0.1"}})";
 }
 
-std::string list(const std::string& items, const std::string& next_page = "") {
+std::string pod_list(const std::string& items, const std::string& next_page = "") {
   return R"({"kind":"PodList","metadata":{"continue":")" + next_page + R"("},"items":[)" + items +
          "]}";
 }
 
-std::string addresses_of(const std::string& json, bool host_network = false) {
+std::string pod_addresses(const std::string& json, bool host_network = false) {
   const auto page = parse_pods(json, host_network, 8946);
   return page ? show(page->addresses) : "error: " + page.error().message;
 }
@@ -34,39 +34,40 @@ std::string annotated(const std::string& value) {
 }
 
 TEST(KubernetesPods, count_when_they_run_and_have_an_address) {
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1") + "," + pod("") + "," +
-                              pod("10.0.0.2", "", "[]", "Pending") + "," + pod("fd00::1"))),
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1") + "," + pod("") + "," +
+                                   pod("10.0.0.2", "", "[]", "Pending") + "," + pod("fd00::1"))),
             "10.0.0.1:8946 [fd00::1]:8946");
 }
 
 TEST(KubernetesPods, count_before_they_are_ready) {
   std::string json = pod("10.0.0.1");
   json.insert(json.size() - 2, R"(,"conditions":[{"type":"Ready","status":"False"}])");
-  EXPECT_EQ(addresses_of(list(json)), "10.0.0.1:8946");
+  EXPECT_EQ(pod_addresses(pod_list(json)), "10.0.0.1:8946");
 }
 
 TEST(KubernetesPods, name_their_port_by_annotation) {
   const std::string ports = R"([{"name":"serf","containerPort":7946,"hostPort":17946},
                                {"name":"inner","containerPort":1}])";
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("serf"), ports))), "10.0.0.1:7946");
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("9000"), ports))), "10.0.0.1:9000");
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("other"), ports))), "");
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("70000"), ports))), "");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("serf"), ports))), "10.0.0.1:7946");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("9000"), ports))), "10.0.0.1:9000");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("other"), ports))), "");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("70000"), ports))), "");
   const std::string own = R"(,"annotations":{"dkron.io/auto-join-port":"inner"})";
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", own, ports))), "10.0.0.1:1");
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("serf"), ports)), true),
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", own, ports))), "10.0.0.1:1");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("serf"), ports)), true),
             "192.168.0.1:17946");
-  EXPECT_EQ(addresses_of(list(pod("10.0.0.1", annotated("inner"), ports)), true), "");
+  EXPECT_EQ(pod_addresses(pod_list(pod("10.0.0.1", annotated("inner"), ports)), true), "");
 }
 
 TEST(KubernetesPods, are_left_out_when_their_json_is_odd) {
-  EXPECT_EQ(addresses_of(R"({"items":[1,null,{},{"status":1},{"status":{"phase":"Running"}},
+  EXPECT_EQ(pod_addresses(R"({"items":[1,null,{},{"status":1},{"status":{"phase":"Running"}},
                              {"status":{"phase":"Running","podIP":"name"}},
                              {"status":{"phase":"Running","podIP":"10.0.0.1"},"spec":[],
                               "metadata":{"annotations":7}}]})"),
             "10.0.0.1:8946");
   for (const char* text : {"", "{", "[]", "{}", R"({"items":{}})"}) {
-    EXPECT_EQ(addresses_of(text), "error: the answer of the API server is no list of pods") << text;
+    EXPECT_EQ(pod_addresses(text), "error: the answer of the API server is no list of pods")
+        << text;
   }
   EXPECT_FALSE(parse_pods(std::string(100'000, '['), false, 1));
 }
@@ -100,7 +101,7 @@ class KubernetesTest : public testing::Test {
   std::vector<std::string> targets_;
   std::string authorization_;
   int status_ = 200;
-  std::string first_page_ = list(pod("10.0.0.1"));
+  std::string first_page_ = pod_list(pod("10.0.0.1"));
   std::string second_page_;
   test::HttpPeer api_{
       [this](const net::Request& request) { return answer(request); }};  // Ends first.
@@ -125,15 +126,15 @@ TEST_F(KubernetesTest, passes_namespace_and_selectors_encoded) {
 }
 
 TEST_F(KubernetesTest, follows_the_pages) {
-  first_page_ = list(pod("10.0.0.1"), "to+ken");
-  second_page_ = list(pod("10.0.0.2"));
+  first_page_ = pod_list(pod("10.0.0.1"), "to+ken");
+  second_page_ = pod_list(pod("10.0.0.2"));
   EXPECT_EQ(ask({}), "10.0.0.1:8946 10.0.0.2:8946");
   ASSERT_EQ(targets_.size(), 2U);
   EXPECT_EQ(targets_[1], "/api/v1/namespaces/prod/pods?limit=100&continue=to%2Bken");
 }
 
 TEST_F(KubernetesTest, ends_with_a_server_whose_pages_do_not) {
-  first_page_ = second_page_ = list("", "again");
+  first_page_ = second_page_ = pod_list("", "again");
   EXPECT_EQ(ask({}), "error: discover-k8s: more than 6400 pods match; narrow the label_selector");
   EXPECT_EQ(targets_.size(), 64U);
 }

@@ -16,7 +16,7 @@ constexpr std::size_t kInstanceLimit = kMaxAddresses;
 constexpr std::size_t kHostLimit = kMaxAddresses;
 constexpr std::size_t kAddressesPerHost = 16;
 constexpr std::size_t kQuestionLimit = 2 * kMaxAddresses;  // Of one call.
-constexpr int kDatagramLimit = 4'096;                      // Looked at in one call.
+constexpr int kDatagramsOfCall = 4'096;                    // Looked at in one call.
 constexpr std::uint16_t kPort = 5353;
 constexpr Duration kDefaultTimeout = seconds(5);
 
@@ -27,7 +27,7 @@ struct Settings {
   bool with_v6 = true;
 };
 
-tl::unexpected<Error> wrong(const std::string& text) {
+tl::unexpected<Error> wrong_mdns(const std::string& text) {
   return fail(ErrorCode::InvalidArgument, "discover-mdns: " + text);
 }
 
@@ -35,7 +35,8 @@ Result<void> read_flag(const Query& query, const char* key, bool* flag) {
   const std::string_view text = query.parameter(key);
   if (text.empty()) return {};
   const auto value = go::parse_bool(text);
-  if (!value) return wrong(std::string("Failed to parse ") + key + ": " + value.error().message);
+  if (!value)
+    return wrong_mdns(std::string("Failed to parse ") + key + ": " + value.error().message);
   *flag = *value;
   return {};
 }
@@ -44,7 +45,7 @@ Result<Settings> read_settings(const Query& query) {
   Settings settings;
   const std::string_view service = query.parameter("service");
   if (service.empty()) {
-    return wrong(
+    return wrong_mdns(
         "Service record not provided.  Please specify a service record for the mDNS "
         "lookup.");
   }
@@ -53,7 +54,7 @@ Result<Settings> read_settings(const Query& query) {
       normal_dns_name(service) + "." + (domain.empty() ? "local" : normal_dns_name(domain));
   if (const std::string_view text = query.parameter("timeout"); !text.empty()) {
     const auto timeout = parse_duration(text);
-    if (!timeout) return wrong("Failed to parse timeout: " + timeout.error().message);
+    if (!timeout) return wrong_mdns("Failed to parse timeout: " + timeout.error().message);
     settings.timeout = *timeout;
   }
   settings.timeout = std::min(settings.timeout, query.time_left());
@@ -95,7 +96,7 @@ Result<void> Conversation::start(const std::string& service, const Addresses& pe
   }
   const DnsQuestion question(service, RecordType::Ptr);
   if (auto valid = make_dns_question(question.first, question.second, 0, true); !valid) {
-    return wrong(valid.error().message);
+    return wrong_mdns(valid.error().message);
   }
   if (ask(question)) return {};
   return fail(ErrorCode::Unavailable,
@@ -111,7 +112,7 @@ bool Conversation::ask(const DnsQuestion& question) {
 }
 
 void Conversation::listen() {
-  while (datagrams_ < kDatagramLimit && wait()) {
+  while (datagrams_ < kDatagramsOfCall && wait()) {
     take_datagrams();
     for (const DnsQuestion& question : answers_.next_questions()) ask(question);
   }
@@ -131,7 +132,7 @@ bool Conversation::wait() {
 
 void Conversation::take_datagrams() {
   for (const MdnsSocket& socket : sockets_) {
-    while (datagrams_ < kDatagramLimit) {
+    while (datagrams_ < kDatagramsOfCall) {
       const auto datagram = socket.receive();
       if (!datagram) break;
       ++datagrams_;

@@ -64,8 +64,8 @@ Result<std::string> ask(const std::string& name, Duration left,
 }
 
 // On the lookup thread.
-Result<Addresses> look_up(const std::string& name, Duration deadline,
-                          const std::optional<config::HostPort>& name_server) {
+Result<Addresses> look_up_records(const std::string& name, Duration deadline,
+                                  const std::optional<config::HostPort>& name_server) {
   auto answer = ask(name, deadline - system_clock().steady(), name_server);
   if (!answer) return fail(std::move(answer.error()));
   auto records = parse_dns_answer(*answer);
@@ -118,7 +118,7 @@ Result<Addresses> find_srv(const std::string& name, const Query& query,
   }
   auto hosts =
       run_until(query.deadline, "lookup " + name, [name, deadline = query.deadline, name_server] {
-        return look_up(name, deadline, name_server);
+        return look_up_records(name, deadline, name_server);
       });
   if (!hosts) return hosts;
   return resolve_all(*hosts, query.deadline);

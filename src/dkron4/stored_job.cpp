@@ -11,7 +11,7 @@ namespace {
 
 namespace json = boost::json;
 
-std::int64_t number_of(const json::object& object, std::string_view name) {
+std::int64_t signed_number_of(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   return value != nullptr && value->is_int64() ? value->get_int64() : 0;
 }
@@ -28,8 +28,8 @@ Instant take_time(json::object& job, std::string_view name) {
   const json::value* time = nullable->if_contains("time");
   if (time == nullptr || !time->is_object()) return Instant::from_unix(0);
   const json::object& parts = time->get_object();
-  return Instant::from_unix(number_of(parts, "seconds"),
-                            static_cast<std::int32_t>(number_of(parts, "nanos")));
+  return Instant::from_unix(signed_number_of(parts, "seconds"),
+                            static_cast<std::int32_t>(signed_number_of(parts, "nanos")));
 }
 
 // {"log":{"config":{"forward":"true"}}}: the API has no `config` between.

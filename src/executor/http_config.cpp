@@ -138,7 +138,7 @@ Result<void> read_headers(std::string_view text, HttpPlan* plan) {
   return {};
 }
 
-void read_timeout(const Config& config, HttpPlan* plan) {
+void read_request_timeout(const Config& config, HttpPlan* plan) {
   const std::string_view text = find_value(config, "timeout");
   std::int64_t timeout_seconds = kDefaultTimeoutSeconds;
   if (!text.empty()) {
@@ -241,7 +241,7 @@ Result<HttpPlan> plan_http(const Config& config) {
   if (!is_header_name(plan.request.method)) {
     return invalid("net/http: invalid method " + go::quote(plan.request.method));
   }
-  read_timeout(config, &plan);
+  read_request_timeout(config, &plan);
   read_tls(config, &plan);
   if (auto read = read_headers(find_value(config, "headers"), &plan); !read)
     return fail(read.error());

@@ -11,7 +11,7 @@ namespace {
 using dkron::testing_support::from_hex;
 using dkron::testing_support::to_hex;
 
-std::string error_of(std::string_view bytes) {
+std::string message_error(std::string_view bytes) {
   const auto message = decode_message(bytes);
   if (message) return "";
   EXPECT_EQ(message.error().code, ErrorCode::Corrupt);
@@ -73,22 +73,22 @@ TEST(Messages, take_text_and_bytes_in_every_form) {
 }
 
 TEST(Messages, say_why_they_are_refused) {
-  EXPECT_EQ(error_of(""), "message without a type");
-  EXPECT_EQ(error_of("\x06\x80"), "message type 6 is none of packets");
-  EXPECT_EQ(error_of("\xf4"), "message type 244 is none of packets");
-  EXPECT_EQ(error_of("\x03"), "suspect: ends early at byte 0");
-  EXPECT_EQ(error_of("\x03\x81\xa4Node"), "suspect: ends early at byte 6");
-  EXPECT_EQ(error_of("\x03\x81\xa4Node\x07"), "suspect: wrong type of value at byte 6");
-  EXPECT_EQ(error_of("\x03\xa1x"), "suspect: wrong type of value at byte 0");
-  EXPECT_EQ(error_of(from_hex("0281a55365714e6fcf0000000100000000")),
+  EXPECT_EQ(message_error(""), "message without a type");
+  EXPECT_EQ(message_error("\x06\x80"), "message type 6 is none of packets");
+  EXPECT_EQ(message_error("\xf4"), "message type 244 is none of packets");
+  EXPECT_EQ(message_error("\x03"), "suspect: ends early at byte 0");
+  EXPECT_EQ(message_error("\x03\x81\xa4Node"), "suspect: ends early at byte 6");
+  EXPECT_EQ(message_error("\x03\x81\xa4Node\x07"), "suspect: wrong type of value at byte 6");
+  EXPECT_EQ(message_error("\x03\xa1x"), "suspect: wrong type of value at byte 0");
+  EXPECT_EQ(message_error(from_hex("0281a55365714e6fcf0000000100000000")),
             "ack: wrong type of value at byte 16");
-  EXPECT_EQ(error_of(from_hex("0081aa536f7572636541646472a3010203")), "ping: not an address");
+  EXPECT_EQ(message_error(from_hex("0081aa536f7572636541646472a3010203")), "ping: not an address");
 }
 
 TEST(Messages, end_anywhere_without_harm) {
   const std::string whole = encode(some_alive());
   for (std::size_t size = 0; size < whole.size(); ++size) {
-    EXPECT_NE(error_of(whole.substr(0, size)), "") << size;
+    EXPECT_NE(message_error(whole.substr(0, size)), "") << size;
   }
 }
 
@@ -107,12 +107,12 @@ std::string alive_with(std::string_view versions) {
 }
 
 TEST(Alive, is_refused_unless_it_has_six_sane_versions) {
-  EXPECT_EQ(error_of(alive_with({"\1\5\2\2\5\4", 6})), "");
-  EXPECT_EQ(error_of(alive_with("")), "alive: 0 bytes of versions instead of 6");
-  EXPECT_EQ(error_of(alive_with("\1\5\2\2\5")), "alive: 5 bytes of versions instead of 6");
-  EXPECT_EQ(error_of(alive_with("\1\5\2\2\5\4\1")), "alive: 7 bytes of versions instead of 6");
+  EXPECT_EQ(message_error(alive_with({"\1\5\2\2\5\4", 6})), "");
+  EXPECT_EQ(message_error(alive_with("")), "alive: 0 bytes of versions instead of 6");
+  EXPECT_EQ(message_error(alive_with("\1\5\2\2\5")), "alive: 5 bytes of versions instead of 6");
+  EXPECT_EQ(message_error(alive_with("\1\5\2\2\5\4\1")), "alive: 7 bytes of versions instead of 6");
   for (const char* insane : {"000502020504", "010002020504", "050402020504"}) {
-    EXPECT_NE(error_of(alive_with(from_hex(insane))).find("make no sense"), std::string::npos);
+    EXPECT_NE(message_error(alive_with(from_hex(insane))).find("make no sense"), std::string::npos);
   }
 }
 

@@ -7,7 +7,7 @@
 namespace dkron::gossip {
 namespace {
 
-void copy(const NodeRecord& node, Member& member) {
+void copy_to_member(const NodeRecord& node, Member& member) {
   member.endpoint = {node.ip, node.port};
   member.meta = node.meta;
   member.versions = node.versions;
@@ -30,7 +30,7 @@ void Roster::on_join(const NodeRecord& node) {
   } else {
     members_.set_status(*known, MemberStatus::Alive);
     known->gone_since = {};
-    copy(node, known->member);
+    copy_to_member(node, known->member);
   }
   listener_(MemberEvent::Type::Join, known->member);
 }
@@ -47,7 +47,7 @@ KnownMember& Roster::admit(const NodeRecord& node) {
   Member member;
   member.name = node.name;
   member.status = MemberStatus::Alive;
-  copy(node, member);
+  copy_to_member(node, member);
   KnownMember& known = members_.add(std::move(member));
   if (const auto intent = intents_.take(node.name)) {
     known.status_time = intent->time;
@@ -82,7 +82,7 @@ void Roster::mark_gone(KnownMember& known, MemberStatus status) {
 void Roster::on_update(const NodeRecord& node) {
   KnownMember* known = members_.find(node.name);
   if (known == nullptr) return;
-  copy(node, known->member);
+  copy_to_member(node, known->member);
   listener_(MemberEvent::Type::Update, known->member);
 }
 

@@ -11,7 +11,7 @@ namespace {
 using dkron::testing_support::from_hex;
 using Outcome = Result<std::optional<StreamMessage>>;
 
-const Keyring& ring() {
+const Keyring& stream_ring() {
   static const Keyring made = Keyring::make({std::string(32, 'k')}).value();
   return made;
 }
@@ -37,8 +37,8 @@ Outcome read_whole(std::string_view bytes, const Framing& framing = {},
   return StreamReader(framing, sender).feed(bytes);
 }
 
-std::string error_of(std::string_view bytes, const Framing& framing = {},
-                     StreamRole sender = StreamRole::Dialler) {
+std::string stream_error(std::string_view bytes, const Framing& framing = {},
+                         StreamRole sender = StreamRole::Dialler) {
   const auto message = read_whole(bytes, framing, sender);
   return message ? "" : message.error().message;
 }
@@ -48,7 +48,7 @@ TEST(Stream, comes_out_as_it_went_in_with_every_framing) {
                                                User{std::string(70'000, 'u')}, RemoteError{"no"}};
   for (const StreamMessage& message : messages) {
     for (const char* label : {"", "a-label"}) {
-      for (const Keyring* keys : {static_cast<const Keyring*>(nullptr), &ring()}) {
+      for (const Keyring* keys : {static_cast<const Keyring*>(nullptr), &stream_ring()}) {
         for (const StreamRole sender : {StreamRole::Dialler, StreamRole::Acceptor}) {
           for (const bool compresses : {false, true}) {
             const Framing framing{label, keys, compresses};
@@ -102,27 +102,28 @@ TEST(Stream, carries_the_label_only_from_the_dialler) {
   const std::string request = seal_stream(ack, StreamRole::Dialler, labelled);
   const std::string reply = seal_stream(ack, StreamRole::Acceptor, labelled);
   EXPECT_EQ(request, std::string("\xf4\x04mine") + reply);
-  EXPECT_EQ(error_of(reply, labelled), "stream with another label");
-  EXPECT_EQ(error_of(request, labelled, StreamRole::Acceptor), "stream with another label");
-  EXPECT_EQ(error_of(request), "stream with another label");
-  EXPECT_EQ(error_of(from_hex("f400")), "stream with an empty label");
+  EXPECT_EQ(stream_error(reply, labelled), "stream with another label");
+  EXPECT_EQ(stream_error(request, labelled, StreamRole::Acceptor), "stream with another label");
+  EXPECT_EQ(stream_error(request), "stream with another label");
+  EXPECT_EQ(stream_error(from_hex("f400")), "stream with an empty label");
 }
 
 TEST(Stream, is_encrypted_on_both_sides_or_on_none) {
-  const Framing sealed{"", &ring(), true};
+  const Framing sealed{"", &stream_ring(), true};
   const std::string bytes = seal_stream(Ack{1, ""}, StreamRole::Dialler, sealed);
-  EXPECT_EQ(error_of(bytes), "remote state is encrypted and encryption is not configured");
-  EXPECT_EQ(error_of("\x02\x80", sealed),
+  EXPECT_EQ(stream_error(bytes), "remote state is encrypted and encryption is not configured");
+  EXPECT_EQ(stream_error("\x02\x80", sealed),
             "encryption is configured but remote state is not encrypted");
   const Keyring others = Keyring::make({std::string(32, 'o')}).value();
-  EXPECT_EQ(error_of(bytes, {"", &others, true}), "no installed keys could decrypt the message");
-  EXPECT_EQ(error_of(bytes, {"label", &ring(), true}), "stream with another label");
+  EXPECT_EQ(stream_error(bytes, {"", &others, true}),
+            "no installed keys could decrypt the message");
+  EXPECT_EQ(stream_error(bytes, {"label", &stream_ring(), true}), "stream with another label");
 }
 
 TEST(Stream, that_is_too_long_when_encrypted_is_refused_at_once) {
-  const Framing sealed{"", &ring(), true};
-  EXPECT_NE(error_of(from_hex("0a01400001"), sealed), "");
-  EXPECT_EQ(error_of(from_hex("0a01400000"), sealed), "");
+  const Framing sealed{"", &stream_ring(), true};
+  EXPECT_NE(stream_error(from_hex("0a01400001"), sealed), "");
+  EXPECT_EQ(stream_error(from_hex("0a01400000"), sealed), "");
 }
 
 TEST(Stream, may_not_promise_more_than_the_limits) {
@@ -130,13 +131,13 @@ TEST(Stream, may_not_promise_more_than_the_limits) {
     return from_hex("0682a54e6f646573") + from_hex(nodes) + from_hex("ac5573657253746174654c656e") +
            from_hex(state);
   };
-  EXPECT_EQ(error_of(header("d200100000", "d201400000")), "");
-  EXPECT_EQ(error_of(header("d200100001", "00")),
+  EXPECT_EQ(stream_error(header("d200100000", "d201400000")), "");
+  EXPECT_EQ(stream_error(header("d200100001", "00")),
             "number of nodes in header (1048577) exceeds limit");
-  EXPECT_EQ(error_of(header("ff", "00")), "number of nodes in header (-1) exceeds limit");
-  EXPECT_EQ(error_of(header("00", "d201400001")), "user state length (20971521) exceeds limit");
-  EXPECT_EQ(error_of(header("00", "d0df")), "user state length (-33) exceeds limit");
-  EXPECT_EQ(error_of(from_hex("0881aa557365724d73674c656eff")),
+  EXPECT_EQ(stream_error(header("ff", "00")), "number of nodes in header (-1) exceeds limit");
+  EXPECT_EQ(stream_error(header("00", "d201400001")), "user state length (20971521) exceeds limit");
+  EXPECT_EQ(stream_error(header("00", "d0df")), "user state length (-33) exceeds limit");
+  EXPECT_EQ(stream_error(from_hex("0881aa557365724d73674c656eff")),
             "user message length (-1) exceeds limit");
 }
 
@@ -156,12 +157,12 @@ TEST(Stream, without_an_end_is_given_up) {
 }
 
 TEST(Stream, refuses_broken_values_as_soon_as_they_show) {
-  EXPECT_EQ(error_of("\x07"), "message type 7 is none of streams");
-  EXPECT_EQ(error_of("\x03\x80"), "message type 3 is none of streams");
-  EXPECT_EQ(error_of(from_hex("02c1")), "stream: no value at byte 1");
-  EXPECT_EQ(error_of(from_hex("02a178")), "ack: wrong type of value at byte 0");
-  EXPECT_EQ(error_of(compress(compress("\x02\x80"))), "message type 9 is none of streams");
-  EXPECT_EQ(error_of(compress("\x02\x81")), "compressed stream ends early");
+  EXPECT_EQ(stream_error("\x07"), "message type 7 is none of streams");
+  EXPECT_EQ(stream_error("\x03\x80"), "message type 3 is none of streams");
+  EXPECT_EQ(stream_error(from_hex("02c1")), "stream: no value at byte 1");
+  EXPECT_EQ(stream_error(from_hex("02a178")), "ack: wrong type of value at byte 0");
+  EXPECT_EQ(stream_error(compress(compress("\x02\x80"))), "message type 9 is none of streams");
+  EXPECT_EQ(stream_error(compress("\x02\x81")), "compressed stream ends early");
 }
 
 std::string one_node(std::string_view fields) {
@@ -175,10 +176,10 @@ TEST(Stream, takes_nodes_without_versions_and_no_other_length) {
   EXPECT_EQ(node.name, "a");
   EXPECT_FALSE(node.has_versions);
   EXPECT_EQ(node.versions, (Versions{0, 0, 0, 0, 0, 0}));
-  EXPECT_EQ(error_of(one_node(from_hex("81a356736ea3010502"))),
+  EXPECT_EQ(stream_error(one_node(from_hex("81a356736ea3010502"))),
             "node: 3 bytes of versions instead of 6");
-  EXPECT_EQ(error_of(one_node(from_hex("81a5537461746504"))), "node: unknown state 4");
-  EXPECT_EQ(error_of(one_node(from_hex("81a441646472a101"))), "node: not an address");
+  EXPECT_EQ(stream_error(one_node(from_hex("81a5537461746504"))), "node: unknown state 4");
+  EXPECT_EQ(stream_error(one_node(from_hex("81a441646472a101"))), "node: not an address");
 }
 
 }  // namespace

@@ -117,7 +117,7 @@ std::optional<Moment> read_moment(std::string_view text, const TimeZone& zone) {
 }
 
 // "P1W", or what else ISO 8601 has.
-Result<Moment> read_duration(std::string_view text) {
+Result<Moment> read_event_duration(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
   if (text.starts_with('P') && text.ends_with('W')) {
     const auto weeks =
@@ -147,7 +147,7 @@ struct Event {
     if (!end.empty()) {
       last = read_moment(end, zone);
     } else if (!duration.empty()) {
-      const auto length = read_duration(duration);
+      const auto length = read_event_duration(duration);
       if (!length) return invalid("an event of the calendar: " + length.error().message);
       last = *first + *length;
     }

@@ -27,24 +27,26 @@ Instant get_nullable(const Wire::NullableTime& message) {
   return message.has_value() && message.has_time() ? get_time(message.time()) : Instant();
 }
 
-void set_map(WireMap* message, const StringMap& map) {
+void set_wire_map(WireMap* message, const StringMap& map) {
   for (const auto& [key, value] : map) (*message)[key] = value;
 }
 
-StringMap get_map(const WireMap& message) {
+StringMap get_wire_map(const WireMap& message) {
   return StringMap(message.begin(), message.end());
 }
 
-void set_map(Wire* job, WireMap* message, const char* name, const std::optional<StringMap>& map) {
+void set_wire_map(Wire* job, WireMap* message, const char* name,
+                  const std::optional<StringMap>& map) {
   if (!map) return;
-  set_map(message, *map);
+  set_wire_map(message, *map);
   if (map->empty()) job->add_empty_maps(name);
 }
 
-std::optional<StringMap> get_map(const Wire& job, const WireMap& message, std::string_view name) {
+std::optional<StringMap> get_wire_map(const Wire& job, const WireMap& message,
+                                      std::string_view name) {
   const auto& empty = job.empty_maps();
   if (message.empty() && std::find(empty.begin(), empty.end(), name) == empty.end()) return {};
-  return get_map(message);
+  return get_wire_map(message);
 }
 
 // The fields that the original does not know.
@@ -106,21 +108,21 @@ void to_wire(const Job& job, Wire* message) {
   message->set_success_count(job.success_count);
   message->set_error_count(job.error_count);
   message->set_disabled(job.disabled);
-  set_map(message, message->mutable_tags(), "tags", job.tags);
+  set_wire_map(message, message->mutable_tags(), "tags", job.tags);
   message->set_retries(job.retries);
   for (const std::string& child : job.dependent_jobs) message->add_dependent_jobs(child);
   message->set_parent_job(job.parent_job);
   message->set_concurrency(job.concurrency);
   message->set_executor(job.executor);
-  set_map(message, message->mutable_executor_config(), "executor_config", job.executor_config);
+  set_wire_map(message, message->mutable_executor_config(), "executor_config", job.executor_config);
   message->set_status(job.status);
-  set_map(message, message->mutable_metadata(), "metadata", job.metadata);
+  set_wire_map(message, message->mutable_metadata(), "metadata", job.metadata);
   set_wire_time(message->mutable_next(), job.next);
   message->set_displayname(job.displayname);
   set_nullable(message->mutable_last_success(), job.last_success);
   set_nullable(message->mutable_last_error(), job.last_error);
   for (const auto& [name, config] : job.processors)
-    set_map((*message->mutable_processors())[name].mutable_config(), config);
+    set_wire_map((*message->mutable_processors())[name].mutable_config(), config);
   message->set_ephemeral(job.ephemeral);
   set_nullable(message->mutable_expires_at(), job.expires_at);
   set_nullable(message->mutable_starts_at(), job.starts_at);
@@ -137,21 +139,21 @@ Job from_wire(const Wire& message) {
   job.success_count = message.success_count();
   job.error_count = message.error_count();
   job.disabled = message.disabled();
-  job.tags = get_map(message, message.tags(), "tags");
+  job.tags = get_wire_map(message, message.tags(), "tags");
   job.retries = message.retries();
   job.dependent_jobs.assign(message.dependent_jobs().begin(), message.dependent_jobs().end());
   job.parent_job = message.parent_job();
   job.concurrency = message.concurrency();
   job.executor = message.executor();
-  job.executor_config = get_map(message, message.executor_config(), "executor_config");
+  job.executor_config = get_wire_map(message, message.executor_config(), "executor_config");
   job.status = message.status();
-  job.metadata = get_map(message, message.metadata(), "metadata");
+  job.metadata = get_wire_map(message, message.metadata(), "metadata");
   job.next = get_wire_time(message.next());
   job.displayname = message.displayname();
   job.last_success = get_nullable(message.last_success());
   job.last_error = get_nullable(message.last_error());
   for (const auto& [name, config] : message.processors())
-    job.processors[name] = get_map(config.config());
+    job.processors[name] = get_wire_map(config.config());
   job.ephemeral = message.ephemeral();
   job.expires_at = get_nullable(message.expires_at());
   job.starts_at = get_nullable(message.starts_at());

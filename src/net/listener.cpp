@@ -90,7 +90,7 @@ std::string shown_address(const ListenAddress& address) {
   return fmt::format("{}:{}", host, address.port);
 }
 
-Result<Address> resolve(const ListenAddress& address) {
+Result<Address> resolve_own(const ListenAddress& address) {
   const std::string host = without_brackets(address.host);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -145,7 +145,7 @@ Result<UniqueFd> open_listener(const ListenAddress& address) {
     const bool lacks_ipv6 = attempt.error == EAFNOSUPPORT || attempt.error == EADDRNOTAVAIL;
     if (lacks_ipv6) attempt = try_listen(any_address(AF_INET, address.port));
   } else {
-    auto resolved = resolve(address);
+    auto resolved = resolve_own(address);
     if (!resolved) return fail(std::move(resolved.error()));
     attempt = try_listen(*resolved);
   }

@@ -29,7 +29,7 @@ class KeptOutputsTest : public testing::Test {
   }
   Path target() const { return directory_.path() / "outputs"; }
 
-  testing_support::TemporaryDirectory directory_;
+  dkron::testing_support::TemporaryDirectory directory_;
 };
 
 Instant written_at(const Path& file) {

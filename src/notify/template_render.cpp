@@ -41,8 +41,8 @@ bool compares_times(const std::string& name) {
   return name == "Sub" || name == "Before" || name == "After" || name == "Equal";
 }
 
-Result<std::optional<Value>> compare(Instant time, const std::string& name,
-                                     const std::vector<Value>& arguments) {
+Result<std::optional<Value>> compare_time(Instant time, const std::string& name,
+                                          const std::vector<Value>& arguments) {
   const Instant* other = arguments.size() == 1 ? arguments[0].as<Instant>() : nullptr;
   if (other == nullptr) return cannot("wrong arguments for " + name + ": want a time");
   if (name == "Sub") return std::optional(Value(time - *other));
@@ -54,7 +54,7 @@ Result<std::optional<Value>> compare(Instant time, const std::string& name,
 // The methods of time.Time; nullopt: there is none of that name.
 Result<std::optional<Value>> call_method(Instant time, const std::string& name,
                                          const std::vector<Value>& arguments) {
-  if (compares_times(name)) return compare(time, name, arguments);
+  if (compares_times(name)) return compare_time(time, name, arguments);
   const auto number = [&time](std::string_view layout) {
     return std::optional(Value(std::int64_t{std::stoll(format_time(time, layout))}));
   };

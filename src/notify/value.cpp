@@ -16,14 +16,14 @@ constexpr std::array<std::string_view, 12> kMonths = {
 constexpr std::array<std::string_view, 7> kDays = {"Sunday",   "Monday", "Tuesday", "Wednesday",
                                                    "Thursday", "Friday", "Saturday"};
 
-std::string padded(std::int64_t value, std::size_t width, char fill = '0') {
+std::string padded_number(std::int64_t value, std::size_t width, char fill = '0') {
   std::string text = std::to_string(value);
   return text.size() < width ? std::string(width - text.size(), fill) + text : text;
 }
 
 // ".000" keeps all digits, ".999" drops final zeros, and the point with them.
 std::string fraction(std::int32_t nanos, std::string_view places) {
-  std::string digits = padded(nanos, 9).substr(0, places.size() - 1);
+  std::string digits = padded_number(nanos, 9).substr(0, places.size() - 1);
   if (places[1] == '9') {
     while (!digits.empty() && digits.back() == '0') digits.pop_back();
   }
@@ -48,16 +48,16 @@ constexpr Piece kPieces[] = {
     {"Monday", [](const Civil& c) { return std::string(kDays[weekday(c)]); }},
     {"Mon", [](const Civil& c) { return std::string(kDays[weekday(c)].substr(0, 3)); }},
     {"MST", [](const Civil&) { return std::string("UTC"); }},
-    {"2006", [](const Civil& c) { return padded(c.year, 4); }},
-    {"002", [](const Civil& c) { return padded(day_of_year(c), 3); }},
-    {"01", [](const Civil& c) { return padded(c.month, 2); }},
-    {"02", [](const Civil& c) { return padded(c.day, 2); }},
-    {"03", [](const Civil& c) { return padded((c.hour + 11) % 12 + 1, 2); }},
-    {"04", [](const Civil& c) { return padded(c.minute, 2); }},
-    {"05", [](const Civil& c) { return padded(c.second, 2); }},
-    {"06", [](const Civil& c) { return padded(c.year % 100, 2); }},
-    {"15", [](const Civil& c) { return padded(c.hour, 2); }},
-    {"_2", [](const Civil& c) { return padded(c.day, 2, ' '); }},
+    {"2006", [](const Civil& c) { return padded_number(c.year, 4); }},
+    {"002", [](const Civil& c) { return padded_number(day_of_year(c), 3); }},
+    {"01", [](const Civil& c) { return padded_number(c.month, 2); }},
+    {"02", [](const Civil& c) { return padded_number(c.day, 2); }},
+    {"03", [](const Civil& c) { return padded_number((c.hour + 11) % 12 + 1, 2); }},
+    {"04", [](const Civil& c) { return padded_number(c.minute, 2); }},
+    {"05", [](const Civil& c) { return padded_number(c.second, 2); }},
+    {"06", [](const Civil& c) { return padded_number(c.year % 100, 2); }},
+    {"15", [](const Civil& c) { return padded_number(c.hour, 2); }},
+    {"_2", [](const Civil& c) { return padded_number(c.day, 2, ' '); }},
     {"PM", [](const Civil& c) { return std::string(c.hour >= 12 ? "PM" : "AM"); }},
     {"pm", [](const Civil& c) { return std::string(c.hour >= 12 ? "pm" : "am"); }},
     {"Z07:00", [](const Civil&) { return std::string("Z"); }},
@@ -65,11 +65,11 @@ constexpr Piece kPieces[] = {
     {"-07:00", [](const Civil&) { return std::string("+00:00"); }},
     {"-0700", [](const Civil&) { return std::string("+0000"); }},
     {"-07", [](const Civil&) { return std::string("+00"); }},
-    {"1", [](const Civil& c) { return padded(c.month, 1); }},
-    {"2", [](const Civil& c) { return padded(c.day, 1); }},
-    {"3", [](const Civil& c) { return padded((c.hour + 11) % 12 + 1, 1); }},
-    {"4", [](const Civil& c) { return padded(c.minute, 1); }},
-    {"5", [](const Civil& c) { return padded(c.second, 1); }},
+    {"1", [](const Civil& c) { return padded_number(c.month, 1); }},
+    {"2", [](const Civil& c) { return padded_number(c.day, 1); }},
+    {"3", [](const Civil& c) { return padded_number((c.hour + 11) % 12 + 1, 1); }},
+    {"4", [](const Civil& c) { return padded_number(c.minute, 1); }},
+    {"5", [](const Civil& c) { return padded_number(c.second, 1); }},
 };
 
 // ".000" or ".999999", also with a comma; 0 when there is none.
@@ -98,27 +98,27 @@ std::string print_object(const Object& object) {
   return text + (object.is_structure ? "}" : "]");
 }
 
-std::string print_real(double value, std::chars_format format) {
+std::string print_shortest(double value, std::chars_format format) {
   std::array<char, 32> text{};
   const auto end = std::to_chars(text.data(), text.data() + text.size(), value, format).ptr;
   return {text.data(), end};
 }
 
 // %g: all digits that there are, with an exponent when it is below -4 or from 6 on.
-std::string print_real(double value) {
-  std::string text = print_real(value, std::chars_format::scientific);
+std::string print_shortest(double value) {
+  std::string text = print_shortest(value, std::chars_format::scientific);
   const std::size_t e = text.find('e');
   if (e == text.npos) return std::isnan(value) ? "NaN" : value < 0 ? "-Inf" : "+Inf";
   const int exponent = std::stoi(text.substr(e + 1));
   if (exponent < -4 || exponent >= 6) return text;
-  return print_real(value, std::chars_format::fixed);
+  return print_shortest(value, std::chars_format::fixed);
 }
 
 struct Printer {
   std::string operator()(std::monostate) const { return "<no value>"; }
   std::string operator()(bool v) const { return v ? "true" : "false"; }
   std::string operator()(std::int64_t v) const { return std::to_string(v); }
-  std::string operator()(double v) const { return print_real(v); }
+  std::string operator()(double v) const { return print_shortest(v); }
   std::string operator()(const std::string& v) const { return v; }
   std::string operator()(Instant v) const {
     return format_time(v, "2006-01-02 15:04:05.999999999 -0700 MST");

@@ -24,7 +24,7 @@ namespace {
 constexpr std::size_t kChunkBytes = std::size_t{64} * 1024;
 // Then others have their turn.
 constexpr int kChunksPerTurn = 16;
-constexpr int kEvents = 64;
+constexpr int kPipeEvents = 64;
 constexpr std::uint64_t kBlockBytes = 4096;
 // What stays where the file system cannot punch holes, so that the end has to be written again.
 constexpr std::uint64_t kRewrittenBytes = std::uint64_t{1024} * 1024;
@@ -154,10 +154,10 @@ Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare) {
 
 void OutputCopier::run() {
   ::pthread_setname_np(::pthread_self(), "output");
-  std::array<epoll_event, kEvents> events;
+  std::array<epoll_event, kPipeEvents> events;
   bool is_stopping = false;
   while (!is_stopping || open_ > 0) {
-    const int count = ::epoll_wait(epoll_.get(), events.data(), kEvents, -1);
+    const int count = ::epoll_wait(epoll_.get(), events.data(), kPipeEvents, -1);
     for (int i = 0; i < count; ++i) {
       auto* const output = static_cast<Output*>(events[static_cast<std::size_t>(i)].data.ptr);
       if (output == nullptr) {

@@ -15,12 +15,12 @@ namespace {
 
 constexpr std::string_view kName = "committed";
 
-constexpr std::string_view kHead = "dkron-committed 1 ";
+constexpr std::string_view kMarkHead = "dkron-committed 1 ";
 constexpr std::size_t kDigits = 20;
 
 // Index, Unix time and checksum; always of the same length, since it is written in place.
 std::string text_of(const Committed& committed) {
-  std::string text(kHead);
+  std::string text(kMarkHead);
   for (const std::uint64_t number :
        {committed.index, static_cast<std::uint64_t>(committed.at.unix_seconds())}) {
     const std::string digits = std::to_string(number);
@@ -43,8 +43,8 @@ std::uint64_t number_at(std::string_view text, std::size_t offset) {
 Committed read_commit_mark(const Path& directory) {
   const auto content = read_file(directory / kName, 4096);
   if (!content) return {};
-  const std::uint64_t seconds = number_at(*content, kHead.size() + kDigits + 1);
-  const Committed read{number_at(*content, kHead.size()),
+  const std::uint64_t seconds = number_at(*content, kMarkHead.size() + kDigits + 1);
+  const Committed read{number_at(*content, kMarkHead.size()),
                        Instant::from_unix(static_cast<std::int64_t>(seconds))};
   return *content == text_of(read) ? read : Committed();
 }

@@ -52,9 +52,9 @@ int fake_load(struct raft_io*, raft_term* term, raft_id* voted_for, struct raft_
 }
 
 // These servers, for as long as it lives.
-class Group {
+class Voters {
  public:
-  Group(struct raft_configuration& configuration, const std::vector<raft_id>& ids)
+  Voters(struct raft_configuration& configuration, const std::vector<raft_id>& ids)
       : configuration_(configuration) {
     raft_configuration_init(&configuration_);
     for (const raft_id id : ids) {
@@ -62,13 +62,13 @@ class Group {
       EXPECT_EQ(raft_configuration_add(&configuration_, id, address.c_str(), RAFT_VOTER), 0);
     }
   }
-  ~Group() { raft_configuration_close(&configuration_); }
+  ~Voters() { raft_configuration_close(&configuration_); }
 
  private:
   struct raft_configuration& configuration_;
 };
 
-class GuardsTest : public testing::Test {
+class GuardsTest : public ::testing::Test {
  protected:
   GuardsTest() {
     fake = {};
@@ -166,7 +166,7 @@ TEST_F(GuardsTest, who_becomes_the_sole_voter_leads_in_a_new_term) {
   ASSERT_EQ(io_.start(
                 &io_, 100, [](struct raft_io*) {}, nullptr),
             0);
-  Group group(raft_.configuration, {1});
+  Voters group(raft_.configuration, {1});
   raft_.state = RAFT_FOLLOWER;
   raft_.current_term = 7;
   raft_.heartbeat_timeout = 100;
@@ -269,7 +269,7 @@ TEST_F(GuardsTest, a_candidate_takes_the_term_of_another_that_asks_for_a_pre_vot
 
 TEST_F(GuardsTest, a_server_votes_although_it_knows_of_no_vote) {
   install(0);
-  Group group(raft_.configuration, {1});
+  Voters group(raft_.configuration, {1});
   struct raft_server& own = raft_.configuration.servers[0];
   own.role = RAFT_STANDBY;
   const auto receive = [](struct raft_io* io, struct raft_message*) {
@@ -381,7 +381,7 @@ TEST_F(GuardsTest, a_log_that_is_too_short_is_refused_before_the_term_moves) {
 
 TEST_F(GuardsTest, a_snapshot_goes_to_one_server_once_at_a_time_and_once_a_second) {
   install(0);
-  Group group(raft_.configuration, {2, 3});
+  Voters group(raft_.configuration, {2, 3});
   EXPECT_EQ(send_snapshot(2), 0);
   EXPECT_EQ(send_snapshot(2), RAFT_NOCONNECTION);
   struct raft_io_send* first = fake.sent;
@@ -402,7 +402,7 @@ TEST_F(GuardsTest, a_snapshot_goes_to_the_address_of_the_present_group) {
   install(0);
   EXPECT_EQ(send_snapshot(2), RAFT_NOCONNECTION) << "it was removed meanwhile";
   EXPECT_EQ(fake.sends, 0);
-  Group group(raft_.configuration, {2});
+  Voters group(raft_.configuration, {2});
   EXPECT_EQ(send_snapshot(2), 0);
   EXPECT_EQ(fake.sent_address, raft_.configuration.servers[0].address);
   fake.sent_callback(fake.sent, 0);

@@ -29,7 +29,7 @@ Result<std::vector<raft::Server>> read_peers(const Path& file) {
   return parse_peers(*text);
 }
 
-std::string names_of(const std::vector<raft::Server>& servers) {
+std::string names_and_addresses_of(const std::vector<raft::Server>& servers) {
   std::string names;
   for (const raft::Server& server : servers) {
     names += (names.empty() ? "" : ", ") + server.node_name + " (" + server.address +
@@ -109,8 +109,8 @@ void tell_state(const Order& order, const Report& report) {
              {"last_term", report.last_term},
              {"replayed_entries", report.replayed_entries},
              {"certain_index", report.certain_index},
-             {"old_servers", names_of(report.old_configuration)},
-             {"new_servers", names_of(order.peers)},
+             {"old_servers", names_and_addresses_of(report.old_configuration)},
+             {"new_servers", names_and_addresses_of(order.peers)},
              {"recovery_epoch", report.epoch}});
   if (report.kept_index > report.certain_index) {
     log::warning("recovery: entries that were not known to be committed take effect",

@@ -18,7 +18,6 @@
 namespace dkron::rpc {
 namespace {
 
-namespace v1 = ::types::v1;
 namespace cluster = dkron::v1;
 using google::protobuf::Empty;
 using Service = Method::Service;
@@ -48,22 +47,22 @@ state::OnDone with_text_of_missing(OnDone done) {
   };
 }
 
-v1::ToggleJobRequest::Wish to_wish(state::ToggleWish wish) {
+types::v1::ToggleJobRequest::Wish to_wire_wish(state::ToggleWish wish) {
   switch (wish) {
     case state::ToggleWish::Flip: break;
-    case state::ToggleWish::Enable: return v1::ToggleJobRequest::ENABLE;
-    case state::ToggleWish::Disable: return v1::ToggleJobRequest::DISABLE;
+    case state::ToggleWish::Enable: return types::v1::ToggleJobRequest::ENABLE;
+    case state::ToggleWish::Disable: return types::v1::ToggleJobRequest::DISABLE;
   }
-  return v1::ToggleJobRequest::FLIP;
+  return types::v1::ToggleJobRequest::FLIP;
 }
 
-RaftConfiguration to_configuration(const v1::RaftGetConfigurationResponse& message) {
+RaftConfiguration to_configuration(const types::v1::RaftGetConfigurationResponse& message) {
   RaftConfiguration configuration;
   configuration.index = message.index();
   configuration.answered_by = message.answered_by();
   configuration.why_no_leader = message.why_no_leader();
   configuration.recoveries.assign(message.recoveries().begin(), message.recoveries().end());
-  for (const v1::RaftServer& one : message.servers()) {
+  for (const types::v1::RaftServer& one : message.servers()) {
     configuration.servers.push_back(
         {one.id(), one.node(), one.address(), one.leader(), one.voter(), one.raft_protocol(),
          one.member_status(),
@@ -102,30 +101,30 @@ class GrpcClient final : public Client {
 
   void delete_job(const std::string& address, std::string name, state::WriteOptions options,
                   OnDone done) override {
-    v1::DeleteJobRequest message;
+    types::v1::DeleteJobRequest message;
     message.set_job_name(std::move(name));
-    call<v1::DeleteJobResponse>(address, {Service::Dkron, "DeleteJob"}, std::move(message),
-                                without_answer<v1::DeleteJobResponse>(std::move(done)),
-                                metadata_of(options));
+    call<types::v1::DeleteJobResponse>(
+        address, {Service::Dkron, "DeleteJob"}, std::move(message),
+        without_answer<types::v1::DeleteJobResponse>(std::move(done)), metadata_of(options));
   }
 
   void toggle_job(const std::string& address, std::string name, state::ToggleWish wish,
                   state::WriteOptions options, state::OnJob done) override {
-    v1::ToggleJobRequest message;
+    types::v1::ToggleJobRequest message;
     message.set_job_name(std::move(name));
-    message.set_wish(to_wish(wish));
-    call<v1::ToggleJobResponse>(address, {Service::Dkron, "ToggleJob"}, std::move(message),
-                                with_job<v1::ToggleJobResponse>(std::move(done)),
-                                metadata_of(options));
+    message.set_wish(to_wire_wish(wish));
+    call<types::v1::ToggleJobResponse>(address, {Service::Dkron, "ToggleJob"}, std::move(message),
+                                       with_job<types::v1::ToggleJobResponse>(std::move(done)),
+                                       metadata_of(options));
   }
 
   void delete_executions(const std::string& address, std::string name, state::WriteOptions options,
                          OnDone done) override {
-    v1::DeleteExecutionsRequest message;
+    types::v1::DeleteExecutionsRequest message;
     message.set_job_name(std::move(name));
-    call<v1::DeleteExecutionsResponse>(
+    call<types::v1::DeleteExecutionsResponse>(
         address, {Service::DkronSince41, "DeleteExecutions"}, std::move(message),
-        without_answer<v1::DeleteExecutionsResponse>(with_text_of_missing(std::move(done))),
+        without_answer<types::v1::DeleteExecutionsResponse>(with_text_of_missing(std::move(done))),
         metadata_of(options));
   }
 
@@ -138,7 +137,7 @@ class GrpcClient final : public Client {
 
   void run_job(const std::string& address, std::string name, state::RunOptions options,
                state::Control::OnRun done) override {
-    v1::RunJobRequest message;
+    types::v1::RunJobRequest message;
     message.set_job_name(std::move(name));
     model::set_inputs(options.inputs, &message);
     message.set_repeats(options.repeats);
@@ -147,9 +146,10 @@ class GrpcClient final : public Client {
     Metadata metadata = metadata_of(options.write);
     if (options.wait) metadata.emplace_back(kWaitKey, "true");
     if (options.respect_concurrency) metadata.emplace_back(kRespectConcurrencyKey, "true");
-    call<v1::RunJobResponse>(
+    call<types::v1::RunJobResponse>(
         address, {Service::Dkron, "RunJob"}, std::move(message),
-        [done = std::move(done)](const Result<void>& result, const v1::RunJobResponse& answer) {
+        [done = std::move(done)](const Result<void>& result,
+                                 const types::v1::RunJobResponse& answer) {
           if (result) {
             done(state::StartedRun{answer.group(), model::from_wire(answer.job())});
           } else {
@@ -171,13 +171,13 @@ class GrpcClient final : public Client {
 
   void deliver_result(const std::string& address, RunResult result,
                       ServerService::OnResult done) override {
-    v1::ExecutionDoneRequest message;
+    types::v1::ExecutionDoneRequest message;
     model::to_wire(result.execution, message.mutable_execution());
     message.set_uid(result.uid);
-    call<v1::ExecutionDoneResponse>(
+    call<types::v1::ExecutionDoneResponse>(
         address, {Service::Dkron, "ExecutionDone"}, std::move(message),
         [done = std::move(done)](const Result<void>& called,
-                                 const v1::ExecutionDoneResponse& answer) {
+                                 const types::v1::ExecutionDoneResponse& answer) {
           if (called) {
             done(RunResultAnswer{answer.from(), answer.payload()});
           } else if (called.error().code == ErrorCode::Internal &&
@@ -191,10 +191,10 @@ class GrpcClient final : public Client {
   }
 
   void active_executions(const std::string& address, Duration limit, OnExecutions done) override {
-    call<v1::GetActiveExecutionsResponse>(
+    call<types::v1::GetActiveExecutionsResponse>(
         address, {Service::Dkron, "GetActiveExecutions"}, Empty(),
         [done = std::move(done)](const Result<void>& result,
-                                 const v1::GetActiveExecutionsResponse& answer) {
+                                 const types::v1::GetActiveExecutionsResponse& answer) {
           if (!result) return done(fail(result.error()));
           ActiveRuns runs{{}, answer.partial_because()};
           for (const auto& one : answer.executions())
@@ -205,10 +205,10 @@ class GrpcClient final : public Client {
   }
 
   void raft_configuration(const std::string& address, OnConfiguration done) override {
-    call<v1::RaftGetConfigurationResponse>(
+    call<types::v1::RaftGetConfigurationResponse>(
         address, {Service::Dkron, "RaftGetConfiguration"}, Empty(),
         [done = std::move(done)](const Result<void>& result,
-                                 const v1::RaftGetConfigurationResponse& answer) {
+                                 const types::v1::RaftGetConfigurationResponse& answer) {
           if (result) {
             done(to_configuration(answer));
           } else {
@@ -218,7 +218,7 @@ class GrpcClient final : public Client {
   }
 
   void remove_peer(const std::string& address, std::string id, bool force, OnDone done) override {
-    v1::RaftRemovePeerByIDRequest message;
+    types::v1::RaftRemovePeerByIDRequest message;
     message.set_id(std::move(id));
     call<Empty>(address, {Service::Dkron, "RaftRemovePeerByID"}, std::move(message),
                 without_answer<Empty>(std::move(done)), forced(force));

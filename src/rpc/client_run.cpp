@@ -13,17 +13,15 @@
 namespace dkron::rpc {
 namespace {
 
-namespace v1 = ::types::v1;
-
 constexpr Method kAgentRun{Method::Service::Agent, "AgentRun"};
 
 class Attempt;
 
 // What the tries share. Main loop.
-struct Run : std::enable_shared_from_this<Run> {
+struct OrderedRun : std::enable_shared_from_this<OrderedRun> {
   std::shared_ptr<ClientCore> core;
   std::string address;
-  v1::AgentRunRequest message;
+  types::v1::AgentRunRequest message;
   Client::RunHandlers handlers;
   bool is_dropped = false;  // Nobody listens any more.
   bool has_message = false;
@@ -44,7 +42,7 @@ class Attempt final : public Activity,
                       public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
                       public std::enable_shared_from_this<Attempt> {
  public:
-  Attempt(std::shared_ptr<Run> run, Channels::Lease lease, bool is_old, bool is_second)
+  Attempt(std::shared_ptr<OrderedRun> run, Channels::Lease lease, bool is_old, bool is_second)
       : run_(std::move(run)),
         core_(run_->core),
         lease_(std::move(lease)),
@@ -53,7 +51,8 @@ class Attempt final : public Activity,
 
   void start() {
     bool own_buffer = false;
-    grpc::SerializationTraits<v1::AgentRunRequest>::Serialize(run_->message, &sent_, &own_buffer);
+    grpc::SerializationTraits<types::v1::AgentRunRequest>::Serialize(run_->message, &sent_,
+                                                                     &own_buffer);
     add_metadata(context_, *core_, {});
     self_ = shared_from_this();
     core_->begin(self_);
@@ -79,8 +78,9 @@ class Attempt final : public Activity,
       RemoveHold();
       return;
     }
-    v1::AgentRunStream message;
-    if (!grpc::SerializationTraits<v1::AgentRunStream>::Deserialize(&received_, &message).ok()) {
+    types::v1::AgentRunStream message;
+    if (!grpc::SerializationTraits<types::v1::AgentRunStream>::Deserialize(&received_, &message)
+             .ok()) {
       is_corrupt_ = true;
       context_.TryCancel();
       StartRead(&received_);
@@ -132,7 +132,7 @@ class Attempt final : public Activity,
     return fail(error);
   }
 
-  const std::shared_ptr<Run> run_;
+  const std::shared_ptr<OrderedRun> run_;
   const std::shared_ptr<ClientCore> core_;
   Channels::Lease lease_;
   const bool is_old_;
@@ -148,7 +148,7 @@ class Attempt final : public Activity,
   std::shared_ptr<Attempt> self_;  // While gRPC has it.
 };
 
-void Run::start(bool is_old, bool is_second) {
+void OrderedRun::start(bool is_old, bool is_second) {
   // Nobody else has a run journal.
   auto lease = core->channels().lease(address, message.launch().journal() != 0);
   if (!lease) {
@@ -164,18 +164,18 @@ void Run::start(bool is_old, bool is_second) {
 
 class Handle final : public RemoteRun {
  public:
-  explicit Handle(std::shared_ptr<Run> run) : run_(std::move(run)) {}
+  explicit Handle(std::shared_ptr<OrderedRun> run) : run_(std::move(run)) {}
   ~Handle() override {
     run_->is_dropped = true;
     if (const auto attempt = run_->attempt.lock()) attempt->cancel();
   }
 
  private:
-  std::shared_ptr<Run> run_;
+  std::shared_ptr<OrderedRun> run_;
 };
 
-v1::AgentRunRequest to_message(const RunRequest& request) {
-  v1::AgentRunRequest message;
+types::v1::AgentRunRequest to_message(const RunRequest& request) {
+  types::v1::AgentRunRequest message;
   model::to_wire(request.job, message.mutable_job());
   model::to_wire(request.execution, message.mutable_execution());
   if (request.launch) {
@@ -196,7 +196,7 @@ v1::AgentRunRequest to_message(const RunRequest& request) {
 
 std::unique_ptr<RemoteRun> start_run(const std::shared_ptr<ClientCore>& core, std::string address,
                                      const RunRequest& request, Client::RunHandlers handlers) {
-  const auto run = std::make_shared<Run>();
+  const auto run = std::make_shared<OrderedRun>();
   run->core = core;
   run->address = std::move(address);
   run->message = to_message(request);

@@ -26,7 +26,6 @@ constexpr std::string_view kBadSchedule = "can't parse job schedule: ";
 // Callers take no longer message.
 constexpr std::size_t kActiveRunsBytes = Server::kMessageLimitBytes;
 
-namespace v1 = ::types::v1;
 namespace cluster = dkron::v1;
 using google::protobuf::Empty;
 using grpc::ByteBuffer;
@@ -88,10 +87,10 @@ void reply_job(const CallPtr& call, const model::Job& job) {
   call->reply(response);
 }
 
-state::ToggleWish to_wish(v1::ToggleJobRequest::Wish wish) {
+state::ToggleWish to_wish(types::v1::ToggleJobRequest::Wish wish) {
   switch (wish) {
-    case v1::ToggleJobRequest::ENABLE: return state::ToggleWish::Enable;
-    case v1::ToggleJobRequest::DISABLE: return state::ToggleWish::Disable;
+    case types::v1::ToggleJobRequest::ENABLE: return state::ToggleWish::Enable;
+    case types::v1::ToggleJobRequest::DISABLE: return state::ToggleWish::Disable;
     default: return state::ToggleWish::Flip;
   }
 }
@@ -137,7 +136,7 @@ void Handlers::run(RunRequest request, std::shared_ptr<RunStream> stream) const 
 }
 
 void Handlers::get_job(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::GetJobRequest>(call, bytes);
+  const auto request = parse<types::v1::GetJobRequest>(call, bytes);
   if (!request) return;
   on_loop(call, [call, name = request->job_name()](ServerService& server) {
     server.find_job(name, [call](const Result<model::Job>& job) {
@@ -145,7 +144,7 @@ void Handlers::get_job(const CallPtr& call, const ByteBuffer& bytes) const {
         call->fail(job.error(), text_of_missing(job.error()));
         return;
       }
-      v1::GetJobResponse response;
+      types::v1::GetJobResponse response;
       response.mutable_job()->set_name(job->name);
       response.mutable_job()->set_executor(job->executor);
       auto& config = *response.mutable_job()->mutable_executor_config();
@@ -157,7 +156,7 @@ void Handlers::get_job(const CallPtr& call, const ByteBuffer& bytes) const {
 }
 
 void Handlers::execution_done(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::ExecutionDoneRequest>(call, bytes);
+  const auto request = parse<types::v1::ExecutionDoneRequest>(call, bytes);
   if (!request) return;
   if (!request->has_execution()) return refuse(call, "the execution is missing");
   RunResult result{model::from_wire(request->execution()), request->uid()};
@@ -169,7 +168,7 @@ void Handlers::execution_done(const CallPtr& call, const ByteBuffer& bytes) cons
                          } else if (answer->was_forwarded && call->info().from.empty()) {
                            call->fail({ErrorCode::Unavailable, std::string(kServerIsNotLeader)});
                          } else {
-                           v1::ExecutionDoneResponse response;
+                           types::v1::ExecutionDoneResponse response;
                            response.set_from(answer->from);
                            response.set_payload(answer->payload);
                            call->reply(response);
@@ -184,7 +183,7 @@ void Handlers::leave(const CallPtr& call, const ByteBuffer&) const {
 }
 
 void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::SetJobRequest>(call, bytes);
+  const auto request = parse<types::v1::SetJobRequest>(call, bytes);
   if (!request) return;
   if (!request->has_job()) return refuse(call, "the job is missing");
   state::SetJobOptions options;
@@ -194,7 +193,7 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
     server.control(call->info().is_forwarded)
         .set_job(job, options, [call](const Result<model::Job>& stored) {
           if (stored) {
-            reply_job<v1::SetJobResponse>(call, *stored);
+            reply_job<types::v1::SetJobResponse>(call, *stored);
           } else {
             // Others see the reason only, as the reference's gRPC side gives it.
             std::string_view text = stored.error().message;
@@ -206,7 +205,7 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
 }
 
 void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::DeleteJobRequest>(call, bytes);
+  const auto request = parse<types::v1::DeleteJobRequest>(call, bytes);
   if (!request) return;
   on_loop(call, [call, name = request->job_name(), state = state_](ServerService& server) {
     // The answer shows the job as it was. Whether it exists is decided by the deletion alone.
@@ -218,7 +217,7 @@ void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
       state->server->control(call->info().is_forwarded)
           .delete_job(name, options_of(call), [call, job](const Result<void>& done) {
             if (done) {
-              reply_job<v1::DeleteJobResponse>(call, job);
+              reply_job<types::v1::DeleteJobResponse>(call, job);
             } else {
               call->fail(done.error(), text_of_apply("DeleteJob", done.error()));
             }
@@ -228,7 +227,7 @@ void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
 }
 
 void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::RunJobRequest>(call, bytes);
+  const auto request = parse<types::v1::RunJobRequest>(call, bytes);
   if (!request) return;
   state::RunOptions options;
   options.wait = call->metadata(kWaitKey) == "true";
@@ -248,7 +247,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
             is_conflict ? grpc::StatusCode::FAILED_PRECONDITION : -1);
         return;
       }
-      v1::RunJobResponse response;
+      types::v1::RunJobResponse response;
       model::to_wire(run->job, response.mutable_job());
       response.set_group(run->group);
       call->reply(response);
@@ -258,7 +257,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
 }
 
 void Handlers::delete_executions(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::DeleteExecutionsRequest>(call, bytes);
+  const auto request = parse<types::v1::DeleteExecutionsRequest>(call, bytes);
   if (!request) return;
   on_loop(call, [call, name = request->job_name(), state = state_](ServerService& server) {
     server.control(call->info().is_forwarded)
@@ -271,21 +270,21 @@ void Handlers::delete_executions(const CallPtr& call, const ByteBuffer& bytes) c
           state->server->find_job(name, [call, name](const Result<model::Job>& found) {
             model::Job job;
             job.name = name;
-            reply_job<v1::DeleteExecutionsResponse>(call, found ? *found : job);
+            reply_job<types::v1::DeleteExecutionsResponse>(call, found ? *found : job);
           });
         });
   });
 }
 
 void Handlers::toggle_job(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::ToggleJobRequest>(call, bytes);
+  const auto request = parse<types::v1::ToggleJobRequest>(call, bytes);
   if (!request) return;
   const state::ToggleWish wish = to_wish(request->wish());
   on_loop(call, [call, name = request->job_name(), wish](ServerService& server) {
     server.control(call->info().is_forwarded)
         .toggle_job(name, wish, options_of(call), [call](const Result<model::Job>& job) {
           if (job) {
-            reply_job<v1::ToggleJobResponse>(call, *job);
+            reply_job<types::v1::ToggleJobResponse>(call, *job);
           } else {
             call->fail(job.error(), text_of_missing(job.error()));
           }
@@ -296,7 +295,7 @@ void Handlers::toggle_job(const CallPtr& call, const ByteBuffer& bytes) const {
 void Handlers::raft_configuration(const CallPtr& call, const ByteBuffer&) const {
   on_loop(call, [call](ServerService& server) {
     const RaftConfiguration configuration = server.raft_configuration();
-    v1::RaftGetConfigurationResponse response;
+    types::v1::RaftGetConfigurationResponse response;
     response.set_index(configuration.index);
     response.set_answered_by(configuration.answered_by);
     response.set_why_no_leader(configuration.why_no_leader);
@@ -321,7 +320,7 @@ void Handlers::raft_configuration(const CallPtr& call, const ByteBuffer&) const 
 }
 
 void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::RaftRemovePeerByIDRequest>(call, bytes);
+  const auto request = parse<types::v1::RaftRemovePeerByIDRequest>(call, bytes);
   if (!request) return;
   const bool is_forced = call->metadata(kForceKey) == "true";
   on_loop(call, [call, id = request->id(), is_forced](ServerService& server) {
@@ -346,7 +345,7 @@ void Handlers::active_executions(const CallPtr& call, const ByteBuffer&) const {
 }
 
 void Handlers::set_execution(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<v1::Execution>(call, bytes);
+  const auto request = parse<types::v1::Execution>(call, bytes);
   if (!request) return;
   on_loop(call, [call, execution = model::from_wire(*request)](ServerService& server) {
     server.set_execution(execution, reply_empty(call));

@@ -26,7 +26,6 @@ namespace dkron::rpc {
 namespace {
 
 namespace old_family = ::types;
-namespace v1 = ::types::v1;
 using grpc::ByteBuffer;
 using Context = grpc::CallbackServerContext;
 
@@ -36,8 +35,8 @@ constexpr std::int64_t kShutdownLimitMs = 500;
 constexpr int kReflectionThreads = 8;
 // Peers of ours ask that often whether we are there, see client.h.
 constexpr int kLeastPingPauseMs = 10'000;
-constexpr int kPingPauseMs = 30'000;
-constexpr int kPingLimitMs = 20'000;
+constexpr int kServerPingPauseMs = 30'000;
+constexpr int kServerPingLimitMs = 20'000;
 // From the first byte to the first frame of HTTP/2.
 constexpr int kHandshakeLimitMs = 10'000;
 
@@ -80,9 +79,9 @@ class Desk {
       return reactor;
     }
     ByteBuffer copy(*bytes);
-    v1::AgentRunRequest request;
+    types::v1::AgentRunRequest request;
     const bool is_valid =
-        grpc::SerializationTraits<v1::AgentRunRequest>::Deserialize(&copy, &request).ok();
+        grpc::SerializationTraits<types::v1::AgentRunRequest>::Deserialize(&copy, &request).ok();
     if (!is_valid || !request.has_job() || !request.has_execution()) {
       const char* why = !is_valid            ? "the request is no valid message"
                         : !request.has_job() ? "the job is missing"
@@ -108,10 +107,10 @@ class Desk {
   }
 
  private:
-  static RunRequest read(const v1::AgentRunRequest& message) {
+  static RunRequest read(const types::v1::AgentRunRequest& message) {
     RunRequest request{model::from_wire(message.job()), model::from_wire(message.execution()), {}};
     if (message.has_launch()) {
-      const v1::Launch& launch = message.launch();
+      const types::v1::Launch& launch = message.launch();
       request.launch = Launch{launch.uid(),
                               launch.fence(),
                               model::get_wire_time(launch.scheduled_at()),
@@ -175,7 +174,8 @@ using RawDkron = typename Service::template WithRawCallbackMethod_GetJob<
                                             typename Service::
                                                 template WithRawCallbackMethod_SetExecution<
                                                     typename Service::Service>>>>>>>>>>>;
-using Dkron = DkronMethods<v1::Dkron::WithRawCallbackMethod_DeleteExecutions<RawDkron<v1::Dkron>>>;
+using Dkron = DkronMethods<
+    types::v1::Dkron::WithRawCallbackMethod_DeleteExecutions<RawDkron<types::v1::Dkron>>>;
 using OldDkron = DkronMethods<RawDkron<old_family::Dkron>>;
 
 template <class Base>
@@ -189,8 +189,8 @@ class AgentMethods final : public Base {
  private:
   Desk& desk_;
 };
-using Agent =
-    AgentMethods<v1::AgentService::WithRawCallbackMethod_AgentRun<v1::AgentService::Service>>;
+using Agent = AgentMethods<
+    types::v1::AgentService::WithRawCallbackMethod_AgentRun<types::v1::AgentService::Service>>;
 using OldAgent =
     AgentMethods<old_family::Agent::WithRawCallbackMethod_AgentRun<old_family::Agent::Service>>;
 
@@ -316,8 +316,8 @@ Result<void> GrpcServer::open() {
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
                              kLeastPingPauseMs);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kPingPauseMs);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingLimitMs);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kServerPingPauseMs);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kServerPingLimitMs);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, kHandshakeLimitMs);
   using Type = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
@@ -334,10 +334,11 @@ void GrpcServer::show_health(bool is_serving) {
   if (health == nullptr) return;
   health->SetServingStatus("", is_serving);
   for (const char* name :
-       {v1::AgentService::service_full_name(), old_family::Agent::service_full_name()})
+       {types::v1::AgentService::service_full_name(), old_family::Agent::service_full_name()})
     health->SetServingStatus(name, is_serving);
   if (!is_server_) return;
-  for (const char* name : {v1::Dkron::service_full_name(), old_family::Dkron::service_full_name()})
+  for (const char* name :
+       {types::v1::Dkron::service_full_name(), old_family::Dkron::service_full_name()})
     health->SetServingStatus(name, is_serving);
 }
 

@@ -13,7 +13,7 @@ using testing_support::job_named;
 using testing_support::kStart;
 using testing_support::Leader;
 
-constexpr std::size_t kPage = JobWalk::kPageJobs;
+constexpr std::size_t kPageJobs = JobWalk::kPageJobs;
 
 class JobWalkTest : public testing::Test {
  protected:
@@ -42,11 +42,11 @@ class JobWalkTest : public testing::Test {
 };
 
 TEST_F(JobWalkTest, proposes_page_after_page_each_behind_the_outcome_of_the_one_before) {
-  make_jobs(2 * kPage + 10);
+  make_jobs(2 * kPageJobs + 10);
   JobWalk walk = walk_over_all();
   walk.start();
   EXPECT_TRUE(seen_.empty());  // Not on the loop.
-  for (const std::size_t size : {kPage, kPage, std::size_t{10}}) {
+  for (const std::size_t size : {kPageJobs, kPageJobs, std::size_t{10}}) {
     leader_.work();
     EXPECT_TRUE(leader_.workers.tasks.empty());
     ASSERT_EQ(leader_.proposals.size(), 1U);
@@ -56,12 +56,12 @@ TEST_F(JobWalkTest, proposes_page_after_page_each_behind_the_outcome_of_the_one_
   }
   EXPECT_FALSE(walk.is_under_way());
   EXPECT_TRUE(leader_.workers.tasks.empty());
-  EXPECT_EQ(std::set<std::string>(seen_.begin(), seen_.end()).size(), 2 * kPage + 10);
-  EXPECT_EQ(seen_.size(), 2 * kPage + 10);
+  EXPECT_EQ(std::set<std::string>(seen_.begin(), seen_.end()).size(), 2 * kPageJobs + 10);
+  EXPECT_EQ(seen_.size(), 2 * kPageJobs + 10);
 }
 
 TEST_F(JobWalkTest, a_page_that_was_refused_comes_again_and_no_other) {
-  make_jobs(kPage + 1);
+  make_jobs(kPageJobs + 1);
   JobWalk walk = walk_over_all();
   walk.start();
   leader_.work();
@@ -97,7 +97,7 @@ TEST_F(JobWalkTest, a_page_with_a_job_that_was_changed_meanwhile_comes_again) {
 }
 
 TEST_F(JobWalkTest, does_nothing_more_when_it_was_stopped) {
-  make_jobs(kPage + 1);
+  make_jobs(kPageJobs + 1);
   JobWalk walk = walk_over_all();
   walk.start();
   leader_.work();

@@ -21,7 +21,7 @@ using store::LedgerRow;
 
 namespace {
 
-store::LaunchAnswer answer_of(LedgerRow::Reason reason, std::int64_t group) {
+store::LaunchAnswer launch_answer(LedgerRow::Reason reason, std::int64_t group) {
   store::LaunchAnswer answer;
   answer.set_launched(reason == LedgerRow::NONE);
   answer.set_reason(reason);
@@ -126,7 +126,7 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
   }
   if (auto added = add_ledger_row(&state, row); !added) return fail(added.error());
   put_state(definition, &state);
-  return accept(answer_of(reason, command.group()));
+  return accept(launch_answer(reason, command.group()));
 }
 
 Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
@@ -193,7 +193,7 @@ Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command
                            command.respect_concurrency());
   if (!opened || opened->code != ErrorCode::Ok) return opened;
   put_state(definition, &state);
-  return accept(answer_of(LedgerRow::NONE, command.group()));
+  return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
 
 // A child has no due instants; what kept it from running stands under the time of its run, which is
@@ -233,7 +233,7 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
 
   auto found = find_job(command.name());
   if (!found) return fail(found.error());
-  if (!*found) return accept(answer_of(LedgerRow::DISABLED, 0));
+  if (!*found) return accept(launch_answer(LedgerRow::DISABLED, 0));
   auto& [definition, state] = **found;
   std::vector<RunTarget> targets = targets_of(command);
   const auto admission = admit(definition, state, get_time(instant.value_or(command.now())),
@@ -254,7 +254,7 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
     }
     if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
       put_state(definition, &state);
-      return accept(answer_of(reason, 0));
+      return accept(launch_answer(reason, 0));
     }
     // One that got a schedule since has due instants, whose rows stand in order.
     if (!waited && reason != LedgerRow::QUEUED && !state.has_next()) {
@@ -267,7 +267,7 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
     put_state(definition, &state);
     const Instant due = instant ? get_time(*instant) : Instant();
     changes_.push_back(InstantsSkipped{state.uid(), definition.name(), reason, 1, due, due});
-    return accept(answer_of(reason, 0));
+    return accept(launch_answer(reason, 0));
   }
   store::OpenGroup group;
   group.set_group(command.group());
@@ -277,7 +277,7 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   auto opened = open_group(definition, &state, std::move(group), std::move(targets), true);
   if (!opened || opened->code != ErrorCode::Ok) return opened;
   put_state(definition, &state);
-  return accept(answer_of(LedgerRow::NONE, command.group()));
+  return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
 
 namespace {
@@ -326,7 +326,7 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
         std::make_shared<const model::Job>(model::to_job(definition, state)), command.group(),
         target.node(), target.attempt(), target.fence(), get_time((*group)->scheduled_at()),
         target.journal(), model::get_inputs(**group), true});
-    return accept(answer_of(LedgerRow::NONE, command.group()));
+    return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry was started already");
 }

@@ -11,7 +11,7 @@ namespace {
 namespace keys = store::keys;
 
 template <class Message>
-Message parse(const raft::CommandView& command) {
+Message parse_command(const raft::CommandView& command) {
   Message message;
   message.ParseFromArray(command.payload.data(), static_cast<int>(command.payload.size()));
   return message;
@@ -67,50 +67,52 @@ bool CommandTeller::is_by_people(const raft::CommandView& command) {
 std::string CommandTeller::tell(const raft::CommandView& command) {
   switch (static_cast<Kind>(command.kind)) {
     case Kind::InitCluster: return "the cluster's id recorded";
-    case Kind::SetJob: return set_job(parse<store::SetJobCommand>(command).definition().name());
-    case Kind::DeleteJob: return delete_job(parse<store::DeleteJobCommand>(command).name());
+    case Kind::SetJob:
+      return set_job(parse_command<store::SetJobCommand>(command).definition().name());
+    case Kind::DeleteJob: return delete_job(parse_command<store::DeleteJobCommand>(command).name());
     case Kind::ToggleJob: {
-      const auto toggle = parse<store::ToggleJobCommand>(command);
+      const auto toggle = parse_command<store::ToggleJobCommand>(command);
       return job_named(toggle.name()) + toggled(toggle.wish());
     }
     case Kind::DeleteExecutions:
-      return "executions of " + job_named(parse<store::DeleteExecutionsCommand>(command).name()) +
-             " deleted";
+      return "executions of " +
+             job_named(parse_command<store::DeleteExecutionsCommand>(command).name()) + " deleted";
     case Kind::SetPause:
-      return parse<store::SetPauseCommand>(command).paused() ? "new jobs paused"
-                                                             : "new jobs allowed again";
+      return parse_command<store::SetPauseCommand>(command).paused() ? "new jobs paused"
+                                                                     : "new jobs allowed again";
     case Kind::RecordRecovery: return "a recovery recorded";
     case Kind::SetNext:
-      return "next activation of " + job(parse<store::SetNextCommand>(command).uid()) + " moved";
+      return "next activation of " + job(parse_command<store::SetNextCommand>(command).uid()) +
+             " moved";
     case Kind::Launch: {
-      const auto launch = parse<store::LaunchCommand>(command);
+      const auto launch = parse_command<store::LaunchCommand>(command);
       return job(launch.uid()) + " launched for " + time_text(launch.instant());
     }
     case Kind::Miss: {
-      const auto miss = parse<store::MissCommand>(command);
+      const auto miss = parse_command<store::MissCommand>(command);
       return std::to_string(miss.count()) + " due time(s) of " + job(miss.uid()) +
              " recorded as not run";
     }
     case Kind::ManualRun:
-      return job_named(parse<store::ManualRunCommand>(command).name()) + " run by hand";
+      return job_named(parse_command<store::ManualRunCommand>(command).name()) + " run by hand";
     case Kind::DependentRun:
-      return job_named(parse<store::DependentRunCommand>(command).name()) +
+      return job_named(parse_command<store::DependentRunCommand>(command).name()) +
              " run behind its parent";
     case Kind::Retry: {
-      const auto retry = parse<store::RetryCommand>(command);
+      const auto retry = parse_command<store::RetryCommand>(command);
       return "attempt " + std::to_string(retry.attempt()) + " of " + job(retry.uid()) +
              (retry.is_move() ? " taken from " + retry.node() : " ordered");
     }
     case Kind::Started: {
-      const auto started = parse<store::StartedCommand>(command);
+      const auto started = parse_command<store::StartedCommand>(command);
       return job(started.uid()) + " started on " + started.node();
     }
     case Kind::Done: {
-      const auto done = parse<store::DoneCommand>(command);
+      const auto done = parse_command<store::DoneCommand>(command);
       return job(done.uid()) + " ended " + end_of(done) + " on " + done.node();
     }
     case Kind::TrimLedger:
-      return "old ledger rows of " + job(parse<store::TrimLedgerCommand>(command).uid()) +
+      return "old ledger rows of " + job(parse_command<store::TrimLedgerCommand>(command).uid()) +
              " dropped";
     case Kind::BeginRestore: return "the restore of a snapshot begun";
     case Kind::RestoreRows:
@@ -119,17 +121,18 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     case Kind::GiveUpRestore: return "the restore of a snapshot given up";
     case Kind::EraseRows: return "a part of a replaced state erased";
     case Kind::CancelRuns:
-      return "runs of " + job(parse<store::CancelRunsCommand>(command).uid()) + " canceled";
+      return "runs of " + job(parse_command<store::CancelRunsCommand>(command).uid()) + " canceled";
     case Kind::TooLong: {
-      const auto run = parse<store::TooLongCommand>(command);
+      const auto run = parse_command<store::TooLongCommand>(command);
       return job(run.uid()) + " runs for too long on " + run.node();
     }
     case Kind::SetCalendar:
-      return "calendar " + go::quote(parse<store::SetCalendarCommand>(command).name()) + " saved";
+      return "calendar " + go::quote(parse_command<store::SetCalendarCommand>(command).name()) +
+             " saved";
     case Kind::DeleteCalendar:
-      return "calendar " + go::quote(parse<store::DeleteCalendarCommand>(command).name()) +
+      return "calendar " + go::quote(parse_command<store::DeleteCalendarCommand>(command).name()) +
              " deleted";
-    case Kind::Transaction: return transaction(parse<store::TransactionCommand>(command));
+    case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
   }
   return "a command of kind " + std::to_string(command.kind);
 }

@@ -7,7 +7,7 @@
 namespace dkron::state {
 namespace {
 
-bool contains(std::string_view text, std::string_view lower_part) {
+bool contains_folded(std::string_view text, std::string_view lower_part) {
   return std::search(text.begin(), text.end(), lower_part.begin(), lower_part.end(),
                      [](char a, char b) { return ascii_lower(a) == b; }) != text.end();
 }
@@ -177,7 +177,9 @@ IndexPage JobIndex::list(const IndexQuery& query) const {
   if (by_text) texts.reserve(size());
   visit([&](const JobSummary& job) {
     if (query.filter && !query.filter(job)) return;
-    if (!text.empty() && !contains(job.name, text) && !contains(job.displayname, text)) return;
+    if (!text.empty() && !contains_folded(job.name, text) &&
+        !contains_folded(job.displayname, text))
+      return;
     const auto place = static_cast<std::uint32_t>(rows.size());
     Row& row = rows.emplace_back();
     row.place = place;

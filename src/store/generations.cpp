@@ -127,9 +127,9 @@ class PlacedReader final : public Reader {
 };
 
 // The generation is looked up with each call: another thread may change it.
-class LiveReader final : public Reader {
+class LiveGenerationReader final : public Reader {
  public:
-  LiveReader(const Reader& below, const std::atomic<std::uint32_t>& generation)
+  LiveGenerationReader(const Reader& below, const std::atomic<std::uint32_t>& generation)
       : below_(below), generation_(generation) {}
   Result<std::optional<std::string>> get(std::string_view key) const override {
     const auto place = find_place();
@@ -268,7 +268,7 @@ class GenerationStore final : public Store {
  private:
   const std::unique_ptr<Store> below_;
   std::atomic<std::uint32_t> generation_{kUnknown};
-  const LiveReader reader_;
+  const LiveGenerationReader reader_;
   PlacedBatch batch_;
 };
 

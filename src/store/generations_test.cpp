@@ -15,7 +15,7 @@ namespace {
 
 using Rows = std::vector<std::pair<std::string, std::string>>;
 
-Rows scan_of(const Reader& reader, const std::string& from = "",
+Rows rows_in(const Reader& reader, const std::string& from = "",
              const std::string& to = "\xff\xff") {
   Rows rows;
   EXPECT_TRUE(reader.scan(from, to, [&](std::string_view key, std::string_view value) {
@@ -60,18 +60,18 @@ TEST_F(Generations, another_one_is_written_beside_it_and_counts_from_one_row_on)
       {"j/a", "1"}, {"m/cluster", "c"}, {"m/more", "m"}, {"q/1", "q"}, {"s/1", "1"}};
   const Rows after = {
       {"j/b", "2"}, {"m/cluster", "c"}, {"m/more", "m"}, {"q/1", "q"}, {"s/2", "2"}};
-  EXPECT_EQ(scan_of(store_->reader()), before);
-  EXPECT_EQ(scan_of(GenerationReader(store_->reader(), 7)), after);
+  EXPECT_EQ(rows_in(store_->reader()), before);
+  EXPECT_EQ(rows_in(GenerationReader(store_->reader(), 7)), after);
   const auto snapshot = store_->snapshot();
 
   store_->batch().put(kGenerationKey, generation_value(7));
-  EXPECT_EQ(scan_of(store_->batch()), after) << "what follows in the same batch sees it";
-  EXPECT_EQ(scan_of(store_->reader()), before);
+  EXPECT_EQ(rows_in(store_->batch()), after) << "what follows in the same batch sees it";
+  EXPECT_EQ(rows_in(store_->reader()), before);
   ASSERT_TRUE(store_->commit());
-  EXPECT_EQ(scan_of(store_->reader()), after);
-  EXPECT_EQ(scan_of(*snapshot), before);
-  EXPECT_EQ(scan_of(GenerationReader(store_->reader(), 0)), before);
-  EXPECT_EQ(scan_of(GenerationReader(*snapshot, 7)), after);
+  EXPECT_EQ(rows_in(store_->reader()), after);
+  EXPECT_EQ(rows_in(*snapshot), before);
+  EXPECT_EQ(rows_in(GenerationReader(store_->reader(), 0)), before);
+  EXPECT_EQ(rows_in(GenerationReader(*snapshot, 7)), after);
 }
 
 TEST_F(Generations, a_change_that_is_taken_back_or_discarded_leaves_the_old_one) {
@@ -80,17 +80,17 @@ TEST_F(Generations, a_change_that_is_taken_back_or_discarded_leaves_the_old_one)
   store_->batch().roll_back_to_save_point();
   store_->batch().put("j/b", "2");
   ASSERT_TRUE(store_->commit());
-  EXPECT_EQ(scan_of(store_->reader(), "j/", "j0"), (Rows{{"j/a", "1"}, {"j/b", "2"}}));
+  EXPECT_EQ(rows_in(store_->reader(), "j/", "j0"), (Rows{{"j/a", "1"}, {"j/b", "2"}}));
   store_->batch().put(kGenerationKey, generation_value(7));
   store_->discard();
-  EXPECT_EQ(scan_of(store_->batch(), "j/", "j0"), (Rows{{"j/a", "1"}, {"j/b", "2"}}));
+  EXPECT_EQ(rows_in(store_->batch(), "j/", "j0"), (Rows{{"j/a", "1"}, {"j/b", "2"}}));
 }
 
 TEST_F(Generations, the_rows_of_any_one_are_found_by_their_address_and_can_be_erased) {
   turn_to(2);
   put({{"j/c", "3"}, {"s/3", "3"}});
   const auto rows_of = [this](std::uint32_t generation) {
-    return scan_of(store_->reader(), in_generation(generation, ""),
+    return rows_in(store_->reader(), in_generation(generation, ""),
                    in_generation(generation + 1, ""));
   };
   EXPECT_EQ(rows_of(0), (Rows{{in_generation(0, "j/a"), "1"}, {in_generation(0, "s/1"), "1"}}));
@@ -99,7 +99,7 @@ TEST_F(Generations, the_rows_of_any_one_are_found_by_their_address_and_can_be_er
   for (const auto& [address, value] : rows_of(0)) store_->batch().erase(address);
   ASSERT_TRUE(store_->commit());
   EXPECT_TRUE(rows_of(0).empty());
-  EXPECT_EQ(scan_of(store_->reader()),
+  EXPECT_EQ(rows_in(store_->reader()),
             (Rows{{"j/c", "3"}, {"m/cluster", "c"}, {"q/1", "q"}, {"s/3", "3"}}));
 }
 
@@ -111,10 +111,10 @@ TEST_F(Generations, a_checkpoint_brings_back_the_one_that_counted) {
   const auto later = store_->make_checkpoint("2");
   ASSERT_TRUE(later);
   ASSERT_TRUE(store_->restore_checkpoint(*checkpoint));
-  EXPECT_EQ(scan_of(store_->reader(), "j/", "j0"), (Rows{{"j/a", "1"}}));
+  EXPECT_EQ(rows_in(store_->reader(), "j/", "j0"), (Rows{{"j/a", "1"}}));
   ASSERT_TRUE(store_->restore_checkpoint(*later));
-  EXPECT_EQ(scan_of(store_->reader(), "j/", "j0"), (Rows{{"j/c", "3"}}));
-  EXPECT_EQ(scan_of(store_->batch(), "j/", "j0"), (Rows{{"j/c", "3"}}));
+  EXPECT_EQ(rows_in(store_->reader(), "j/", "j0"), (Rows{{"j/c", "3"}}));
+  EXPECT_EQ(rows_in(store_->batch(), "j/", "j0"), (Rows{{"j/c", "3"}}));
 }
 
 }  // namespace

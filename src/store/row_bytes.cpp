@@ -5,7 +5,7 @@
 namespace dkron::store {
 namespace {
 
-void append_u32(std::string* bytes, std::size_t value) {
+void append_size(std::string* bytes, std::size_t value) {
   for (int shift = 24; shift >= 0; shift -= 8) bytes->push_back(static_cast<char>(value >> shift));
 }
 
@@ -18,8 +18,8 @@ std::size_t read_u32(std::string_view bytes) {
 }  // namespace
 
 void append_row(std::string* bytes, std::string_view key, std::string_view value) {
-  append_u32(bytes, key.size());
-  append_u32(bytes, value.size());
+  append_size(bytes, key.size());
+  append_size(bytes, value.size());
   *bytes += key;
   *bytes += value;
 }

@@ -21,7 +21,7 @@ namespace dkron::bench {
 namespace {
 
 constexpr int kAgents = 1000;
-constexpr int kServers = 3;
+constexpr int kFleetServers = 3;
 constexpr double kLookEvery = 0.1;  // Rarely, since a look costs the leader something as well.
 constexpr double kQuietSeconds = 30;
 constexpr double kMeasureSeconds = 20;
@@ -50,10 +50,11 @@ double wait_until(const char* what, double limit_seconds, const std::function<bo
 class Servers {
  public:
   Servers(const std::string& binary, const std::string& network) {
-    for (int i = 1; i <= kServers; ++i) ips_.push_back(network + "1." + std::to_string(i));
-    for (int i = 0; i < kServers; ++i) {
+    for (int i = 1; i <= kFleetServers; ++i) ips_.push_back(network + "1." + std::to_string(i));
+    for (int i = 0; i < kFleetServers; ++i) {
       nodes_[i] = std::make_unique<ServerProcess>(
-          binary, ServerProcess::Place{"s" + std::to_string(i + 1), ips_[i], true, kServers, ips_},
+          binary,
+          ServerProcess::Place{"s" + std::to_string(i + 1), ips_[i], true, kFleetServers, ips_},
           std::vector<std::string>{"--profile=lan"});
     }
     wait_until("the servers elect a leader", 30, [this] { return leader_index() >= 0; });
@@ -73,7 +74,7 @@ class Servers {
   }
 
   std::vector<std::string> ips_;
-  std::array<std::unique_ptr<ServerProcess>, kServers> nodes_;
+  std::array<std::unique_ptr<ServerProcess>, kFleetServers> nodes_;
 };
 
 std::string job(const std::string& name, const std::string& schedule, const std::string& more) {
@@ -107,7 +108,7 @@ void measure_run_on_all(const ServerProcess& leader, const std::string& name) {
   }
   wait_until("a job runs on all nodes", 120, [&] {
     const std::string answer = fetch(leader.port(), make_get("/v1/jobs/" + name));
-    return std::atoi(field(answer, "\"success_count\":").c_str()) >= kAgents + kServers;
+    return std::atoi(field(answer, "\"success_count\":").c_str()) >= kAgents + kFleetServers;
   });
   report("1,000 agents: the " + name + " job on all, from due to recorded",
          now_seconds() - static_cast<double>(due), "s", 0, 0);
@@ -156,7 +157,7 @@ void bench_agents(const BenchOptions& options) {
   raise_descriptor_limit();
   const AgentFleet fleet({kAgents, network, servers.ips()});
   ServerProcess& leader = servers.leader();
-  const std::string all = std::to_string(kAgents + kServers + 1);
+  const std::string all = std::to_string(kAgents + kFleetServers + 1);
   const double joined = wait_until("all agents are members", 600, [&] {
     const std::string status = fetch(leader.port(), make_get("/v1"));
     return field(status, "\"members\":\"") == all && field(status, "\"failed\":\"") == "0";

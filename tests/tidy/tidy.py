@@ -1,4 +1,4 @@
-"""House rules that a machine can check, as an ordinary test: layers, lengths, banned words, includes of headers.
+"""House rules that a machine can check, as an ordinary test: layers, lengths, banned words, includes, private names.
 
 The layer numbers are those of docs/architecture.md; a folder includes only what is above it. Run by ctest as
 `tidy`; prints every violation and fails when there is one.
@@ -39,6 +39,8 @@ SLEEP = re.compile(r"std::this_thread::sleep|\busleep\(|\bsleep_for\b")
 SCRIPT_SLEEP = re.compile(r"""time\.sleep|\[\s*["']sleep["']""")
 FORK = re.compile(r"(?<![_a-zA-Z])v?fork\(\)")
 WALL_CLOCK = re.compile(r"system_clock::now\(\)")
+UNNAMED_NAMESPACE = re.compile(r"^namespace \{$(.*?)^\}  // namespace$", re.MULTILINE | re.DOTALL)
+FUNCTION = re.compile(r"^\w[^(=\n]*[ *&]([a-z]\w*)\(", re.MULTILINE)
 
 
 def sources_below(*folders):
@@ -93,6 +95,18 @@ def check_layers(path, problems):
         problems.append(f"{relative}:{number}: {folder} must not include {other}")
 
 
+def check_private_names(problems):
+    """A folder is compiled as one unit, where functions of two files would overload each other without a word."""
+    owners = {}
+    for path in sources_below("src"):
+        if path.name.endswith("_test.cpp"):
+            continue
+        for name in FUNCTION.findall("".join(UNNAMED_NAMESPACE.findall(path.read_text()))):
+            owner = owners.setdefault((path.parent, name), path)
+            if owner != path:
+                problems.append(f"{path.relative_to(ROOT)}: {owner.name} has a function {name}() as well")
+
+
 def main():
     problems = []
     sources = sources_below("src", "tests")
@@ -101,6 +115,7 @@ def main():
     for path in sources:
         check_source(path, problems)
         check_layers(path, problems)
+    check_private_names(problems)
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):
