@@ -26,7 +26,7 @@ endif()
 # NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
 set(CMAKE_C_FLAGS_RELEASE "-O2")
-if(DKRON_SANITIZE)
+if(DKRON_SANITIZE OR DKRON_FUZZ)
   # What a report needs are the lines of its stacks; compiles in 60 % of the time of -O2 -g.
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 endif()
@@ -36,6 +36,10 @@ target_compile_options(dkron_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshado
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC forgets for a precompiled header that it is the system's, and blames std::string for what it inlined.
   target_compile_options(dkron_warnings INTERFACE -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
+  if(DKRON_SANITIZE)
+    # Among a sanitizer's checks it loses track of an empty optional that is moved.
+    target_compile_options(dkron_warnings INTERFACE -Wno-maybe-uninitialized)
+  endif()
 endif()
 
 if(DKRON_SANITIZE STREQUAL "address")

@@ -2,6 +2,15 @@
 # it needs all the same; the preset `debug` builds without this, and fails where one does not.
 option(DKRON_PRECOMPILE "Precompile the headers that most files include" ON)
 
+# The files of a target are compiled as one unit, which instantiates the templates that they share once. All of them, not
+# batches: which names clash must not depend on the number of files. The preset `debug` compiles each file by itself.
+option(CMAKE_UNITY_BUILD "Compile the files of a target as one unit" ON)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # GCC takes an included .cpp file for a header.
+  target_compile_options(dkron_warnings INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
+endif()
+
 # dkron_headers(<target> <header>...): an object library that others take their precompiled headers from.
 function(dkron_headers name)
   if(NOT DKRON_PRECOMPILE)

@@ -28,3 +28,5 @@ foreach(name cluster types/v1/dkron types/dkron)
 endforeach()
 add_library(dkron_services STATIC ${SERVICES})
 target_link_libraries(dkron_services PUBLIC dkron_proto gRPC::grpc++)
+# Generated files have the same private names.
+set_target_properties(dkron_proto dkron_services PROPERTIES UNITY_BUILD OFF)

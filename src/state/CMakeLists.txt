@@ -8,7 +8,3 @@ dkron_test(state
           command_teller_test.cpp determinism_test.cpp job_index_test.cpp job_versions_test.cpp machine_test.cpp snapshot_files_test.cpp
           transaction_test.cpp views_test.cpp
   DEPS dkron_state dkron_memory_store)
-if(DKRON_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Among a sanitizer's checks GCC 12 loses track of an empty optional that is moved.
-  set_source_files_properties(apply_admission.cpp PROPERTIES COMPILE_OPTIONS -Wno-maybe-uninitialized)
-endif()
