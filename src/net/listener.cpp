@@ -24,6 +24,9 @@ constexpr int kBacklog = 4096;
 constexpr int kAcceptBatch = 64;
 constexpr Duration kFirstBackOff = milliseconds(5);
 constexpr Duration kLastBackOff = seconds(1);
+// What the kernel takes for a peer that does not read. Left alone it takes megabytes for each,
+// which the loop has to copy and no limit of ours counts.
+constexpr int kUnsentBytes = 128 * 1024;
 
 struct Address {
   sockaddr_storage storage{};
@@ -213,6 +216,7 @@ class AsioListener final : public Listener {
         next_back_off_ = kFirstBackOff;
         const int on = 1;
         ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+        ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytes, sizeof(kUnsentBytes));
         on_connection_(std::move(fd), to_text(peer));
         if (!*alive) return;
         continue;

@@ -1,6 +1,7 @@
 """A thousand clients that read slowly, say half of what they want, or too much: runs start in time all the same."""
 
 import contextlib
+import pathlib
 import resource
 import socket
 import threading
@@ -14,6 +15,7 @@ TICKING = 40  # Jobs that are due each second.
 IDLE, SLOW, HALF, LARGE = 400, 300, 200, 100
 WATCHED_S = 8
 QUIET_S = 3
+UNSENT_MB = 128  # What the server keeps of answers that nobody reads.
 SHARE = 90  # Percent of the starts that must be in time; other tests may hold up the machine for a moment.
 
 
@@ -26,6 +28,14 @@ def lags_s(server, since):
 
 def percentile(values, percent):
     return values[len(values) * percent // 100]
+
+
+def queued_mb(server):
+    """What the kernel holds of the server's answers."""
+    port = int(server.address.rpartition(":")[2])
+    sockets = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return sum(int(queues.split(":")[0], 16) for _, local, _, _, queues, *_ in sockets
+               if local.endswith(f":{port:04X}")) / 2**20
 
 
 class SlowClients(ServerTest):
@@ -64,7 +74,7 @@ class SlowClients(ServerTest):
                     with contextlib.suppress(ConnectionResetError):  # Their answers are too much together.
                         client.recv(100)
                 threading.Event().wait(0.2)
-            grown = s.resident_mb() - before
+            grown = s.resident_mb() - before + queued_mb(s)
             lags = lags_s(s, since)
             for client in idle:
                 client.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -75,7 +85,7 @@ class SlowClients(ServerTest):
         self.assertGreater(len(lags), TICKING * (WATCHED_S - 3))
         # What a machine that is full with other tests adds was seen before.
         self.assertLess(late, 0.05 + 3 * quiet)
-        self.assertLess(grown, 100)
+        self.assertLess(grown, UNSENT_MB + 150)
         eventually(lambda: s.get("/health"), "it answers")
 
 
