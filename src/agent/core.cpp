@@ -31,7 +31,16 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
 }
 
 Core::~Core() {
-  workers_.reset();  // Their tasks use what is destroyed next.
+  stop_workers();
+}
+
+net::WorkerPool& Core::request_workers() {
+  return request_workers_ ? *request_workers_ : request_workers_.emplace(kWorkers);
+}
+
+void Core::stop_workers() {
+  request_workers_.reset();
+  workers_.reset();
 }
 
 std::map<std::string, executor::Executor*> Core::executors() {

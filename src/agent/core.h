@@ -83,6 +83,8 @@ class Core {
   const DaemonOptions& options() const { return options_; }
   const Addresses& addresses() const { return addresses_; }
   net::WorkerPool& workers() { return *workers_; }
+  // For what clients of the API ask, so that no launch waits behind it. Begun at the first call.
+  net::WorkerPool& request_workers();
   telemetry::Metrics& metrics() { return metrics_; }
   const Timings& timings() const { return timings_; }
   void refresh_metrics();  // Before they are read.
@@ -104,7 +106,7 @@ class Core {
             std::function<void(Result<UniqueFd>)> done);
 
   // Ends the threads, whose tasks use what the owner destroys next.
-  void stop_workers() { workers_.reset(); }
+  void stop_workers();
   void stop_network();
 
  private:
@@ -123,6 +125,7 @@ class Core {
   Addresses addresses_;
   UniqueFd lock_;
   std::optional<net::WorkerPool> workers_;
+  std::optional<net::WorkerPool> request_workers_;
   telemetry::Metrics metrics_;
   Timings timings_{metrics_};
   GossipInstruments gossip_instruments_;

@@ -150,8 +150,8 @@ std::map<std::string, std::string> ServerDaemon::tags() const {
 }
 
 api::Services ServerDaemon::api_services() {
-  api::Services services{core_.loop(), core_.workers(), system_clock(),
-                         *forwarding_, index_,          *store_};
+  api::Services services{
+      core_.loop(), core_.request_workers(), system_clock(), *forwarding_, index_, *store_};
   services.node_name = config().node_name;
   services.version = version();
   services.ui_enabled = config().ui;

@@ -72,7 +72,8 @@ Result<void> SurvivorDaemon::open_api() {
 }
 
 api::Services SurvivorDaemon::api_services() {
-  api::Services services{core_.loop(), core_.workers(), system_clock(), *calls_, index_, *store_};
+  api::Services services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_,
+                         *store_};
   services.node_name = core_.config().node_name;
   services.version = version();
   services.ui_enabled = core_.config().ui;
