@@ -19,6 +19,8 @@ constexpr Duration kHeadStart = seconds(1);
 // Between two looks whether others are there.
 constexpr Duration kLeastLook = seconds(1);
 constexpr Duration kLongestRejoinPause = seconds(15);
+// About ten minutes. Later, who answers at an address of before may well be a stranger.
+constexpr int kRejoinRounds = 44;
 
 // "[a b]"
 std::string listed(const std::vector<std::string>& texts) {
@@ -59,7 +61,7 @@ void Joiner::rejoin_later(Duration delay) {
   if (has_rejoined_) return;
   rejoin_timer_->start(delay, [this] {
     has_rejoined_ = true;
-    if (!service_.serf().memberlist().others_alive()) rejoin(0);
+    if (is_alone()) rejoin(0);
   });
 }
 
@@ -74,14 +76,16 @@ void Joiner::rejoin(std::size_t first) {
       {at(first), at(last)}, true,
       [this, last, alive = token()](const Result<std::size_t>& joined) {
         if (alive.expired()) return;
-        if (!joined) return rejoin(last);
+        if (!joined || is_alone()) return rejoin(last);
         log::info("agent: rejoined the members of before", {{"addresses", *joined}});
       });
 }
 
 // Behind a loss of power the machines may be up before their network is.
 void Joiner::rejoin_again() {
-  if (rejoin_pause_ == Duration(0)) log::info("agent: none of the members of before answers");
+  if (++rejoin_rounds_ == 1) log::info("agent: none of the members of before answers");
+  if (rejoin_rounds_ == kRejoinRounds)
+    return log::warning("agent: the members of before are looked for no longer");
   rejoin_pause_ = std::clamp(2 * rejoin_pause_, kLeastLook, kLongestRejoinPause);
   rejoin_timer_->start(rejoin_pause_, [this] {
     if (is_alone()) rejoin(0);

@@ -1,7 +1,7 @@
 // Joiner: finds the addresses to join and joins them, once or again and again (spec cli,
 // engine 6.15); those of retry-join also later, whenever this node sees nobody else. The members of
 // an earlier life are looked for when nobody is found at the configured addresses soon, until
-// somebody is.
+// somebody is, for ten minutes or so.
 //
 // Names are looked up on a worker, anew at each attempt. Main loop's thread.
 #pragma once
@@ -57,6 +57,7 @@ class Joiner {
   int attempts_ = 0;           // Behind the early ones.
   Duration pause_{0};
   Duration rejoin_pause_{0};
+  int rejoin_rounds_ = 0;
   std::shared_ptr<char> alive_token_ = std::make_shared<char>();  // Guards late answers.
 };
 

@@ -5,6 +5,7 @@ Every-second jobs run meanwhile; in the end the ledger is compared with the file
 
 import argparse
 import datetime
+import itertools
 import os
 import random
 import signal
@@ -131,16 +132,17 @@ class Splits(TroubleTest):
 
     def test_nodes_that_start_before_their_network_find_each_other_without_being_told(self):
         cluster = self.cluster_with_worker(servers=1)
-        server, agent = cluster.nodes.values()
-        for node, other in ((server, agent), (agent, server)):
+        cluster.add_agent().start()
+        server, *agents = nodes = list(cluster.nodes.values())
+        for node, other in itertools.permutations(nodes, 2):
             memory = node.directory / "data" / "members.snapshot"
             eventually(lambda: other.name in memory.read_text(), "it has noted the other one")
-        server.kill()
-        agent.kill()
+        for node in nodes:
+            node.kill()
         cluster.joinable = []
-        cluster.split([server], [agent])
-        start_together([server, agent])
-        for node in (server, agent):
+        cluster.split([server], agents)
+        start_together(nodes)
+        for node in nodes:  # That the agents have found each other does not count.
             node.wait_log("none of the members of before answers", 60)
         cluster.heal()
         self.converged(cluster)
