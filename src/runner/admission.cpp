@@ -9,10 +9,9 @@ std::size_t Admission::room(std::size_t of_node, std::size_t of_all) {
   return (kPlaces - std::min(of_node + of_all, kPlaces) + 1) / 2;
 }
 
-std::size_t Admission::room_of(const std::string& node, std::size_t waiting_for_all) const {
+std::size_t Admission::places_of(const std::string& node) const {
   const auto reserved = reserved_.find(node);
-  return room(nodes_.backlog(node).waiting + (reserved == reserved_.end() ? 0 : reserved->second),
-              waiting_for_all + all_reserved_);
+  return nodes_.backlog(node).waiting + (reserved == reserved_.end() ? 0 : reserved->second);
 }
 
 std::optional<std::string> Admission::obstacle(const Targets& targets, bool has_waited) const {
@@ -20,11 +19,11 @@ std::optional<std::string> Admission::obstacle(const Targets& targets, bool has_
     return !nodes_.backlog(target.node).is_unresponsive;
   };
   const bool one_responds = std::ranges::any_of(targets, responds);
-  const std::size_t waiting = nodes_.waiting();
+  const std::size_t of_all = places_of_all();
   for (const state::RunTarget& target : targets) {
     if (one_responds && !responds(target)) continue;
     const bool would_pass = !has_waited && queues_.contains(target.node);
-    if (would_pass || room_of(target.node, waiting) == 0) return target.node;
+    if (would_pass || room(places_of(target.node), of_all) == 0) return target.node;
   }
   return std::nullopt;
 }
@@ -41,17 +40,22 @@ void Admission::unreserve(const Targets& targets) {
   all_reserved_ -= targets.size();
 }
 
-void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid) {
-  queues_[node].emplace(ticket, uid);
+void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid,
+                     std::size_t targets) {
+  queues_[node].emplace(ticket, Held{uid, targets});
   ++held_;
 }
 
 std::vector<std::uint64_t> Admission::release() {
   std::vector<std::uint64_t> uids;
-  const std::size_t waiting = nodes_.waiting();
+  std::size_t of_all = places_of_all();
   for (auto& [node, queue] : queues_) {
-    const std::size_t count = std::min(queue.size(), room_of(node, waiting + uids.size()));
-    for (std::size_t i = 0; i < count; ++i) uids.push_back(queue.extract(queue.begin()).mapped());
+    for (std::size_t of_node = places_of(node); !queue.empty() && room(of_node, of_all) > 0;
+         ++of_node) {
+      const Held first = queue.extract(queue.begin()).mapped();
+      uids.push_back(first.uid);
+      of_all += first.targets;
+    }
   }
   std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
   held_ -= uids.size();
@@ -61,7 +65,7 @@ std::vector<std::uint64_t> Admission::release() {
 std::vector<std::uint64_t> Admission::release_all() {
   std::vector<std::uint64_t> uids;
   for (const auto& [node, queue] : queues_) {
-    for (const auto& [ticket, uid] : queue) uids.push_back(uid);
+    for (const auto& [ticket, job] : queue) uids.push_back(job.uid);
   }
   queues_.clear();
   held_ = 0;

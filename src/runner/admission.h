@@ -39,17 +39,22 @@ class Admission {
   void reserve(const Targets& targets);
   void unreserve(const Targets& targets);
 
-  // `ticket`: its place in the line, which no other job has.
-  void hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid);
+  // `ticket`: its place in the line, which no other job has. `targets`: how many it had.
+  void hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid, std::size_t targets);
   // The jobs that are held no longer, of each node the first in line: as many as it has room for.
   std::vector<std::uint64_t> release();
   std::vector<std::uint64_t> release_all();
   std::size_t held() const { return held_; }
 
  private:
-  using Queue = std::map<std::uint64_t, std::uint64_t>;  // Ticket, uid.
+  struct Held {
+    std::uint64_t uid = 0;
+    std::size_t targets = 0;
+  };
+  using Queue = std::map<std::uint64_t, Held>;  // By ticket.
 
-  std::size_t room_of(const std::string& node, std::size_t waiting_for_all) const;
+  std::size_t places_of(const std::string& node) const;
+  std::size_t places_of_all() const { return nodes_.waiting() + all_reserved_; }
 
   const Nodes& nodes_;
   std::unordered_map<std::string, std::size_t> reserved_;  // By the node's name.

@@ -62,15 +62,21 @@ TEST_F(AdmissionTest, a_run_on_several_nodes_waits_for_a_slow_one_but_not_for_an
 
 TEST_F(AdmissionTest, room_goes_to_those_who_waited_longest) {
   nodes_.backlogs["a"].waiting = kHalf;
-  admission_.hold("a", 3, 5);
-  admission_.hold("a", 1, 7);
-  admission_.hold("a", 2, 3);
+  admission_.hold("a", 3, 5, 1);
+  admission_.hold("a", 1, 7, 1);
+  admission_.hold("a", 2, 3, 1);
   EXPECT_THAT(admission_.release(), ElementsAre());
   nodes_.backlogs["a"].waiting -= 2;
   EXPECT_EQ(admission_.obstacle(on({"a"}), false), "a");
   EXPECT_THAT(admission_.release(), ElementsAre(7, 3));
   EXPECT_EQ(admission_.obstacle(on({"a"}), true), std::nullopt);
   EXPECT_EQ(admission_.held(), 1U);
+}
+
+TEST_F(AdmissionTest, a_job_is_released_with_a_place_for_each_of_its_targets) {
+  for (std::uint64_t job = 1; job <= 100; ++job)
+    admission_.hold("a", job, job, Admission::kPlaces / 4);
+  EXPECT_THAT(admission_.release(), ElementsAre(1, 2, 3, 4));
 }
 
 }  // namespace

@@ -184,13 +184,13 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
   }
 }
 
-void Launcher::hold_back(std::uint64_t uid, const std::string& node) {
-  admission_.hold(node, held_.try_emplace(uid, ++tickets_).first->second, uid);
+void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t targets) {
+  admission_.hold(node, held_.try_emplace(uid, ++tickets_).first->second, uid, targets);
   if (std::exchange(is_overloaded_, true)) return;
   log::warning(
       "scheduler: too many runs wait for their process or their record, instants are held back",
       {{"node", node}});
-  reviewed_at_ = services_.clock.steady();
+  next_review_ = services_.clock.steady() + kReviewPause;
   room_timer_->start(kRoomPause, [this] { look_for_room(); });
 }
 
@@ -202,10 +202,11 @@ void Launcher::look_for_room() {
   }
   room_timer_->start(kRoomPause, [this] { look_for_room(); });
   const Duration now = services_.clock.steady();
-  const Duration pause = kReviewPauseOfJob * static_cast<std::int64_t>(held_.size());
-  if (now - reviewed_at_ < std::max(kReviewPause, pause)) return launch(admission_.release());
-  reviewed_at_ = now;
+  if (now < next_review_) return launch(admission_.release());
   launch(admission_.release_all());
+  const Duration by_count = kReviewPauseOfJob * static_cast<std::int64_t>(held_.size());
+  const Duration by_cost = kReviewPauseOfCost * (services_.clock.steady() - now);
+  next_review_ = now + std::max({kReviewPause, by_count, by_cost});
 }
 
 void Launcher::add_commands(const state::JobSummary& summary, const Planned& planned,
@@ -226,7 +227,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(planned.job->tags);
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
-    return hold_back(summary.uid, *node);
+    return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
   if (was_missed && targets.empty() && now - scheduler_.awake_since() < kNodesGrace)

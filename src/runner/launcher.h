@@ -39,9 +39,10 @@ class Launcher {
   // launch would be a proposal of its own.
   static constexpr Duration kRoomPause = milliseconds(20);
   // Jobs are edited, and nodes come and go: so often all that are held back choose their nodes
-  // anew; the more seldom the more they are.
+  // anew; the more seldom the more they are, and the longer it took.
   static constexpr Duration kReviewPause = seconds(1);
   static constexpr Duration kReviewPauseOfJob = std::chrono::microseconds(500);
+  static constexpr int kReviewPauseOfCost = 20;
   // Commands of one proposal.
   static constexpr std::size_t kBatchJobs = 2'048;
   static constexpr std::size_t kCachedJobs = 20'000;
@@ -83,7 +84,7 @@ class Launcher {
   void take_in_hand(std::vector<std::uint64_t> uids);
   void put_off(std::uint64_t uid, Instant until);
   void launch(const std::vector<std::uint64_t>& uids);
-  void hold_back(std::uint64_t uid, const std::string& node);
+  void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
   void look_for_room();
   void arm(std::uint64_t uid);
   void arm_stale(std::uint64_t uid);
@@ -114,7 +115,7 @@ class Launcher {
   std::uint64_t tickets_ = 0;
   std::unordered_map<std::uint64_t, Planned> cache_;
   bool is_overloaded_ = false;  // And room_timer_ runs.
-  Duration reviewed_at_{0};
+  Duration next_review_{0};
   bool failure_logged_ = false;
   Decided decided_;
   Instant started_at_;
