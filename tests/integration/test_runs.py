@@ -6,6 +6,7 @@ import os
 import pathlib
 import signal
 import threading
+import time
 import unittest
 
 from harness import ZERO_TIME, Server, ServerTest, eventually, once, parse_time, run_dkron, soon
@@ -328,7 +329,10 @@ class Crash(ServerTest):
         s = self.server().start()
         marks = s.directory / "marks"
         marks.mkdir()
-        when = soon(3)
+        began = time.monotonic()
+        for i in range(BURST):
+            s.set_job(f"burst{i}")
+        when = soon(2 + int(3 * (time.monotonic() - began)))  # Time to write them all again.
         for i in range(BURST):
             s.set_job(f"burst{i}", schedule=when, executor_config=once(marks))
         eventually(lambda: len(list(marks.iterdir())) >= 5, "the first runs have begun")
