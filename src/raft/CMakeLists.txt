@@ -12,5 +12,5 @@ dkron_test(raft
           transport_test.cpp
   DEPS dkron_raft)
 if(DKRON_TESTS)
-  set_source_files_properties(libraft_sizes.c PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+  set_source_files_properties(libraft_sizes.c PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
