@@ -131,8 +131,7 @@ class Splits(TroubleTest):
         ticking.end_and_check(leader)
 
     def test_nodes_that_start_before_their_network_find_each_other_without_being_told(self):
-        cluster = self.cluster_with_worker(servers=1)
-        cluster.add_agent().start()
+        cluster = self.cluster_with_worker(servers=1, workers=2)
         server, *agents = nodes = list(cluster.nodes.values())
         for node, other in itertools.permutations(nodes, 2):
             memory = node.directory / "data" / "members.snapshot"
