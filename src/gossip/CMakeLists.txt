@@ -13,7 +13,7 @@ if(DKRON_TESTS OR DKRON_FUZZ)
 endif()
 dkron_test(gossip
   SOURCES address_test.cpp broadcast_queue_test.cpp coordinate_test.cpp golden_test.cpp keyring_test.cpp
-          memberlist_test.cpp messages_test.cpp packet_test.cpp prober_test.cpp serf_conflict_test.cpp
+          memberlist_test.cpp messages_test.cpp node_table_test.cpp packet_test.cpp prober_test.cpp serf_conflict_test.cpp
           serf_events_test.cpp serf_keys_test.cpp serf_messages_test.cpp serf_parts_test.cpp
           serf_queries_test.cpp serf_robustness_test.cpp serf_test.cpp service_test.cpp snapshot_file_test.cpp
           snapshot_test.cpp stream_test.cpp suspicion_test.cpp test_json.cpp timers_test.cpp trace_test.cpp

@@ -85,17 +85,16 @@ std::vector<Node*> NodeTable::pick(std::size_t count,
   const auto take = [&](Node* node) {
     if (wanted(*node) && std::ranges::find(picked, node) == picked.end()) picked.push_back(node);
   };
-  if (size < 3 * count) {
-    std::vector<Node*> all;
-    for (const auto& node : order_) all.push_back(node.get());
-    for (std::size_t i = all.size(); i > 0 && picked.size() < count; --i) {
-      std::swap(all[i - 1], all[random_.below(i)]);
-      take(all[i - 1]);
-    }
-    return picked;
-  }
-  for (std::size_t draw = 0; draw < 3 * size && picked.size() < count; ++draw) {
+  // Where most are wanted, a few draws spare the walk over all.
+  for (std::size_t draw = 0; draw < size && picked.size() < count; ++draw) {
     take(order_[random_.below(size)].get());
+  }
+  if (picked.size() == count) return picked;
+  std::vector<Node*> all;
+  for (const auto& node : order_) all.push_back(node.get());
+  for (std::size_t i = all.size(); i > 0 && picked.size() < count; --i) {
+    std::swap(all[i - 1], all[random_.below(i)]);
+    take(all[i - 1]);
   }
   return picked;
 }

@@ -64,7 +64,7 @@ class NodeTable {
   // of the order, `at_end` may drop nodes before the order is shuffled.
   Node* next_to_probe(const std::function<bool(const Node&)>& wanted,
                       const std::function<bool(const Node&)>& expired);
-  // Up to `count` different nodes that `wanted` takes. A small table is searched whole.
+  // `count` different nodes that `wanted` takes, by chance; fewer only when there are no more.
   std::vector<Node*> pick(std::size_t count, const std::function<bool(const Node&)>& wanted);
 
  private:
