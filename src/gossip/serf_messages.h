@@ -169,8 +169,4 @@ bool is_usable(const CoordinateRecord& coordinate);
 std::string encode(const CoordinateRecord& coordinate);
 Result<CoordinateRecord> decode_coordinate(std::string_view payload);
 
-inline std::string type_byte(SerfType type) {
-  return std::string(1, static_cast<char>(type));
-}
-
 }  // namespace dkron::gossip

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace dkron::gossip {
 
@@ -17,5 +18,9 @@ enum class SerfType : std::uint8_t {
   KeyResponse = 8,
   Relay = 9,
 };
+
+inline std::string type_byte(SerfType type) {
+  return std::string(1, static_cast<char>(type));
+}
 
 }  // namespace dkron::gossip
