@@ -24,7 +24,7 @@ std::uint64_t new_id() {
   return std::max<std::uint64_t>(system_random().next(), 1);
 }
 
-telemetry::Span to_span(const api::Answered& answered) {
+telemetry::Span request_span(const api::Answered& answered) {
   const net::Request& request = answered.request;
   telemetry::Span span;
   const auto caller =
@@ -78,7 +78,7 @@ void HttpWatch::on_answered(const api::Answered& answered) {
   const Series& series = series_of(answered);
   series.requests.add();
   series.duration.observe(to_seconds(answered.length));
-  if (traces_ != nullptr && is_traced(answered.route)) traces_->add(to_span(answered));
+  if (traces_ != nullptr && is_traced(answered.route)) traces_->add(request_span(answered));
 }
 
 }  // namespace dkron::agent

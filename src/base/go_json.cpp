@@ -8,7 +8,7 @@ namespace {
 // encoding/json gives up here, too.
 constexpr std::size_t kDepthLimit = 10'000;
 
-bool is_space(char c) {
+bool is_json_space(char c) {
   return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 bool is_hex(char c) {
@@ -57,7 +57,7 @@ class Scanner {
     return true;
   }
   void skip_space() {
-    while (at_ < text_.size() && is_space(text_[at_])) ++at_;
+    while (at_ < text_.size() && is_json_space(text_[at_])) ++at_;
   }
 
   // Not by recursion: a text may nest deeper than a thread's stack allows.

@@ -9,7 +9,7 @@
 namespace dkron::cli {
 namespace {
 
-void print(std::FILE* stream, const std::string& text) {
+void print_to(std::FILE* stream, const std::string& text) {
   std::fwrite(text.data(), 1, text.size(), stream);
 }
 
@@ -21,16 +21,16 @@ std::string hint(const Found& found) {
 int report(const Found& found, const Error& error, bool is_about_flags) {
   if (error.message.empty()) return 1;
   const bool is_usage_error = is_about_flags || error.code == ErrorCode::InvalidArgument;
-  print(stderr, "Error: " + error.message + "\n" +
-                    (is_about_flags && !found.is_ours ? usage_text(found)
-                     : is_usage_error                 ? hint(found)
-                                                      : ""));
+  print_to(stderr, "Error: " + error.message + "\n" +
+                       (is_about_flags && !found.is_ours ? usage_text(found)
+                        : is_usage_error                 ? hint(found)
+                                                         : ""));
   return 1;
 }
 
 int report_unknown(const Found& group, const std::string& word) {
-  print(stderr, "Error: unknown command " + go::quote(word) + " for " + go::quote(group.path) +
-                    "\n" + suggestions(*group.command, word) + hint(group));
+  print_to(stderr, "Error: unknown command " + go::quote(word) + " for " + go::quote(group.path) +
+                       "\n" + suggestions(*group.command, word) + hint(group));
   return 1;
 }
 
@@ -53,7 +53,7 @@ int run_command(const Found& found, std::vector<std::string> arguments) {
   const auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report(found, flags.error(), true);
   if (flags->wants_help || !found.command->run) {
-    print(stdout, help_text(found));
+    print_to(stdout, help_text(found));
     return 0;
   }
   const auto status = found.command->run(*flags);

@@ -85,7 +85,7 @@ class Upload {
 
 // ---- What it changes
 
-void describe(const char* what, const archive::Difference::Jobs& jobs) {
+void print_difference(const char* what, const archive::Difference::Jobs& jobs) {
   if (jobs.count == 0) return;
   std::string names;
   for (const std::string& name : jobs.names) names += (names.empty() ? "" : ", ") + name;
@@ -131,9 +131,9 @@ Result<void> show_difference(const Path& before, const Path& after,
              std::to_string(meta.jobs) + " jobs):");
   if (meta.cluster_id != present.meta.cluster_id)
     print_line("  the snapshot is of another cluster");
-  describe("added", difference->added);
-  describe("changed", difference->changed);
-  describe("removed", difference->removed);
+  print_difference("added", difference->added);
+  print_difference("changed", difference->changed);
+  print_difference("removed", difference->removed);
   print_line("  " + std::to_string(difference->same) + " unchanged");
   return {};
 }

@@ -14,13 +14,13 @@ namespace {
 constexpr const char* kApiVersion = "?api-version=2018-10-01";
 constexpr const char* kAzureMetadataHost = "http://169.254.169.254";
 
-struct AzureCloud {
+struct NamedCloud {
   std::array<std::string_view, 3> names;
   const char* authority;
   const char* manager;
 };
 
-constexpr std::array<AzureCloud, 3> kAzureClouds = {{
+constexpr std::array<NamedCloud, 3> kAzureClouds = {{
     {{"public", "azurepubliccloud", "azurecloud"},
      "https://login.microsoftonline.com",
      "https://management.azure.com"},
@@ -195,7 +195,7 @@ Result<AzureCloud> find_azure_cloud(const CloudSession& session) {
       ascii_lower(session.setting("environment", {"ARM_ENVIRONMENT", "AZURE_ENVIRONMENT"}));
   if (name.empty()) name = "public";
   const auto known =
-      std::find_if(kAzureClouds.begin(), kAzureClouds.end(), [&name](const AzureCloud& entry) {
+      std::find_if(kAzureClouds.begin(), kAzureClouds.end(), [&name](const NamedCloud& entry) {
         return std::find(entry.names.begin(), entry.names.end(), name) != entry.names.end();
       });
   if (known == kAzureClouds.end()) {

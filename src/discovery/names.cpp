@@ -26,20 +26,20 @@ bool is_name(std::string_view host) {
          });
 }
 
-std::optional<std::string> to_ip_text(const sockaddr* address) {
+std::optional<std::string> ip_text_of(const sockaddr* address) {
   if (address->sa_family == AF_INET) {
     sockaddr_in v4{};
     std::memcpy(&v4, address, sizeof v4);
     unsigned char bytes[4];
     std::memcpy(bytes, &v4.sin_addr, sizeof bytes);
-    return discovery::to_ip_text(std::span<const unsigned char>(bytes));
+    return to_ip_text(std::span<const unsigned char>(bytes));
   }
   if (address->sa_family != AF_INET6) return std::nullopt;
   sockaddr_in6 v6{};
   std::memcpy(&v6, address, sizeof v6);
   unsigned char bytes[16];
   std::memcpy(bytes, &v6.sin6_addr, sizeof bytes);
-  return discovery::to_ip_text(std::span<const unsigned char>(bytes));
+  return to_ip_text(std::span<const unsigned char>(bytes));
 }
 
 // A name that means this machine whatever the resolver knows (RFC 6761, 6.3): a bare system has no
@@ -68,7 +68,7 @@ Result<void> look_up(const config::HostPort& name, Addresses* found) {
   const std::size_t before = found->size();
   for (const addrinfo* entry = list; entry != nullptr; entry = entry->ai_next) {
     if (found->size() >= kMaxAddresses) break;
-    if (auto ip = to_ip_text(entry->ai_addr)) found->push_back({std::move(*ip), name.port});
+    if (auto ip = ip_text_of(entry->ai_addr)) found->push_back({std::move(*ip), name.port});
   }
   if (found->size() == before && found->size() < kMaxAddresses) {
     return fail(ErrorCode::NotFound, "lookup " + name.host + ": no usable address");

@@ -67,7 +67,7 @@ class ServiceTest : public testing::Test {
   }
 
   net::Loop loop_;
-  testing_support::TemporaryDirectory directory_;
+  dkron::testing_support::TemporaryDirectory directory_;
 };
 
 TEST_F(ServiceTest, two_nodes_meet_and_part) {

@@ -23,7 +23,7 @@ class SnapshotTest : public ::testing::Test {
     return {type, {member}};
   }
 
-  testing_support::TemporaryDirectory directory;
+  dkron::testing_support::TemporaryDirectory directory;
   Path path = directory.path() / "serf.snapshot";
 };
 

@@ -13,7 +13,7 @@ using google::protobuf::Timestamp;
 using Wire = types::v1::Job;
 using WireMap = google::protobuf::Map<std::string, std::string>;
 
-Instant get_time(const Timestamp& message) {
+Instant get_timestamp(const Timestamp& message) {
   return Instant::nearest(message.seconds(), message.nanos());
 }
 
@@ -24,7 +24,7 @@ void set_nullable(Wire::NullableTime* message, Instant t) {
 }
 
 Instant get_nullable(const Wire::NullableTime& message) {
-  return message.has_value() && message.has_time() ? get_time(message.time()) : Instant();
+  return message.has_value() && message.has_time() ? get_timestamp(message.time()) : Instant();
 }
 
 void set_wire_map(WireMap* message, const StringMap& map) {
@@ -81,8 +81,8 @@ void read_ours(const Wire& message, Job* job) {
   job->revision = message.revision();
   job->schedule_revision = message.schedule_revision();
   job->version = message.version();
-  if (message.has_last_instant()) job->last_instant = get_time(message.last_instant());
-  if (message.has_last_missed()) job->last_missed = get_time(message.last_missed());
+  if (message.has_last_instant()) job->last_instant = get_timestamp(message.last_instant());
+  if (message.has_last_missed()) job->last_missed = get_timestamp(message.last_missed());
   job->open_groups = message.open_groups();
 }
 
@@ -96,7 +96,7 @@ void set_wire_time(Timestamp* message, Instant t) {
 Instant get_wire_time(const Timestamp& message) {
   // An absent field reads as the one default instance.
   if (&message == &Timestamp::default_instance()) return Instant();
-  return get_time(message);
+  return get_timestamp(message);
 }
 
 void to_wire(const Job& job, Wire* message) {

@@ -25,7 +25,7 @@ struct Process {
 };
 
 // Group 0: it is gone.
-Process read_process(const char* pid) {
+Process read_member(const char* pid) {
   std::array<char, 300> name{};
   std::snprintf(name.data(), name.size(), "/proc/%s/stat", pid);
   const UniqueFd file(::open(name.data(), O_RDONLY | O_CLOEXEC));
@@ -58,7 +58,7 @@ std::map<pid_t, Process> read_processes() {
   if (processes == nullptr) return all;
   while (const dirent* entry = ::readdir(processes.get())) {
     if (entry->d_name[0] < '1' || entry->d_name[0] > '9') continue;
-    const Process process = read_process(entry->d_name);
+    const Process process = read_member(entry->d_name);
     if (process.group != 0) all[std::atoi(entry->d_name)] = process;
   }
   return all;

@@ -46,7 +46,7 @@ void fill(Command command, reaper::Start* start) {
   start->set_discard_stderr(command.discard_stderr);
 }
 
-reaper::Order to_message(Order order) {
+reaper::Order order_message(Order order) {
   reaper::Order message;
   if (auto* start = std::get_if<Start>(&order)) {
     message.mutable_start()->set_token(start->token);
@@ -92,7 +92,7 @@ class Sender {
         orders.swap(queue_);
       }
       std::string bytes;
-      for (Order& order : orders) append_message(to_message(std::move(order)), &bytes);
+      for (Order& order : orders) append_message(order_message(std::move(order)), &bytes);
       if (!send_all(socket_, bytes)) return;  // The loop finds it out by itself.
     }
   }

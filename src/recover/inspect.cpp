@@ -129,7 +129,7 @@ std::vector<ToldEntry> tell_range(const raft::LogContents& log, const store::Rea
 
 // Two logs of one group that end with the same entry are equal. What is known to be committed may
 // grow while a server stops, and its term in elections that nobody wins: neither counts.
-std::string digest_of(const Inspection& found, const raft::LogContents& log) {
+std::string digest_of_directory(const Inspection& found, const raft::LogContents& log) {
   Checksum64 sum;
   for (const std::uint64_t number :
        {found.cluster_id, found.recovery_epoch, found.last_term, found.last_index}) {
@@ -222,7 +222,7 @@ Result<Inspection> inspect(const Path& data) {
   found.uncertain =
       tell_range(*log, state.get(), found.applied_index, found.certain_index + 1, found.last_index);
   look_at_recovery(*log, state.get(), &found);
-  found.digest = digest_of(found, *log);
+  found.digest = digest_of_directory(found, *log);
   return found;
 }
 

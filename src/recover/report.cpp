@@ -5,7 +5,7 @@
 namespace dkron::recover {
 namespace {
 
-json::value to_value(const std::vector<TermStart>& terms) {
+json::value terms_value(const std::vector<TermStart>& terms) {
   json::array list;
   for (const TermStart& start : terms) {
     list.push_back({{"term", start.term}, {"first_index", start.first_index}});
@@ -13,7 +13,7 @@ json::value to_value(const std::vector<TermStart>& terms) {
   return list;
 }
 
-json::value to_value(const std::vector<SnapshotVerdict>& snapshots) {
+json::value snapshots_value(const std::vector<SnapshotVerdict>& snapshots) {
   json::array list;
   for (const SnapshotVerdict& snapshot : snapshots) {
     list.push_back({{"index", snapshot.index},
@@ -77,8 +77,8 @@ std::string to_json(const Inspection& found) {
                          {"has_leader", found.has_leader}};
   for (const Number& number : kNumbers) object[number.name] = found.*number.member;
   object["news_at"] = format_rfc3339(found.news_at);
-  object["terms"] = to_value(found.terms);
-  object["snapshots"] = to_value(found.snapshots);
+  object["terms"] = terms_value(found.terms);
+  object["snapshots"] = snapshots_value(found.snapshots);
   object["servers"] = to_value(found.configuration);
   object["state_problem"] = found.state_problem;
   object["start_problem"] = found.start_problem;

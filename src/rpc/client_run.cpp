@@ -174,7 +174,7 @@ class Handle final : public RemoteRun {
   std::shared_ptr<OrderedRun> run_;
 };
 
-types::v1::AgentRunRequest to_message(const RunRequest& request) {
+types::v1::AgentRunRequest request_message(const RunRequest& request) {
   types::v1::AgentRunRequest message;
   model::to_wire(request.job, message.mutable_job());
   model::to_wire(request.execution, message.mutable_execution());
@@ -199,7 +199,7 @@ std::unique_ptr<RemoteRun> start_run(const std::shared_ptr<ClientCore>& core, st
   const auto run = std::make_shared<OrderedRun>();
   run->core = core;
   run->address = std::move(address);
-  run->message = to_message(request);
+  run->message = request_message(request);
   run->handlers = std::move(handlers);
   run->start(core->channels().is_old_family(run->address), false);
   return std::make_unique<Handle>(run);

@@ -115,7 +115,7 @@ void write_span(const Span& span, otlp::Span* message) {
 }
 
 // One message on its way; gRPC uses all of it until it calls back.
-struct Call {
+struct ExportCall {
   grpc::ClientContext context;
   grpc::ByteBuffer sent;
   grpc::ByteBuffer received;
@@ -183,7 +183,7 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
     otlp::ExportRequest request = head_;
     auto* scope = request.mutable_resource_spans(0)->mutable_scope_spans(0);
     for (const Span& span : spans) write_span(span, scope->add_spans());
-    const auto call = std::make_shared<Call>();
+    const auto call = std::make_shared<ExportCall>();
     for (const auto& [name, value] : headers_) call->context.AddMetadata(name, value);
     const grpc::Slice bytes(request.SerializeAsString());
     call->sent = grpc::ByteBuffer(&bytes, 1);

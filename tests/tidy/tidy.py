@@ -96,11 +96,11 @@ def check_layers(path, problems):
 
 
 def check_private_names(problems):
-    """A folder is compiled as one unit, where functions of two files would overload each other without a word."""
-    owners = {}
-    for path in sources_below("src"):
-        if path.name.endswith("_test.cpp"):
-            continue
+    """A folder is compiled as one unit, where functions of two files would overload or hide each other without a word."""
+    paths = [path for path in sources_below("src") if not re.search("test|fixture", path.name)]
+    owners = {(path.parent, name): path for path in paths if path.suffix == ".h"
+              for name in FUNCTION.findall(path.read_text())}
+    for path in paths:
         for name in FUNCTION.findall("".join(UNNAMED_NAMESPACE.findall(path.read_text()))):
             owner = owners.setdefault((path.parent, name), path)
             if owner != path:
