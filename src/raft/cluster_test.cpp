@@ -11,6 +11,7 @@ namespace {
 using testing::Cluster;
 using testing::TemporaryDirectory;
 using testing::TestNode;
+using testing::why;
 
 TEST(Outside, a_pristine_node_waits_and_says_so) {
   TemporaryDirectory directory;

@@ -14,6 +14,7 @@ namespace {
 using testing::Cluster;
 using testing::connect_to_port;
 using testing::TestNetwork;
+using testing::why;
 
 TEST(Dial, a_group_forms_although_many_dials_fail) {
   TestNetwork network;
