@@ -74,18 +74,19 @@ class SlowClients(ServerTest):
                     with contextlib.suppress(ConnectionResetError):  # Their answers are too much together.
                         client.recv(100)
                 threading.Event().wait(0.2)
-            grown = s.resident_mb() - before + queued_mb(s)
+            grown, queued = s.resident_mb() - before, queued_mb(s)
             lags = lags_s(s, since)
             for client in idle:
                 client.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
                 self.assertTrue(client.recv(4096).startswith(b"HTTP/1.1 200"))
         late = percentile(lags, SHARE)
-        print(f"{len(lags)} starts, {SHARE} % within {late * 1000:.0f} ms ({quiet * 1000:.0f} ms before); {grown:.0f} MB more",
-              flush=True)
+        print(f"{len(lags)} starts, {SHARE} % within {late * 1000:.0f} ms ({quiet * 1000:.0f} ms before); {grown:.0f} MB more,",
+              f"{queued:.0f} MB in the kernel", flush=True)
         self.assertGreater(len(lags), TICKING * (WATCHED_S - 3))
         # What a machine that is full with other tests adds was seen before.
         self.assertLess(late, 0.05 + 3 * quiet)
-        self.assertLess(grown, UNSENT_MB + 150)
+        self.assertLess(grown, UNSENT_MB + 100)
+        self.assertLess(queued, SLOW / 4)
         eventually(lambda: s.get("/health"), "it answers")
 
 
