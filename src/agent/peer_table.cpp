@@ -40,10 +40,9 @@ struct Wish {
   std::size_t count = std::numeric_limits<std::size_t>::max();
 };
 
-Wish read_wish(const std::optional<model::StringMap>& tags) {
+Wish read_wish(const model::StringMap& tags) {
   Wish wish;
-  if (!tags) return wish;
-  for (const auto& [key, value] : *tags) {
+  for (const auto& [key, value] : tags) {
     const auto filter = model::parse_tag_filter(value);
     if (!filter) {
       log::error("improper cardinality specified for tag " + key + ": " + value);
@@ -82,6 +81,7 @@ std::string tag_of(const gossip::Tags& tags, std::string_view key) {
 void PeerTable::apply(const gossip::MemberEvent& event) {
   for (const gossip::Member& member : event.members) {
     if (event.type == gossip::MemberEvent::Type::Reap) {
+      on_change();
       peers_.erase(member.name);
     } else {
       apply(member);
@@ -90,6 +90,7 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
 }
 
 void PeerTable::apply(const gossip::Member& member) {
+  on_change();
   gossip::Tags tags = member.tags();
   // A name that is no text could not be stored with a run.
   if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
@@ -109,8 +110,15 @@ void PeerTable::apply(const gossip::Member& member) {
 }
 
 void PeerTable::heard_from(const std::string& name, const std::string& rpc_address) {
-  if (const auto found = peers_.find(name); found != peers_.end())
-    found->second.rpc_address = rpc_address;
+  const auto found = peers_.find(name);
+  if (found == peers_.end() || found->second.rpc_address == rpc_address) return;
+  on_change();
+  found->second.rpc_address = rpc_address;
+}
+
+void PeerTable::on_change() {
+  ++revision_;
+  matches_.clear();
 }
 
 const Peer* PeerTable::find(const std::string& name) const {
@@ -150,24 +158,34 @@ std::vector<const Peer*> PeerTable::alive_servers() const {
   return servers;
 }
 
+PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
+  if (const auto kept = matches_.find(tags); kept != matches_.end()) return kept->second;
+  if (matches_.size() == kKeptMatches) matches_.clear();
+  const Wish wish = read_wish(tags);
+  Match& match = matches_[tags];
+  for (const auto& [name, peer] : peers_) {
+    const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
+    if (takes_runs && matches(peer, wish)) match.peers.push_back(&peer);
+  }
+  match.count = std::min(wish.count, match.peers.size());
+  return match;
+}
+
+// Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
     const std::function<Fitness(const std::string&)>& fitness_of) const {
-  const Wish wish = read_wish(tags);
-  if (wish.count == 0) return {};
-  std::map<Fitness, std::vector<const Peer*>> found;
-  for (const auto& [name, peer] : peers_) {
-    const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
-    if (!takes_runs || !matches(peer, wish)) continue;
-    const Fitness fitness = fitness_of ? fitness_of(name) : Fitness::Ready;
-    found[peer.is_stalled ? Fitness::Stuck : fitness].push_back(&peer);
+  auto& [peers, count] = tags ? match_of(*tags) : match_of({});
+  std::map<Fitness, std::vector<const Peer*>> drawn;
+  for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
+    if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
+    const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
+    drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }
   std::vector<std::string> names;
-  for (auto& [fitness, equals] : found) {
-    const std::size_t count = std::min(equals.size(), wish.count - names.size());
-    for (std::size_t i = 0; i < count; ++i) {
-      if (count < equals.size()) std::swap(equals[i], equals[i + random.below(equals.size() - i)]);
-      names.push_back(equals[i]->name);
+  for (const auto& [fitness, equals] : drawn) {
+    for (const Peer* peer : equals) {
+      if (names.size() < count) names.push_back(peer->name);
     }
   }
   return names;

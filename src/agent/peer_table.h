@@ -5,6 +5,7 @@
 // `gone` from the moment it stops being alive, by whatever way. Main loop's thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -63,6 +64,8 @@ enum class Fitness { Ready, Behind, Stuck };
 class PeerTable {
  public:
   PeerTable(const Clock& clock, std::string region) : clock_(clock), region_(std::move(region)) {}
+  PeerTable(const PeerTable&) = delete;
+  PeerTable& operator=(const PeerTable&) = delete;
 
   void apply(const gossip::MemberEvent& event);
   void apply(const gossip::Member& member);
@@ -70,6 +73,8 @@ class PeerTable {
   // address before a crash for as long as it takes to give that one up.
   void heard_from(const std::string& name, const std::string& rpc_address);
 
+  // Grows with each change, for who keeps what follows from the table.
+  std::uint64_t revision() const { return revision_; }
   const Peer* find(const std::string& name) const;
   bool is_alive(const std::string& name) const;
   bool is_alive_server(const std::string& name) const;
@@ -82,15 +87,28 @@ class PeerTable {
 
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
   // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
-  // stalled is Stuck, whatever `fitness_of` says of its name.
+  // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
+  // all nodes.
   std::vector<std::string> select(
       const std::optional<model::StringMap>& tags, Random& random,
       const std::function<Fitness(const std::string&)>& fitness_of = nullptr) const;
 
  private:
+  static constexpr std::size_t kKeptMatches = 4'096;
+
+  struct Match {
+    std::vector<const Peer*> peers;
+    std::size_t count = 0;  // How many of them a run takes.
+  };
+
+  void on_change();
+  Match& match_of(const model::StringMap& tags) const;
+
   const Clock& clock_;
   const std::string region_;
   std::map<std::string, Peer> peers_;
+  std::uint64_t revision_ = 0;
+  mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.
 };
 
 }  // namespace dkron::agent

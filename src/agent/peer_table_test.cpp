@@ -62,6 +62,31 @@ TEST_F(PeerTableTest, takes_a_node_that_is_behind_before_one_that_is_stuck) {
   }
 }
 
+TEST_F(PeerTableTest, one_of_a_thousand_is_chosen_without_asking_about_the_others) {
+  for (int i = 0; i < 1'000; ++i) table_.apply(member(std::to_string(i), {{"k", "v"}}));
+  int asked = 0;
+  const auto fitness_of = [&](const std::string&) {
+    ++asked;
+    return Fitness::Ready;
+  };
+  EXPECT_EQ(table_.select(model::StringMap{{"k", "v:1"}}, random_, fitness_of).size(), 1U);
+  EXPECT_EQ(asked, 1);
+}
+
+TEST_F(PeerTableTest, the_same_tags_select_anew_behind_each_change) {
+  using Names = std::vector<std::string>;
+  table_.apply(member("a", {{"k", "v"}}));
+  EXPECT_EQ(select({{"k", "v"}}), Names{"a"});
+  table_.apply(member("b", {{"k", "v"}, {"rpc_addr", ""}}));
+  EXPECT_EQ(select({{"k", "v"}}), Names{"a"});
+  table_.heard_from("b", "10.0.0.2:6868");
+  EXPECT_EQ(select({{"k", "v"}}), (Names{"a", "b"}));
+  table_.apply(gossip::MemberEvent{gossip::MemberEvent::Type::Reap, {member("a")}});
+  EXPECT_EQ(select({{"k", "v"}}), Names{"b"});
+  table_.apply(member("b"));
+  EXPECT_EQ(select({{"k", "v"}}), Names{});
+}
+
 TEST_F(PeerTableTest, takes_nodes_whose_journal_stands_still_only_for_want_of_others) {
   for (const char* name : {"a", "b"}) table_.apply(member(name, {{"k", "v"}}));
   for (const char* name : {"c", "d"}) {

@@ -74,6 +74,7 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   const bool is_one_too_many = !attempt.may_run && before.is_unresponsive &&
                                runner::Admission::room(before.waiting, waiting()) == 0;
   ++waiting_[opened.node].count;
+  if (services_.peers.is_alive(opened.node)) ++waiting_sum_;
   if (size_++ == 0) look_timer_->start(kLookEvery, [this] { look(); });
   if (is_one_too_many) {
     return fail_unbegun(attempt, "not begun: the node " + opened.node +
@@ -268,15 +269,19 @@ void RemoteRuns::answered(Attempt& attempt) {
 
 void RemoteRuns::waits_no_more(const std::string& node) {
   const auto found = waiting_.find(node);
-  if (found != waiting_.end() && --found->second.count == 0) waiting_.erase(found);
+  if (found == waiting_.end()) return;
+  if (services_.peers.is_alive(node)) --waiting_sum_;
+  if (--found->second.count == 0) waiting_.erase(found);
 }
 
 std::size_t RemoteRuns::waiting() const {
-  std::size_t sum = 0;
+  if (summed_at_ == services_.peers.revision()) return waiting_sum_;
+  summed_at_ = services_.peers.revision();
+  waiting_sum_ = 0;
   for (const auto& [node, waits] : waiting_) {
-    if (services_.peers.is_alive(node)) sum += waits.count;
+    if (services_.peers.is_alive(node)) waiting_sum_ += waits.count;
   }
-  return sum;
+  return waiting_sum_;
 }
 
 runner::Backlog RemoteRuns::backlog(const std::string& node) const {
@@ -480,6 +485,7 @@ void RemoteRuns::stop() {
   nodes_.clear();
   size_ = 0;
   waiting_.clear();
+  summed_at_.reset();
   to_stop_.clear();
   look_timer_->cancel();
   to_order_.clear();

@@ -128,6 +128,9 @@ class RemoteRuns {
     std::optional<Duration> silent_since;  // The first order, or the last that it began.
   };
   std::map<std::string, Waiting> waiting_;  // By the node's name.
+  // Their sum over the nodes that are alive; it holds for this revision of the peers only.
+  mutable std::size_t waiting_sum_ = 0;
+  mutable std::optional<std::uint64_t> summed_at_;
   // Ended here though their nodes were gone and may run them yet: to be ended there, too, with why.
   std::map<std::string, std::map<node::RunKey, std::string>> to_stop_;
   std::deque<std::pair<std::string, node::RunKey>> to_order_;
