@@ -1,6 +1,7 @@
 #include "agent/joiner.h"
 
 #include <algorithm>
+#include <random>
 #include <utility>
 
 #include "base/log.h"
@@ -39,7 +40,11 @@ Joiner::Joiner(TaskLoop& loop, net::WorkerPool& workers, gossip::Service& servic
       options_(std::move(options)),
       on_given_up_(std::move(on_given_up)),
       retry_timer_(loop.make_timer()),
-      rejoin_timer_(loop.make_timer()) {}
+      rejoin_timer_(loop.make_timer()) {
+  // Each node in an order of its own: one that finds a server has found it for all that it knows.
+  std::ranges::shuffle(options_.remembered,
+                       std::minstd_rand(std::hash<std::string>()(service.serf().local().name)));
+}
 
 Joiner::~Joiner() = default;
 
@@ -69,26 +74,28 @@ void Joiner::rejoin_later(Duration delay) {
 void Joiner::rejoin(std::size_t first) {
   const std::vector<gossip::Endpoint>& all = options_.remembered;
   if (all.empty()) return;
-  if (first >= all.size()) return rejoin_again();
+  if (first >= all.size()) return rejoin_again(0);
   const std::size_t last = std::min(all.size(), first + kRejoinAtOnce);
   const auto at = [&all](std::size_t i) { return all.begin() + static_cast<std::ptrdiff_t>(i); };
   service_.serf().join(
       {at(first), at(last)}, true,
       [this, last, alive = token()](const Result<std::size_t>& joined) {
         if (alive.expired()) return;
-        if (!joined || is_alone()) return rejoin(last);
+        if (!joined) return rejoin(last);
+        // Agents only. With a pause, or each of a thousand would exchange states with all others.
+        if (is_alone()) return rejoin_again(last % options_.remembered.size());
         log::info("agent: rejoined the members of before", {{"addresses", *joined}});
       });
 }
 
 // Behind a loss of power the machines may be up before their network is.
-void Joiner::rejoin_again() {
-  if (++rejoin_rounds_ == 1) log::info("agent: none of the members of before answers");
+void Joiner::rejoin_again(std::size_t first) {
+  if (++rejoin_rounds_ == 1) log::info("agent: the cluster of before is not found yet");
   if (rejoin_rounds_ == kRejoinRounds)
     return log::warning("agent: the members of before are looked for no longer");
   rejoin_pause_ = std::clamp(2 * rejoin_pause_, kLeastLook, kLongestRejoinPause);
-  rejoin_timer_->start(rejoin_pause_, [this] {
-    if (is_alone()) rejoin(0);
+  rejoin_timer_->start(rejoin_pause_, [this, first] {
+    if (is_alone()) rejoin(first);
   });
 }
 

@@ -37,7 +37,7 @@ class Joiner {
   void join_once();
   void rejoin_later(Duration delay);
   void rejoin(std::size_t first);
-  void rejoin_again();
+  void rejoin_again(std::size_t first);
   using OnJoined = std::function<void(const Result<std::size_t>&)>;
   void try_to_join();
   void join_configured(const OnJoined& done);

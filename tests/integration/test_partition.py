@@ -142,7 +142,7 @@ class Splits(TroubleTest):
         cluster.split([server], agents)
         start_together(nodes)
         for node in nodes:  # That the agents have found each other does not count.
-            node.wait_log("none of the members of before answers", 60)
+            node.wait_log("the cluster of before is not found yet", 60)
         cluster.heal()
         self.converged(cluster)
 
