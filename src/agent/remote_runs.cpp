@@ -417,7 +417,7 @@ void RemoteRuns::on_peer_change(const std::string& name) {
     }
     return;
   }
-  stop_orphans();
+  stop_orphans_of(name);
   const auto found = nodes_.find(name);
   if (found == nodes_.end()) return;
   for (auto& [key, attempt] : found->second) {
@@ -439,16 +439,20 @@ void RemoteRuns::stop_orphans() {
     const bool can_stop = peer != nullptr && (!peer->is_alive() || peer->has_journal());
     return entry.second.empty() || !can_stop;
   });
-  for (const auto& [node, orphans] : to_stop_) {
-    const Peer* peer = services_.peers.find(node);
-    if (!peer->is_alive() || peer->rpc_address.empty()) continue;
-    for (const auto& [key, why] : orphans) {
-      services_.client.stop_run(peer->rpc_address, {node, key, why},
-                                [this, node = node, key = key](const Result<bool>& answer) {
-                                  const auto found = to_stop_.find(node);
-                                  if (answer && found != to_stop_.end()) found->second.erase(key);
-                                });
-    }
+  for (const auto& [node, orphans] : to_stop_) stop_orphans_of(node);
+}
+
+void RemoteRuns::stop_orphans_of(const std::string& node) {
+  const auto orphans = to_stop_.find(node);
+  if (orphans == to_stop_.end() || !services_.peers.is_alive(node)) return;
+  const Peer& peer = *services_.peers.find(node);
+  if (!peer.has_journal() || peer.rpc_address.empty()) return;
+  for (const auto& [key, why] : orphans->second) {
+    services_.client.stop_run(peer.rpc_address, {node, key, why},
+                              [this, node, key = key](const Result<bool>& answer) {
+                                const auto found = to_stop_.find(node);
+                                if (answer && found != to_stop_.end()) found->second.erase(key);
+                              });
   }
 }
 

@@ -108,6 +108,7 @@ class RemoteRuns {
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);
   void stop_orphans();
+  void stop_orphans_of(const std::string& node);
   void tell_to_stop(Attempt& attempt);
   void on_stopped(Attempt& attempt, const Result<bool>& never_begins);
   void announce_long_runs();
