@@ -46,16 +46,23 @@ void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_
   ++held_;
 }
 
+// By ticket over all nodes, since what one job takes is missing for the others.
 std::vector<std::uint64_t> Admission::release() {
+  struct Line {
+    Queue* queue = nullptr;
+    std::size_t places = 0;
+  };
+  std::map<std::uint64_t, Line> lines;  // By the ticket of the first in it.
+  for (auto& [node, queue] : queues_) lines[queue.begin()->first] = {&queue, places_of(node)};
   std::vector<std::uint64_t> uids;
   std::size_t of_all = places_of_all();
-  for (auto& [node, queue] : queues_) {
-    for (std::size_t of_node = places_of(node); !queue.empty() && room(of_node, of_all) > 0;
-         ++of_node) {
-      const Held first = queue.extract(queue.begin()).mapped();
-      uids.push_back(first.uid);
-      of_all += first.targets;
-    }
+  while (!lines.empty()) {
+    const auto [queue, places] = lines.extract(lines.begin()).mapped();
+    if (room(places, of_all) == 0) continue;
+    const Held first = queue->extract(queue->begin()).mapped();
+    uids.push_back(first.uid);
+    of_all += first.targets;
+    if (!queue->empty()) lines[queue->begin()->first] = {queue, places + 1};
   }
   std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
   held_ -= uids.size();
@@ -63,10 +70,10 @@ std::vector<std::uint64_t> Admission::release() {
 }
 
 std::vector<std::uint64_t> Admission::release_all() {
+  Queue all;
+  for (auto& [node, queue] : queues_) all.merge(queue);
   std::vector<std::uint64_t> uids;
-  for (const auto& [node, queue] : queues_) {
-    for (const auto& [ticket, job] : queue) uids.push_back(job.uid);
-  }
+  for (const auto& [ticket, job] : all) uids.push_back(job.uid);
   queues_.clear();
   held_ = 0;
   return uids;

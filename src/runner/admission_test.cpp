@@ -79,5 +79,12 @@ TEST_F(AdmissionTest, a_job_is_released_with_a_place_for_each_of_its_targets) {
   EXPECT_THAT(admission_.release(), ElementsAre(1, 2, 3, 4));
 }
 
+TEST_F(AdmissionTest, the_name_of_its_node_gives_no_job_a_lead) {
+  for (std::uint64_t job = 1; job <= 5; ++job)
+    admission_.hold(job % 2 == 0 ? "a" : "b", job, job, Admission::kPlaces / 2);
+  EXPECT_THAT(admission_.release(), ElementsAre(1, 2));
+  EXPECT_THAT(admission_.release_all(), ElementsAre(3, 4, 5));
+}
+
 }  // namespace
 }  // namespace dkron::runner
