@@ -172,7 +172,8 @@ void write(Level level, std::string_view message, std::initializer_list<Field> f
   const Field node("node", s.node);
   std::vector<const Field*> sorted;
   sorted.reserve(fields.size() + 1);
-  if (!s.node.empty()) sorted.push_back(&node);
+  const bool names_a_node = std::ranges::find(fields, node.key, &Field::key) != fields.end();
+  if (!s.node.empty() && !names_a_node) sorted.push_back(&node);
   for (const Field& field : fields) sorted.push_back(&field);
   std::stable_sort(sorted.begin(), sorted.end(),
                    [](const Field* a, const Field* b) { return a->key < b->key; });

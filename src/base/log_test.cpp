@@ -19,6 +19,11 @@ TEST(Log, writes_sorted_logfmt_and_quotes_what_is_not_plain) {
             "level=info msg=\"a message\" empty=\"\" job=\"a b\\n\\\"c\\\"\" node=node1 z=1\n");
 }
 
+TEST(Log, a_line_about_another_node_has_that_key_once) {
+  EXPECT_EQ(logged(log::Format::Text, {{"node", "other"}}),
+            "level=info msg=\"a message\" node=other\n");
+}
+
 TEST(Log, writes_json) {
   EXPECT_EQ(logged(log::Format::Json, {{"k", "\x01"}}),
             "level\":\"info\",\"msg\":\"a message\",\"k\":\"\\u0001\",\"node\":\"node1\"}\n");
