@@ -30,7 +30,8 @@ std::optional<Duration> ProposalQueue::lingers_until() const {
 Group ProposalQueue::take_group() {
   DK_ASSERT(!proposals_.empty());
   Group group;
-  while (!proposals_.empty()) {
+  std::size_t commands = 0;
+  while (!proposals_.empty() && commands < kEnoughCommands) {
     Proposal& proposal = *proposals_.front();
     const bool fits_whole = proposal.bytes <= kCommandsLimitBytes;
     if (!group.slices.empty() &&
@@ -47,6 +48,7 @@ Group ProposalQueue::take_group() {
       ++slice.count;
     }
     DK_ASSERT(slice.count > 0);
+    commands += slice.count;
     ++proposal.entries_in_flight;
     group.slices.push_back(std::move(slice));
     if (proposal.next_command < proposal.commands.size()) break;

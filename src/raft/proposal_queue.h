@@ -50,6 +50,10 @@ struct Answer {
 
 class ProposalQueue {
  public:
+  // An entry that has so many takes no further proposal. While it is applied no heartbeat is sent
+  // or answered, and that time goes with the number of commands, not with their bytes.
+  static constexpr std::size_t kEnoughCommands = 256;
+
   void push(std::shared_ptr<Proposal> proposal);
   bool is_empty() const { return proposals_.empty(); }
   // Proposals pushed, and proposals whose last command has left the queue; both only grow.

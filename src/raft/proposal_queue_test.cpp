@@ -33,6 +33,16 @@ TEST(ProposalQueue, groups_what_fits_and_never_cuts_a_proposal_that_fits_alone) 
   EXPECT_TRUE(queue.is_empty());
 }
 
+TEST(ProposalQueue, an_entry_with_enough_commands_takes_no_further_proposal) {
+  constexpr std::size_t kEnough = ProposalQueue::kEnoughCommands;
+  ProposalQueue queue;
+  queue.push(proposal_of(2 * kEnough, 10));
+  for (std::size_t i = 0; i <= kEnough; ++i) queue.push(proposal_of(1, 10));
+  EXPECT_EQ(queue.take_group().slices.back().count, 2 * kEnough);
+  EXPECT_EQ(queue.take_group().slices.size(), kEnough);
+  EXPECT_EQ(queue.take_group().slices.size(), 1U);
+}
+
 TEST(ProposalQueue, only_those_that_may_linger_do_and_not_beside_others) {
   ProposalQueue queue;
   EXPECT_FALSE(queue.lingers_until());

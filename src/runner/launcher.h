@@ -43,8 +43,8 @@ class Launcher {
   static constexpr Duration kReviewPause = seconds(1);
   static constexpr Duration kReviewPauseOfJob = std::chrono::microseconds(500);
   static constexpr int kReviewPauseOfCost = 20;
-  // Commands of one proposal.
-  static constexpr std::size_t kBatchJobs = 2'048;
+  // Of one proposal, which raft applies without a heartbeat in between.
+  static constexpr std::size_t kBatchJobs = 256;
   static constexpr std::size_t kCachedJobs = 20'000;
   // Behind an outage nodes come back later than the leader. For so long an instant that was missed
   // waits for one that matches.
