@@ -4,6 +4,10 @@ add_executable(dkron_sim client.cpp fleet.cpp main.cpp operator.cpp report.cpp s
   summary.cpp trace.cpp troubles.cpp watched_machine.cpp witness.cpp witness_raft.cpp)
 target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_warnings)
 dkron_take_headers(dkron_sim dkron_common_headers)
-add_test(NAME sim.leader COMMAND dkron_sim --seeds=200 --minutes=10)
+set(seeds 200)
+if(DKRON_SANITIZE)
+  set(seeds 25)  # Each takes several times as long there.
+endif()
+add_test(NAME sim.leader COMMAND dkron_sim --seeds=${seeds} --minutes=10)
 add_test(NAME sim.determinism COMMAND dkron_sim --seeds=4 --twice)
 set_tests_properties(sim.leader sim.determinism PROPERTIES TIMEOUT 900 LABELS unit)
