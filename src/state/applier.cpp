@@ -4,24 +4,11 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include "model/rows.h"
-#include "state/machine.h"
 #include "store/keys.h"
 
 namespace dkron::state {
 
 namespace keys = store::keys;
-
-namespace {
-
-// What else a client that may ask twice has said; 0 for all others.
-std::uint64_t fingerprint_of(const raft::CommandView& command) {
-  if (static_cast<Kind>(command.kind) != Kind::Transaction) return 0;
-  store::TransactionCommand message;
-  message.ParseFromArray(command.payload.data(), static_cast<int>(command.payload.size()));
-  return message.fingerprint();
-}
-
-}  // namespace
 
 std::string to_row_bytes(const google::protobuf::MessageLite& message) {
   std::string bytes(message.ByteSizeLong(), '\0');
@@ -39,10 +26,6 @@ raft::Outcome accept(const google::protobuf::MessageLite& answer) {
 }
 
 Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
-  auto before = remembered(command);
-  if (!before) return fail(before.error());
-  if (*before) return **before;
-
   batch_.set_save_point();
   const std::size_t changes_before = changes_.size();
   auto outcome = dispatch(command);
@@ -51,7 +34,6 @@ Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
     batch_.roll_back_to_save_point();
     changes_.resize(changes_before);
   }
-  if (auto kept = remember(command, *outcome); !kept) return fail(kept.error());
   return outcome;
 }
 
@@ -135,49 +117,6 @@ Result<store::ClusterState> Applier::cluster() {
   auto row = find<store::ClusterState>(std::string(keys::kCluster));
   if (!row) return fail(row.error());
   return row->value_or(store::ClusterState());
-}
-
-Result<std::optional<raft::Outcome>> Applier::remembered(const raft::CommandView& command) {
-  if (command.request_id == 0) return std::nullopt;
-  auto row = find<store::RememberedOutcome>(keys::request(command.request_id));
-  if (!row) return fail(row.error());
-  if (!*row) return std::nullopt;
-  if ((*row)->fingerprint() != fingerprint_of(command)) {
-    return refuse(ErrorCode::Conflict, "the idempotency key was used for another request before");
-  }
-  return Outcome{static_cast<ErrorCode>((*row)->code()), (*row)->message(), (*row)->payload()};
-}
-
-Result<void> Applier::remember(const raft::CommandView& command, const Outcome& outcome) {
-  const std::uint64_t request_id = command.request_id;
-  const std::uint64_t fingerprint = fingerprint_of(command);
-  // A client may ask again under its key for what was refused: it did nothing.
-  const bool is_open = fingerprint != 0 && outcome.code != ErrorCode::Ok;
-  if (request_id == 0 || is_open) return {};
-  store::RememberedOutcome row;
-  row.set_code(static_cast<std::uint32_t>(outcome.code));
-  row.set_message(outcome.message);
-  row.set_fingerprint(fingerprint);
-  if (outcome.payload.size() <= kRememberedPayloadBytes) row.set_payload(outcome.payload);
-  put(keys::request(request_id), row);
-
-  auto state = cluster();
-  if (!state) return fail(state.error());
-  std::string id;
-  keys::append_u64(&id, request_id);
-  state->set_last_request(state->last_request() + 1);
-  batch_.put(keys::request_sequence(state->last_request()), id);
-  if (state->first_request() == 0) state->set_first_request(1);
-  if (state->last_request() - state->first_request() >= kRememberedRequests) {
-    const std::string oldest = keys::request_sequence(state->first_request());
-    auto oldest_id = batch_.get(oldest);
-    if (!oldest_id) return fail(oldest_id.error());
-    if (*oldest_id) batch_.erase(keys::request(keys::read_u64(**oldest_id)));
-    batch_.erase(oldest);
-    state->set_first_request(state->first_request() + 1);
-  }
-  put(std::string(keys::kCluster), *state);
-  return {};
 }
 
 }  // namespace dkron::state

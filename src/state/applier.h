@@ -195,8 +195,6 @@ class Applier {
   void put_state(const store::JobDefinition& definition, store::JobState* state,
                  bool definition_changed = false);
   Result<store::ClusterState> cluster();
-  Result<std::optional<Outcome>> remembered(const raft::CommandView& command);
-  Result<void> remember(const raft::CommandView& command, const Outcome& outcome);
 
   store::Batch& batch_;
   const std::uint64_t index_;

@@ -27,6 +27,14 @@ std::uint64_t history_after(std::uint64_t history, std::uint64_t index,
   return checksum64(sums);
 }
 
+// What else a client that may ask twice has said; 0 for all others.
+std::uint64_t fingerprint_of(const raft::CommandView& command) {
+  if (static_cast<Kind>(command.kind) != Kind::Transaction) return 0;
+  store::TransactionCommand message;
+  message.ParseFromArray(command.payload.data(), static_cast<int>(command.payload.size()));
+  return message.fingerprint();
+}
+
 }  // namespace
 
 Machine::Machine(store::Store& store, OnChanges on_changes)
@@ -35,17 +43,17 @@ Machine::~Machine() = default;
 
 Result<std::unique_ptr<Machine>> Machine::open(store::Store& store, OnChanges on_changes) {
   std::unique_ptr<Machine> machine(new Machine(store, std::move(on_changes)));
-  if (auto read = machine->read_applied_index(); !read) return fail(read.error());
+  if (auto read = machine->load(); !read) return fail(read.error());
   return machine;
 }
 
-Result<void> Machine::read_applied_index() {
+Result<void> Machine::load() {
   auto row = store_.reader().get(keys::kApplied);
   if (!row) return fail(row.error());
   const std::string_view numbers = *row ? std::string_view(**row) : std::string_view();
   applied_index_ = keys::read_u64(numbers);
   history_ = numbers.size() > 8 ? keys::read_u64(numbers.substr(8)) : 0;
-  return {};
+  return requests_.load(store_.reader());
 }
 
 Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
@@ -55,14 +63,16 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   outcomes.reserve(commands.size());
   Applier applier(store_.batch(), index, changes_);
   for (const raft::CommandView& command : commands) {
-    auto outcome = applier.apply(command);
+    auto outcome = apply_once(command, applier);
     if (!outcome) {
       store_.discard();
       changes_.clear();
+      if (auto loaded = load(); !loaded) return fail(loaded.error());
       return fail(outcome.error());
     }
     outcomes.push_back(std::move(*outcome));
   }
+  requests_.write(&store_.batch());
   std::string applied;
   keys::append_u64(&applied, index);
   // A state from before there were histories never gets one: it would begin elsewhere on each
@@ -75,6 +85,29 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   applied_index_ = index;
   history_ = history;
   return outcomes;
+}
+
+// A request that comes again gets the answer of its first time.
+Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Applier& applier) {
+  if (command.request_id == 0) return applier.apply(command);
+  const std::uint64_t fingerprint = fingerprint_of(command);
+  const auto before = requests_.find(store_.batch(), command.request_id);
+  if (!before) return fail(before.error());
+  if (const std::optional<store::RememberedOutcome>& first = *before) {
+    if (first->fingerprint() != fingerprint) {
+      return refuse(ErrorCode::Conflict, "the idempotency key was used for another request before");
+    }
+    return raft::Outcome{static_cast<ErrorCode>(first->code()), first->message(), first->payload()};
+  }
+  auto outcome = applier.apply(command);
+  // A client may ask again under its key for what was refused: it did nothing.
+  if (!outcome || (fingerprint != 0 && outcome->code != ErrorCode::Ok)) return outcome;
+  store::RememberedOutcome* kept = requests_.add(command.request_id);
+  kept->set_code(static_cast<std::uint32_t>(outcome->code));
+  kept->set_message(outcome->message);
+  kept->set_fingerprint(fingerprint);
+  if (outcome->payload.size() <= kRememberedPayloadBytes) kept->set_payload(outcome->payload);
+  return outcome;
 }
 
 void Machine::publish() {
@@ -131,7 +164,7 @@ Result<void> Machine::restore(std::string_view bytes) {
   if (auto restored = store_.restore_checkpoint(checkpoint_of(*manifest)); !restored) {
     return restored;
   }
-  if (auto read = read_applied_index(); !read) return read;
+  if (auto read = load(); !read) return read;
   if (applied_index_ != manifest->applied_index()) {
     return fail(ErrorCode::Corrupt, "checkpoint " + manifest->checkpoint() + " holds index " +
                                         std::to_string(applied_index_));

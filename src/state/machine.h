@@ -16,6 +16,7 @@
 
 #include "raft/node.h"
 #include "state/changes.h"
+#include "state/recent_requests.h"
 #include "store/store.h"
 
 namespace dkron::state {
@@ -28,7 +29,8 @@ inline constexpr Duration kLedgerAgeLimit = hours(24 * 30);
 // Outcomes that lie further ahead of the clock than this are of a clock that was wrong.
 inline constexpr Duration kClockBack = minutes(5);
 inline constexpr std::uint32_t kRangeCountLimit = 10'000;
-inline constexpr std::uint64_t kRememberedRequests = 65'536;
+// At least so many: those of the ten seconds in which a request may be sent again, at full speed.
+inline constexpr std::uint64_t kRememberedRequests = 262'144;
 inline constexpr std::size_t kRememberedPayloadBytes = 256;
 inline constexpr int kStatisticsDays = 400;
 inline constexpr int kRememberedRecoveries = 100;
@@ -40,6 +42,8 @@ inline constexpr int kKeyedJobsLimit = 100;
 inline constexpr std::size_t kRunsLostAtOnce = 256;
 inline constexpr std::uint32_t kRunsCanceledAtOnce = 4'096;
 inline constexpr std::size_t kRowsErasedAtOnce = 4'096;
+
+class Applier;
 
 class Machine final : public raft::StateMachine {
  public:
@@ -66,7 +70,8 @@ class Machine final : public raft::StateMachine {
 
  private:
   Machine(store::Store& store, OnChanges on_changes);
-  Result<void> read_applied_index();
+  Result<void> load();
+  Result<raft::Outcome> apply_once(const raft::CommandView& command, Applier& applier);
   void set_newest_checkpoint(const std::string& name);
   bool is_held(const std::string& checkpoint) const;
 
@@ -74,6 +79,7 @@ class Machine final : public raft::StateMachine {
   OnChanges on_changes_;
   std::uint64_t applied_index_ = 0;
   std::uint64_t history_ = 0;
+  RecentRequests requests_;
   Changes changes_;
   std::string previous_checkpoint_;
   std::string newest_checkpoint_;

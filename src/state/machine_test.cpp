@@ -116,24 +116,69 @@ TEST(Machine, the_same_request_id_gets_the_same_answer_and_happens_once) {
   EXPECT_EQ(again.message, refusal.message);
 }
 
-TEST(Machine, remembers_the_last_65536_requests_and_forgets_the_oldest) {
-  Bench bench;
-  store::SetPauseCommand command;
-  std::vector<raft::Command> commands;
-  for (std::uint64_t id = 1; id <= kRememberedRequests; ++id) {
-    commands.push_back(make_command(Kind::SetPause, command, id * 7919));
-    if (commands.size() == 4096) {
-      ASSERT_TRUE(bench.try_apply(commands));
-      commands.clear();
+// A job that is deleted under an id, and made anew, is there for as long as the id is known.
+class Requests : public testing::Test {
+ protected:
+  raft::Command deletion(std::uint64_t id) {
+    store::DeleteJobCommand command;
+    command.set_name("a");
+    return make_command(Kind::DeleteJob, command, id);
+  }
+  bool is_remembered(std::uint64_t id) {
+    bench_.set_job(job_named("a"));
+    EXPECT_TRUE(bench_.try_apply({deletion(id)}));
+    return bench_.count("j/") == 1;
+  }
+  void ask(std::uint64_t first_id, std::uint64_t count) {
+    std::vector<raft::Command> commands;
+    for (std::uint64_t i = 1; i <= count; ++i) {
+      commands.push_back(make_command(Kind::SetPause, store::SetPauseCommand(), first_id + i - 1));
+      if (i % kOfEntry == 0 || i == count) {
+        ASSERT_TRUE(bench_.try_apply(std::exchange(commands, {})));
+      }
     }
   }
-  EXPECT_EQ(bench.count("r/"), kRememberedRequests);
-  EXPECT_EQ(bench.store.rows().count(keys::request(7919)), 1U);
-  bench.apply(Kind::SetPause, command, 1);
-  EXPECT_EQ(bench.count("r/"), kRememberedRequests);
-  EXPECT_EQ(bench.count("q/"), kRememberedRequests);
-  EXPECT_EQ(bench.store.rows().count(keys::request(7919)), 0U);
-  EXPECT_EQ(bench.store.rows().count(keys::request(2 * 7919)), 1U);
+
+  static constexpr std::uint64_t kOfEntry = 4096;
+  Bench bench_;
+};
+
+TEST_F(Requests, are_forgotten_entry_by_entry_when_enough_newer_ones_are_there) {
+  ask(1, kRememberedRequests + kOfEntry - 1);
+  bench_.restart();
+  EXPECT_TRUE(is_remembered(1));
+  ask(1'000'000, 1);
+  EXPECT_EQ(bench_.count("q/"), kRememberedRequests / kOfEntry + 1);
+  EXPECT_TRUE(is_remembered(kOfEntry + 1));
+  EXPECT_FALSE(is_remembered(kOfEntry));
+}
+
+TEST_F(Requests, happen_once_when_both_times_are_in_one_entry) {
+  bench_.set_job(job_named("a"));
+  const auto outcomes = bench_.try_apply({deletion(7), deletion(7), deletion(8)});
+  ASSERT_TRUE(outcomes);
+  EXPECT_EQ(outcomes->at(1).code, ErrorCode::Ok);
+  EXPECT_EQ(outcomes->at(2).code, ErrorCode::NotFound);
+}
+
+TEST_F(Requests, of_an_entry_that_failed_have_not_happened) {
+  raft::Command bad = deletion(8);
+  bad.payload = "\xff\xff\xff";
+  ASSERT_FALSE(bench_.try_apply({deletion(7), bad}));
+  EXPECT_FALSE(is_remembered(7));
+}
+
+TEST_F(Requests, that_an_earlier_version_has_written_are_known_and_forgotten_in_their_turn) {
+  std::string id;
+  keys::append_u64(&id, 7);
+  bench_.store.batch().put(keys::request_sequence(90), id);
+  bench_.store.batch().put(keys::request(7), "");
+  ASSERT_TRUE(bench_.store.commit());
+  bench_.restart();
+  EXPECT_TRUE(is_remembered(7));
+  ask(100, kRememberedRequests);
+  EXPECT_EQ(bench_.count("r/"), 0U);
+  EXPECT_FALSE(is_remembered(7));
 }
 
 TEST(Machine, an_answer_that_is_too_long_is_remembered_without_it) {

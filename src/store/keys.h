@@ -18,8 +18,8 @@
 //   k/<concurrency_key>                KeyedJobs
 //   c/<name>                           Calendar
 //   d/<YYYY-MM-DD>                     DailyStatistics
-//   r/<request id 8>                   RememberedOutcome
-//   q/<sequence 8>                     request id, oldest first
+//   q/<sequence 8>                     RememberedOutcomes, oldest first. Earlier versions wrote one
+//                                      request id here, and its RememberedOutcome to r/<id 8>
 //
 // A state that was restored from a snapshot has its rows elsewhere (generations.h).
 #pragma once
@@ -37,6 +37,7 @@ inline constexpr std::string_view kApplied = "m/applied";
 inline constexpr std::string_view kCluster = "m/cluster";
 inline constexpr std::string_view kRecoveries = "m/recoveries";
 inline constexpr std::string_view kRestore = "m/restore";
+inline constexpr std::string_view kRequests = "q/";
 
 void append_u64(std::string* key, std::uint64_t value);
 std::uint64_t read_u64(std::string_view bytes);  // The first 8 bytes; 0 when there are fewer.
