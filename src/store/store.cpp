@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <sys/stat.h>
@@ -30,6 +31,7 @@ namespace {
 constexpr std::size_t kWriteBufferBytes = std::size_t{8} * 1024 * 1024;
 constexpr int kWriteBuffers = 2;
 constexpr double kMemtableBloomRatio = 0.02;
+constexpr std::size_t kKindBytes = 2;  // Of a key, see keys.h.
 // Holds what is read again: the state rows of tens of thousands of jobs. Behind it are the system's
 // own copies of the files. More would only keep blocks of files that are gone by now.
 constexpr std::size_t kBlockCacheBytes = std::size_t{16} * 1024 * 1024;
@@ -235,6 +237,10 @@ rocksdb::Options database_options() {
   // Most keys that are looked up while entries are applied are new.
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomRatio;
+  // Keys of one kind mostly come in order; the search for a key's place begins at the last one's.
+  options.allow_concurrent_memtable_write = false;
+  options.memtable_insert_with_hint_prefix_extractor.reset(
+      rocksdb::NewCappedPrefixTransform(kKindBytes));
   options.level_compaction_dynamic_level_bytes = true;
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes);
