@@ -8,8 +8,6 @@
 namespace dkron::raft {
 namespace {
 
-constexpr Duration kTellCommitAfter = milliseconds(1);
-
 Status::Role role_of(struct raft& raft) {
   switch (raft_state(&raft)) {
     case RAFT_FOLLOWER: return Status::Role::Follower;
@@ -55,7 +53,8 @@ void Core::on_turn() {
 }
 
 // Followers apply what they know to be committed, and learn it from the next message. Where none
-// follows by itself, they would wait for the heartbeat.
+// follows by itself, they would wait for the heartbeat, and so would a write that one of them has
+// passed on.
 void Core::tell_commit() {
   const auto has_news = [this] {
     return status_.role == Status::Role::Leader && !status_.followers.empty() &&
@@ -63,7 +62,7 @@ void Core::tell_commit() {
   };
   if (is_telling_ || !has_news()) return;
   is_telling_ = true;
-  tell_timer_->start(kTellCommitAfter, [this, has_news] {
+  tell_timer_->start(Duration(0), [this, has_news] {
     is_telling_ = false;
     if (fatal_ || is_closing_ || !has_news()) return;
     told_commit_ = status_.commit_index;
