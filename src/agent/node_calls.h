@@ -81,6 +81,7 @@ class ServerCalls final : public rpc::ServerService {
   };
   explicit ServerCalls(Services services) : services_(std::move(services)) {}
 
+  void together(const Task& writing) override { services_.raft.together(writing); }
   state::Control& control(bool is_forwarded) override {
     return is_forwarded ? services_.local_control : services_.forwarding_control;
   }

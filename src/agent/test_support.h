@@ -158,6 +158,7 @@ class FakeGroup final : public raft::Node {
   void promote(std::string, OnDone) override {}
   void transfer_leadership(raft::Successor, OnDone) override {}
   void propose(std::vector<raft::Command>, raft::ProposeCallback, bool) override {}
+  void together(const Task& proposing) override { proposing(); }
   void barrier(std::function<void(Result<void>)>) override {}
   std::uint64_t applied_index() const override { return 0; }
   void accept(UniqueFd) override {}

@@ -56,10 +56,19 @@ void CoreNode::propose(std::vector<Command> commands, ProposeCallback callback, 
   proposal->may_linger = may_linger;
   proposal->queued_at = clock_.steady();
   proposal->bytes = bytes;
-  if (!shared().inbox.put(std::move(proposal))) return;
+  if (shared().inbox.put(std::move(proposal))) tell_of_proposals();
+}
+
+void CoreNode::together(const Task& proposing) {
+  const bool must_tell = shared().inbox.expect();
+  proposing();
+  if (must_tell) tell_of_proposals();
+}
+
+void CoreNode::tell_of_proposals() {
   if (post_to_core([](Core& core) { core.take_proposals(); })) return;
   for (const auto& refused : shared().inbox.take()) {
-    queued_bytes -= refused->bytes;
+    shared().queued_bytes -= refused->bytes;
     answer(std::move(refused->callback), fail(closed_error()));
   }
 }

@@ -27,6 +27,7 @@ class CoreNode : public Node {
   void remove_server(std::uint64_t id, OnDone done) override;
   void transfer_leadership(Successor successor, OnDone done) override;
   void propose(std::vector<Command> commands, ProposeCallback callback, bool may_linger) override;
+  void together(const Task& proposing) override;
   void barrier(std::function<void(Result<void>)> callback) override;
   void snapshot(std::function<void(Result<void>)> callback) override;
 
@@ -36,6 +37,7 @@ class CoreNode : public Node {
   virtual Core::Shared& shared() const = 0;
 
  private:
+  void tell_of_proposals();
   void answer(ProposeCallback callback, Result<std::vector<Outcome>> result);
   void answer(OnDone done, Error error);
   // Runs `call` with the core and a callback; `done` hears of it when the thread has ended.

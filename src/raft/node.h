@@ -256,6 +256,8 @@ class Node {
   // `may_linger`: nobody waits for it; it may stay up to 10 ms to share an entry with others.
   virtual void propose(std::vector<Command> commands, ProposeCallback callback,
                        bool may_linger = false) = 0;
+  // Runs `proposing`. Its first proposal does not begin an entry that the others would wait for.
+  virtual void together(const Task& proposing) = 0;
 
   // Calls back when every entry proposed before is applied (for reads and for taking office).
   virtual void barrier(std::function<void(Result<void>)> callback) = 0;

@@ -148,6 +148,20 @@ TEST(Node, proposals_that_wait_together_share_entries_in_order) {
   EXPECT_LT(server.machine->applied_entries(), kProposals / 10);
 }
 
+TEST(Node, what_is_proposed_together_takes_one_entry_of_an_idle_log) {
+  TemporaryDirectory directory;
+  TestNode server(directory.path());
+  ASSERT_TRUE(server.open());
+  Answers answers;
+  constexpr std::size_t kProposals = 200;
+  server.node->together([&] {
+    for (std::size_t i = 0; i < kProposals; ++i)
+      server.node->propose(commands_of(1, 4096, i), answers.callback());
+  });
+  ASSERT_TRUE(server.loop.run_until([&] { return answers.results.size() == kProposals; }));
+  EXPECT_EQ(server.machine->applied_entries(), 1U);
+}
+
 TEST(Node, a_proposal_above_the_limit_of_an_entry_takes_several_and_one_answer) {
   TemporaryDirectory directory;
   TestNode server(directory.path());

@@ -16,9 +16,9 @@ ProposalInbox::Proposals ProposalInbox::take() {
   return std::exchange(proposals_, {});
 }
 
-void ProposalInbox::expect() {
+bool ProposalInbox::expect() {
   const std::lock_guard lock(mutex_);
-  is_expected_ = true;
+  return !std::exchange(is_expected_, true);
 }
 
 }  // namespace dkron::raft

@@ -20,8 +20,8 @@ class ProposalInbox {
   [[nodiscard]] bool put(std::shared_ptr<Proposal> proposal);
   // In the order in which they were put. Ends what expect() began.
   Proposals take();
-  // The Core will take by itself, so nobody needs to tell it.
-  void expect();
+  // The Core will take, so who puts need not tell it. True: that was not known before.
+  bool expect();
 
  private:
   std::mutex mutex_;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/executor.h"
 #include "base/time.h"
 #include "model/execution.h"
 #include "model/job.h"
@@ -161,6 +162,8 @@ class ServerService {
  public:
   virtual ~ServerService() = default;
   virtual state::Control& control(bool is_forwarded) = 0;
+  // Runs `writing`, whose writes came in one call and may share an entry of the log.
+  virtual void together(const Task& writing) { writing(); }
   virtual void find_job(std::string name, state::OnJob done) = 0;
   using OnResult = std::function<void(Result<RunResultAnswer>)>;
   // ExecutionDone.

@@ -95,6 +95,12 @@ state::ToggleWish to_wish(types::v1::ToggleJobRequest::Wish wish) {
   }
 }
 
+void set_outcome(const Result<model::Job>& stored, cluster::SetJobsResponse::Outcome* outcome) {
+  if (stored) return model::to_wire(*stored, outcome->mutable_job());
+  outcome->set_error_code(std::string(to_string(stored.error().code)));
+  outcome->set_error_text(stored.error().message);
+}
+
 }  // namespace
 
 Handlers::Handlers(TaskLoop& loop, const Server::Services& services)
@@ -421,20 +427,17 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
     const auto response = std::make_shared<cluster::SetJobsResponse>();
     for (std::size_t i = 0; i < writes.size(); ++i) response->add_outcomes();
     const auto open = std::make_shared<std::size_t>(writes.size());
-    int i = 0;
-    for (auto& [job, options] : writes) {
-      const auto done = [call, response, open, i = i++](const Result<model::Job>& stored) {
-        auto* outcome = response->mutable_outcomes(i);
-        if (stored) {
-          model::to_wire(*stored, outcome->mutable_job());
-        } else {
-          outcome->set_error_code(std::string(to_string(stored.error().code)));
-          outcome->set_error_text(stored.error().message);
-        }
-        if (--*open == 0) call->reply(*response);
-      };
-      server.control(call->info().is_forwarded).set_job(std::move(job), std::move(options), done);
-    }
+    state::Control& control = server.control(call->info().is_forwarded);
+    server.together([&] {
+      int i = 0;
+      for (auto& [job, options] : writes) {
+        control.set_job(std::move(job), std::move(options),
+                        [call, response, open, i = i++](const Result<model::Job>& stored) {
+                          set_outcome(stored, response->mutable_outcomes(i));
+                          if (--*open == 0) call->reply(*response);
+                        });
+      }
+    });
   });
 }
 
