@@ -160,7 +160,10 @@ class Applier {
                                const store::OpenGroup& group, std::string_view status);
   Result<void> tell_last(const store::JobDefinition& definition, const store::JobState& state,
                          std::int64_t group);
-  Result<void> trim_executions(const store::JobDefinition& definition, store::JobState* state);
+  Result<void> trim_executions(const store::DoneCommand& newest,
+                               const store::JobDefinition& definition, store::JobState* state);
+  Result<std::int64_t> erase_executions(std::int64_t from, std::uint32_t keep,
+                                        store::JobState* state);
 
   // apply_ledger.cpp
   Result<void> record_overdue(const store::Overdue& overdue, Instant now,

@@ -148,7 +148,8 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
   changes_.push_back(AttemptFinished{command.uid(), model::to_execution(row, {}),
                                      is_complete(**group), false, row.has_retry(),
                                      counts && is_recovery(state, status_of(**group))});
-  if (auto trimmed = trim_executions(definition, &state); !trimmed) return fail(trimmed.error());
+  if (auto trimmed = trim_executions(command, definition, &state); !trimmed)
+    return fail(trimmed.error());
   return keep_or_complete(definition, **group, &state);
 }
 
@@ -208,7 +209,7 @@ Result<void> Applier::record_without_node(std::int64_t group_number,
   changes_.push_back(AttemptFinished{definition.uid(), model::to_execution(row, {}), true});
   if (auto started = start_followers(definition, *state, group, "failed"); !started)
     return fail(started.error());
-  return trim_executions(definition, state);
+  return trim_executions(done, definition, state);
 }
 
 // A result for an attempt that is not open: a repetition (nothing to do), or the real result of one
@@ -390,29 +391,41 @@ Result<void> Applier::tell_last(const store::JobDefinition& definition,
 }
 
 // Keeps the newest executions. Trims once a quarter too many are there, from the oldest group on;
-// rows of runs under way are not written before their end, so none of them can be hit.
-Result<void> Applier::trim_executions(const store::JobDefinition& definition,
+// rows of runs under way are not written before their end, so none of them can be hit. Groups are
+// times: those of a clock that was far ahead would count as the newest for long, and go first.
+Result<void> Applier::trim_executions(const store::DoneCommand& newest,
+                                      const store::JobDefinition& definition,
                                       store::JobState* state) {
   const std::uint32_t wanted = std::min(definition.keep_executions(), model::kKeepExecutionsLimit);
   const std::uint32_t keep = wanted == 0 ? kDefaultKeepExecutions : wanted;
   if (state->execution_count() <= keep + std::max(keep / 4, 1U)) return {};
-  const std::string rows = keys::executions_of(state->uid());
-  std::uint32_t excess = state->execution_count() - keep;
+  const Instant present =
+      std::max(get_time(newest.now()), Instant::from_unix_nanos(newest.group()));
+  const Duration ahead = (present + kClockBack) - Instant::from_unix(0);
+  if (auto erased = erase_executions(ahead.count(), keep, state); !erased)
+    return fail(erased.error());
+  const auto oldest = erase_executions(state->oldest_group(), keep, state);
+  if (!oldest) return fail(oldest.error());
+  state->set_oldest_group(*oldest);
+  return {};
+}
+
+// From the group `from` on, until `keep` are left. Gives the group at which it stopped.
+Result<std::int64_t> Applier::erase_executions(std::int64_t from, std::uint32_t keep,
+                                               store::JobState* state) {
+  const std::size_t excess = state->execution_count() - keep;
   std::vector<std::string> doomed;
-  std::int64_t oldest = 0;
+  store::Execution row;
   bool readable = true;
-  auto scanned = batch_.scan(keys::executions_from(state->uid(), state->oldest_group()),
-                             keys::end_of(rows), [&](std::string_view key, std::string_view value) {
-                               store::Execution row;
-                               readable =
-                                   row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-                               oldest = row.group();
-                               if (excess == 0 || !readable) return false;
-                               doomed.emplace_back(key);
-                               --excess;
-                               return true;
-                             });
-  if (!scanned) return scanned;
+  auto scanned = batch_.scan(
+      keys::executions_from(state->uid(), from), keys::end_of(keys::executions_of(state->uid())),
+      [&](std::string_view key, std::string_view value) {
+        readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
+        if (doomed.size() == excess || !readable) return false;
+        doomed.emplace_back(key);
+        return true;
+      });
+  if (!scanned) return fail(scanned.error());
   if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable execution row");
   for (std::string& key : doomed) {
     batch_.erase(key);
@@ -420,8 +433,7 @@ Result<void> Applier::trim_executions(const store::JobDefinition& definition,
     batch_.erase(key);
   }
   state->set_execution_count(state->execution_count() - static_cast<std::uint32_t>(doomed.size()));
-  state->set_oldest_group(oldest);
-  return {};
+  return row.group();
 }
 
 }  // namespace dkron::state
