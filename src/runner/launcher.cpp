@@ -89,7 +89,8 @@ Launcher::Launcher(Services services, GroupIds& groups)
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
             return renew_activation(job, zone, now);
           }),
-      room_timer_(services_.loop.make_timer()) {}
+      room_timer_(services_.loop.make_timer()),
+      retry_timer_(services_.loop.make_timer()) {}
 
 std::size_t Launcher::start(Decided decided) {
   decided_ = std::move(decided);
@@ -114,6 +115,8 @@ void Launcher::stop() {
   loading_.clear();
   is_overloaded_ = false;
   room_timer_->cancel();
+  uncommitted_.clear();
+  retry_timer_->cancel();
   cache_.clear();
 }
 
@@ -294,6 +297,7 @@ void Launcher::skip_decided(const state::JobSummary& summary, const cron::Schedu
 }
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
+  ++proposals_;
   services_.propose(
       std::move(commands),
       [this, pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
@@ -312,8 +316,10 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       log::warning("scheduler: launches are not committed, they are tried again",
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
-    const Instant again = services_.clock.wall() + kRetryPause;
-    for (const Pending& p : pending) put_off(p.uid, again);
+    if (uncommitted_.empty()) retry_timer_->start(kRetryPause, [this] { try_again(); });
+    for (const Pending& p : pending) {
+      if (uncommitted_.empty() || uncommitted_.back() != p.uid) uncommitted_.push_back(p.uid);
+    }
     return;
   }
   if (std::exchange(failure_logged_, false)) log::info("scheduler: launches are committed again");
@@ -327,6 +333,20 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
   }
+  retry_timer_->cancel();
+  for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
+}
+
+// One job finds out for all whether the log takes entries again: a plan costs the more the longer
+// its job is overdue, and a disk may be full for hours.
+void Launcher::try_again() {
+  const std::uint64_t before = proposals_;
+  while (!uncommitted_.empty() && proposals_ == before) {
+    const std::uint64_t uid = uncommitted_.front();
+    uncommitted_.pop_front();
+    launch({uid});
+  }
+  if (!uncommitted_.empty()) retry_timer_->start(kRetryPause, [this] { try_again(); });
 }
 
 void Launcher::load(std::vector<std::uint64_t> uids) {

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -98,6 +99,7 @@ class Launcher {
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);
+  void try_again();
   void load(std::vector<std::uint64_t> uids);
   void on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded);
   void skip_decided(const state::JobSummary& summary, const cron::Schedule& schedule,
@@ -116,11 +118,14 @@ class Launcher {
   std::unordered_map<std::uint64_t, Planned> cache_;
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration next_review_{0};
+  std::deque<std::uint64_t> uncommitted_;  // In hand, and their proposal failed; retry_timer_ runs.
+  std::uint64_t proposals_ = 0;
   bool failure_logged_ = false;
   Decided decided_;
   Instant started_at_;
   JobWalk renewal_;  // After the wall clock went far back.
   std::unique_ptr<Timer> room_timer_;
+  std::unique_ptr<Timer> retry_timer_;
 };
 
 // Reads and parses jobs; worker threads. Jobs that are gone or do not parse are left out (logged).
