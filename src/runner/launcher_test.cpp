@@ -213,6 +213,11 @@ class Backlogs : public testing::Test {
     leader_.loop.run();
     while (!leader_.workers.tasks.empty()) leader_.work();
     for (; !leader_.proposals.empty(); leader_.proposals.pop_front()) {
+      if (is_disk_full_) {
+        refused_ += leader_.proposals.front().commands.size();
+        leader_.proposals.front().callback(fail(ErrorCode::Unavailable, "the disk is full"));
+        continue;
+      }
       const auto outcomes = leader_.bench.try_apply(leader_.proposals.front().commands);
       launched_ += leader_.bench.changes_of<state::AttemptOpened>().size();
       for (const auto& change : leader_.bench.changes_of<state::JobChanged>()) {
@@ -228,6 +233,8 @@ class Backlogs : public testing::Test {
   GroupIds groups_{leader_.clock};
   Launcher launcher_{leader_.services(), groups_};
   std::size_t launched_ = 0;
+  bool is_disk_full_ = false;
+  std::size_t refused_ = 0;
 };
 
 TEST_F(Backlogs, what_was_due_while_nobody_led_is_replayed_at_a_bounded_rate) {
@@ -236,6 +243,25 @@ TEST_F(Backlogs, what_was_due_while_nobody_led_is_replayed_at_a_bounded_rate) {
   pass(seconds(1));
   EXPECT_EQ(launched_, 400U);
   pass(seconds(1));
+  EXPECT_EQ(launched_, 500U);
+}
+
+TEST_F(Backlogs, what_waits_for_its_replay_outlasts_a_clock_that_goes_far_back) {
+  start(1000, "@every 1h", kStart - 1800);
+  leader_.clock.wall_now = at(kStart - 600);
+  pass(seconds(10));
+  EXPECT_EQ(launched_, 1000U);
+}
+
+TEST_F(Backlogs, while_nothing_is_committed_one_job_at_a_time_is_planned_again) {
+  start(500, "@every 1h", kStart + 1);
+  is_disk_full_ = true;
+  pass(seconds(2));
+  refused_ = 0;
+  pass(10 * Launcher::kRetryPause);
+  EXPECT_EQ(refused_, 10U);
+  is_disk_full_ = false;
+  pass(Launcher::kRetryPause);
   EXPECT_EQ(launched_, 500U);
 }
 

@@ -85,8 +85,7 @@ Result<void> Applier::leave_schedule(const store::Overdue& overdue, Instant now,
                                      store::JobState* state) {
   if (auto recorded = record_overdue(overdue, now, definition, state); !recorded) return recorded;
   // A job that waits for a future that will not come for long is freed by an edit.
-  if (get_time(state->last_instant()) - now > kClockBack) return void_future(state, now);
-  return {};
+  return void_future(state, now);
 }
 
 Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
@@ -265,14 +264,17 @@ Result<raft::Outcome> Applier::set_next(const store::SetNextCommand& command) {
     return refuse(ErrorCode::Conflict, "the schedule was changed meanwhile");
   }
   auto& [definition, state] = **found;
-  set_next_row(&state, command.next(), command.has_next());
   if (command.clock_went_back()) {
-    if (auto voided = void_future(&state, get_time(command.now())); !voided)
-      return fail(voided.error());
+    const Instant now = get_time(command.now());
+    const Instant next = get_time(state.next());
+    if (state.has_next() && next <= now && next > get_time(state.last_instant()))
+      return refuse(ErrorCode::Canceled, "the activation is due by this clock, too");
+    if (auto voided = void_future(&state, now); !voided) return fail(voided.error());
     // Launches that were planned with the old clock are refused.
     definition.set_schedule_revision(index_);
     put(keys::definition(definition.name()), definition);
   }
+  set_next_row(&state, command.next(), command.has_next());
   put_state(definition, &state, command.clock_went_back());
   return Outcome{};
 }

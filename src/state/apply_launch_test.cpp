@@ -335,5 +335,20 @@ TEST(ApplyLaunch, the_start_of_an_attempt_is_noted_while_it_is_open) {
   EXPECT_EQ(refused(bench, Kind::Started, started).code, ErrorCode::NotFound);
 }
 
+TEST(ApplyLaunch, a_renewal_that_was_overtaken_by_a_launch_does_not_free_its_instant) {
+  Bench bench;
+  store::SetNextCommand renewal;
+  renewal.set_uid(bench.set_job(job_named("a")));
+  renewal.set_schedule_revision(bench.definition("a").schedule_revision());
+  renewal.set_clock_went_back(true);
+  model::set_time(renewal.mutable_now(), at(kStart + 9));
+  model::set_time(renewal.mutable_next(), at(kStart + 10));
+  bench.launch("a", 10);
+  bench.apply(Kind::SetNext, renewal);
+  auto again = bench.launch_of("a", 10);
+  again.set_group(11);
+  EXPECT_EQ(bench.apply(Kind::Launch, again).code, ErrorCode::Conflict);
+}
+
 }  // namespace
 }  // namespace dkron::state

@@ -129,9 +129,11 @@ Result<void> Applier::settle_queued(std::uint64_t uid, const store::Time& instan
 }
 
 // The clock was wrong: what it recorded about instants behind `now` makes room for what will really
-// be due. Executions stay. A range that reaches over `now` keeps its older part, uncounted.
+// be due. Executions stay. A range that reaches over `now` keeps its older part, uncounted. What
+// lies only a little ahead stays: it may have been launched by the right clock since `now` was
+// read.
 Result<void> Applier::void_future(store::JobState* state, Instant now) {
-  if (get_time(state->last_instant()) <= now) return {};
+  if (get_time(state->last_instant()) - now <= kClockBack) return {};
   set_time(state->mutable_last_instant(), now);
   const std::string rows = keys::ledger_of(state->uid());
   std::vector<std::string> doomed;

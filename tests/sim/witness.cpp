@@ -266,10 +266,9 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
     } else {
       // The first may have changed nothing, and the clock may have gone back before the others.
       const auto earliest = std::ranges::min(edits, {}, &Edit::now).now;
-      if (!is_new && !edit->clock_went_back) check_edit_lost_nothing(w, earliest);
+      if (!is_new) check_edit_lost_nothing(w, earliest);
       check_first(w, *job, edit->now, job->next);
-      if (edit->clock_went_back || w.newest - edit->now > state::kClockBack)
-        forget_future(&w, edit->now);
+      if (w.newest - edit->now > state::kClockBack) forget_future(&w, edit->now);
     }
     w.next = job->next;
     w.newest = job->last_instant;
