@@ -13,10 +13,15 @@ namespace {
 constexpr std::string_view kBrokenStream =
     "grpc: Error on execution streaming, agent connection was abruptly terminated: ";
 
+// The only ends of a stream that prove that nothing was started and nothing refused.
+bool has_not_come(ErrorCode code) {
+  return code == ErrorCode::Unavailable || code == ErrorCode::Overloaded;
+}
+
 // A node of the original answers with any error; of ours only these are its own words, and all else
 // comes from the way between.
 bool is_refusal(ErrorCode code, const Peer* peer) {
-  if (code == ErrorCode::Unavailable || code == ErrorCode::Overloaded) return false;
+  if (has_not_come(code) || code == ErrorCode::OutcomeUnknown) return false;
   if (peer == nullptr || !peer->has_journal()) return true;
   return code == ErrorCode::InvalidArgument || code == ErrorCode::Conflict ||
          code == ErrorCode::Unsupported;
@@ -197,15 +202,11 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
   Attempt* attempt = find(node, key);
   if (attempt == nullptr) return;
   attempt->stream.reset();
-  if (end && !attempt->last.finished_at.is_zero()) {
-    report(*attempt, attempt->last);
-    return;
-  }
-  const bool may_have_started = !end && end.error().code == ErrorCode::OutcomeUnknown;
-  attempt->may_run |= end.has_value() || may_have_started;
-  if (!end && !may_have_started && is_refusal(end.error().code, services_.peers.find(node))) {
+  if (!attempt->last.finished_at.is_zero()) return report(*attempt, attempt->last);
+  if (!end && is_refusal(end.error().code, services_.peers.find(node)))
     return fail_unbegun(*attempt, end.error().message);
-  }
+  const bool may_have_started = end || !has_not_come(end.error().code);
+  attempt->may_run |= may_have_started;
   // Otherwise the node delivers the result by itself, or has done so.
   if (!attempt->troubled_since) {
     attempt->troubled_since = services_.clock.steady();
@@ -346,7 +347,7 @@ void RemoteRuns::look(const Peer* peer, Attempt& attempt) {
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {
     // Nobody waits for a node to come back only to hear that it is to end something.
-    to_stop_[attempt.opened.node][key_of(attempt.opened)] = attempt.stop_because;
+    add_orphan(attempt.opened.node, key_of(attempt.opened), attempt.stop_because);
     return give_up(attempt,
                    attempt.stop_because + "; the node " + attempt.opened.node + " is gone");
   }
@@ -427,9 +428,16 @@ void RemoteRuns::on_peer_change(const std::string& name) {
       if (attempt->is_waiting) waiting_.at(name).silent_since = attempt->ordered_at;
     }
     attempt->troubled_since.reset();
-    if (attempt->stream == nullptr) attempt->troubled_since = services_.clock.steady();
-    order(*attempt);
+    if (attempt->stream != nullptr) continue;
+    attempt->troubled_since = services_.clock.steady();
+    to_order_.emplace_back(name, key);
   }
+  order_next();
+}
+
+void RemoteRuns::add_orphan(const std::string& node, const node::RunKey& key, std::string why) {
+  auto& orphans = to_stop_[node];
+  if (orphans.size() < kOrphansOfNode) orphans.try_emplace(key, Orphan{std::move(why)});
 }
 
 // Again and again until the node has answered, or is forgotten.
@@ -447,13 +455,26 @@ void RemoteRuns::stop_orphans_of(const std::string& node) {
   if (orphans == to_stop_.end() || !services_.peers.is_alive(node)) return;
   const Peer& peer = *services_.peers.find(node);
   if (!peer.has_journal() || peer.rpc_address.empty()) return;
-  for (const auto& [key, why] : orphans->second) {
-    services_.client.stop_run(peer.rpc_address, {node, key, why},
+  std::size_t calls = 0;
+  for (auto& [key, orphan] : orphans->second) {
+    if (++calls > kOrphansAtOnce) return;
+    if (std::exchange(orphan.is_being_told, true)) continue;
+    services_.client.stop_run(peer.rpc_address, {node, key, orphan.why},
                               [this, node, key = key](const Result<bool>& answer) {
-                                const auto found = to_stop_.find(node);
-                                if (answer && found != to_stop_.end()) found->second.erase(key);
+                                on_orphan_told(node, key, answer.has_value());
                               });
   }
+}
+
+void RemoteRuns::on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard) {
+  const auto orphans = to_stop_.find(node);
+  if (orphans == to_stop_.end()) return;
+  const auto orphan = orphans->second.find(key);
+  if (orphan == orphans->second.end()) return;
+  orphan->second.is_being_told = false;
+  if (!has_heard) return;
+  orphans->second.erase(orphan);
+  stop_orphans_of(node);
 }
 
 void RemoteRuns::on_change(const state::AttemptFinished& change) {
@@ -461,7 +482,7 @@ void RemoteRuns::on_change(const state::AttemptFinished& change) {
   const node::RunKey key{change.uid, execution.group, execution.attempt};
   // When its node comes back it may still be running there, beside the retry.
   if (execution.lost && change.has_retry && find(execution.node_name, key) != nullptr) {
-    to_stop_[execution.node_name].try_emplace(key, "it was taken for lost and is tried again");
+    add_orphan(execution.node_name, key, "it was taken for lost and is tried again");
   }
   erase(execution.node_name, key);
 }

@@ -46,6 +46,10 @@ class RemoteRuns {
   static constexpr Duration kAnnounceAfter = milliseconds(200);
   // A node that was sent orders and has begun none for so long is unresponsive.
   static constexpr Duration kUnresponsiveAfter = seconds(10);
+  // Runs that count as over and may go on at one node: those that it is told of, and in how many
+  // calls at a time. Of further ones it learns when it asks (run_check.h).
+  static constexpr std::size_t kOrphansOfNode = 1'024;
+  static constexpr std::size_t kOrphansAtOnce = 16;
 
   struct Services {
     TaskLoop& loop;
@@ -107,8 +111,10 @@ class RemoteRuns {
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);
+  void add_orphan(const std::string& node, const node::RunKey& key, std::string why);
   void stop_orphans();
   void stop_orphans_of(const std::string& node);
+  void on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard);
   void tell_to_stop(Attempt& attempt);
   void on_stopped(Attempt& attempt, const Result<bool>& never_begins);
   void announce_long_runs();
@@ -132,8 +138,12 @@ class RemoteRuns {
   // Their sum over the nodes that are alive; it holds for this revision of the peers only.
   mutable std::size_t waiting_sum_ = 0;
   mutable std::optional<std::uint64_t> summed_at_;
-  // Ended here though their nodes were gone and may run them yet: to be ended there, too, with why.
-  std::map<std::string, std::map<node::RunKey, std::string>> to_stop_;
+  // Ended here though its node was gone and may run it yet: to be ended there, too.
+  struct Orphan {
+    std::string why;
+    bool is_being_told = false;
+  };
+  std::map<std::string, std::map<node::RunKey, Orphan>> to_stop_;  // By the node's name.
   std::deque<std::pair<std::string, node::RunKey>> to_order_;
   std::size_t ordered_ = 0;  // In this turn.
   std::unique_ptr<Timer> turn_timer_;

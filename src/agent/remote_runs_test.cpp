@@ -428,6 +428,51 @@ TEST_F(RemoteRunsTest, an_error_of_the_way_is_no_refusal) {
   EXPECT_EQ(client_.runs.size(), 2U);
 }
 
+TEST_F(RemoteRunsTest, an_error_of_the_way_does_not_prove_that_the_order_never_came) {
+  runs_.dispatch(first_order());
+  last_run().handlers.on_end(fail(ErrorCode::Internal, "the stream was reset"));
+  peers_.apply(failed(member("n1")));
+  runs_.on_peer_change("n1");
+  EXPECT_TRUE(unbegun_.empty());
+}
+
+TEST_F(RemoteRunsTest, a_result_that_has_come_counts_however_its_stream_ends) {
+  peers_.apply(without_tag(member("n1"), kLedgerTag));
+  runs_.dispatch(first_order());
+  last_run().handlers.on_message(told(clock_.wall(), true));
+  last_run().handlers.on_end(fail(ErrorCode::OutcomeUnknown, "connection reset"));
+  ASSERT_EQ(results_.size(), 1U);
+  EXPECT_TRUE(results_[0].execution.success);
+}
+
+TEST_F(RemoteRunsTest, a_node_that_comes_back_is_asked_in_several_turns_of_the_loop) {
+  constexpr std::size_t kRuns = 3 * RemoteRuns::kOrdersPerTurn;
+  peers_.apply(failed(member("n1")));
+  for (std::size_t i = 0; i < kRuns; ++i) runs_.dispatch(attempt(100 + std::int64_t(i)));
+  loop_.pass(milliseconds(10));
+  peers_.apply(member("n1"));
+  runs_.on_peer_change("n1");
+  EXPECT_EQ(client_.runs.size(), RemoteRuns::kOrdersPerTurn);
+  loop_.pass(milliseconds(10));
+  EXPECT_EQ(client_.runs.size(), kRuns);
+}
+
+TEST_F(RemoteRunsTest, a_node_is_told_of_a_bounded_number_of_orphans_and_of_few_at_a_time) {
+  const auto lost = static_cast<std::int64_t>(RemoteRuns::kOrphansOfNode) + 100;
+  for (std::int64_t group = 1; group <= lost; ++group) runs_.dispatch(attempt(group));
+  results_.emplace_back().execution.lost = true;
+  for (std::int64_t group = 1; group <= lost; ++group) commit(group, true);
+  for (int i = 0; i < 3; ++i) loop_.pass(seconds(1));
+  ASSERT_EQ(client_.stops.size(), RemoteRuns::kOrphansAtOnce);
+  for (const auto& stop : std::exchange(client_.stops, {}))
+    stop.second(fail(ErrorCode::Unavailable, "not reached"));
+  EXPECT_TRUE(client_.stops.empty());
+  loop_.pass(seconds(1));
+  for (std::size_t i = 0; i < client_.stops.size(); ++i) client_.stops[i].second(true);
+  loop_.pass(seconds(1));
+  EXPECT_EQ(client_.stops.size(), RemoteRuns::kOrphansOfNode);
+}
+
 TEST_F(RemoteRunsTest, a_refusal_of_the_node_is_the_run_s_failure) {
   peers_.apply(without_tag(member("n1"), kLedgerTag));
   runs_.dispatch(first_order());
