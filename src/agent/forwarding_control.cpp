@@ -64,13 +64,15 @@ void ForwardingControl::attempt(std::shared_ptr<Call<Done>> call) {
     done(fail(ErrorCode::Unavailable, services_.why_no_leader()));
   } else {
     watch(call, turn, address);
-    call->remote(services_.client, address, [this, done = std::move(done)](auto&& result) mutable {
-      if (!result) return done(std::move(result));
+    auto on_answer = [this, call, turn, done = std::move(done)](auto&& result) mutable {
+      if (!result || call->turn != turn) return done(std::move(result));
+      call->again_timer.reset();  // It is done, whatever becomes of that leader.
       services_.log.wait(services_.client.answered_index(), kCatchUpLimit,
                          [done = std::move(done), result = std::move(result)](bool) mutable {
                            done(std::move(result));
                          });
-    });
+    };
+    call->remote(services_.client, address, std::move(on_answer));
   }
 }
 
@@ -168,7 +170,7 @@ void ForwardingControl::change_calendar(state::CalendarChange change, OnDone don
                [change](Client& c, const std::string& to, OnDone d) {
                  c.change_calendar(to, change, std::move(d));
                },
-               std::move(done));
+               std::move(done), change.days ? kResendLimit : Duration(0));
 }
 
 void ForwardingControl::restore(state::RestoreStep step, OnDone done) {

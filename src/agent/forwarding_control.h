@@ -4,8 +4,8 @@
 // A request that comes while leadership changes waits for the next leader, at most
 // kFailOverLimit; when nothing was done it is given to that one. So is one whose leader does not
 // lead any more and has not answered: it has an id, by which the state knows it again, or does no
-// harm twice. Runs are not canceled twice, since new ones may have begun. Unavailable says that
-// nothing was done. Main loop's thread.
+// harm twice. Runs are not canceled twice, since new ones may have begun, nor is a calendar deleted
+// twice, which would not be found. Unavailable says that nothing was done. Main loop's thread.
 #pragma once
 
 #include <cstdint>

@@ -51,6 +51,25 @@ TEST_F(ForwardingTest, says_that_nothing_was_done_only_when_that_is_certain) {
   }
 }
 
+TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_leader) {
+  control_.cancel_runs({}, note());
+  client_.leader_index = 1;
+  client_.cancels.at(0)(1U);
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  loop_.pass(ForwardingControl::kCatchUpLimit);
+  EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+// The second time would say that there is no such calendar.
+TEST_F(ForwardingTest, does_not_delete_a_calendar_twice) {
+  control_.change_calendar({}, note());
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  EXPECT_EQ(client_.calendar_changes.size(), 1U);
+  EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown);
+}
+
 TEST_F(ForwardingTest, does_not_cancel_twice) {
   control_.cancel_runs({}, note());
   leader_ = "b";

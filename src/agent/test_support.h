@@ -71,6 +71,8 @@ class FakeClient final : public rpc::Client {
   Calls adoptions;
   Calls promises;
   Calls deletions;
+  Calls calendar_changes;
+  std::uint64_t leader_index = 0;  // Told with each answer.
   std::deque<state::Control::OnCount> cancels;
   std::deque<std::pair<std::string, OnConfiguration>> configurations;
   std::deque<std::pair<std::string, OnStanding>> standings;
@@ -101,7 +103,7 @@ class FakeClient final : public rpc::Client {
   void remove_peer(const std::string&, std::string, bool, rpc::OnDone) override {}
   void force_leave(const std::string&, std::string, bool, rpc::OnDone) override {}
   void read_index(const std::string&, rpc::ServerService::OnIndex) override {}
-  std::uint64_t answered_index() const override { return 0; }
+  std::uint64_t answered_index() const override { return leader_index; }
   void standing(const std::string& to, const rpc::Standing&, OnStanding done) override {
     standings.emplace_back(to, std::move(done));
   }
@@ -113,7 +115,9 @@ class FakeClient final : public rpc::Client {
   void promise(const std::string& to, rpc::Founding, rpc::OnDone done) override {
     promises.emplace_back(to, std::move(done));
   }
-  void change_calendar(const std::string&, state::CalendarChange, rpc::OnDone) override {}
+  void change_calendar(const std::string& to, state::CalendarChange, rpc::OnDone done) override {
+    calendar_changes.emplace_back(to, std::move(done));
+  }
   void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount done) override {
     cancels.push_back(std::move(done));
   }
