@@ -117,11 +117,13 @@ class ServerDaemon final : public Daemon {
 
   // Stop (server_stop.cpp).
   void leave(bool force, rpc::OnDone done);
-  void ask_voters(std::function<void(std::size_t there)> done);
+  enum class Draining { IsAway, IsThere };  // How a voter counts that is going down.
+  void ask_voters(Draining draining, std::function<void(std::size_t there)> done);
   Result<void> may_leave(std::size_t there) const;
   bool has_successor() const;
   void hand_over();
   void hand_on();
+  void wait_until_spared(int tries);
   void give_up_vote();
   void ask_for_removal(const Task& next);
   void tell_leave();
@@ -178,6 +180,7 @@ class ServerDaemon final : public Daemon {
   bool is_stopping_ = false;
 
   Stop how_ = Stop::Pause;
+  bool is_leave_forced_ = false;
   bool has_handed_over_ = false;
   std::unique_ptr<net::Timer> hand_on_timer_;
   std::unique_ptr<net::Timer> removal_timer_;

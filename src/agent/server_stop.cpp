@@ -13,6 +13,8 @@ constexpr Duration kGiveUpVoteLimit = seconds(8);
 constexpr Duration kRemovalPause = milliseconds(500);
 constexpr Duration kCloseLimit = seconds(3);
 constexpr Duration kVoterAnswerLimit = seconds(2);
+constexpr Duration kSparedPause = seconds(1);
+constexpr int kSparedTriesOfWarning = 30;
 
 // Runs the first of its calls only.
 std::function<void()> once(std::function<void()> task) {
@@ -25,6 +27,8 @@ std::function<void()> once(std::function<void()> task) {
 
 // Answered first; the process goes behind the answer.
 void ServerDaemon::leave(bool force, rpc::OnDone done) {
+  is_leave_forced_ |= force;
+  if (is_stopping_ && how_ == Stop::Leave) return done({});
   if (is_stopping_) {
     return done(fail(ErrorCode::Conflict, "this server is going down already and keeps its vote"));
   }
@@ -36,11 +40,11 @@ void ServerDaemon::leave(bool force, rpc::OnDone done) {
     done(std::move(allowed));
   };
   if (force) return decide({});
-  ask_voters([this, decide](std::size_t there) { decide(may_leave(there)); });
+  ask_voters(Draining::IsAway, [this, decide](std::size_t there) { decide(may_leave(there)); });
 }
 
 // Members are known to be dead only after seconds, so it is asked who is there now.
-void ServerDaemon::ask_voters(std::function<void(std::size_t there)> done) {
+void ServerDaemon::ask_voters(Draining draining, std::function<void(std::size_t there)> done) {
   struct Round {
     std::size_t open = 0;
     std::size_t there = 0;
@@ -56,7 +60,7 @@ void ServerDaemon::ask_voters(std::function<void(std::size_t there)> done) {
   for (const raft::Server& server : raft_->status().configuration) {
     if (!server.is_voter || server.node_name == config().node_name) continue;
     const Peer* peer = core_.peers().find(server.node_name);
-    if (peer != nullptr && peer->is_draining) continue;  // It will not be there.
+    if (peer != nullptr && peer->is_draining && draining == Draining::IsAway) continue;
     ++round->open;
     core_.client().standing(core_.peers().rpc_address(server.node_name, server.address), {},
                             [round](const Result<rpc::Standing>& answer) {
@@ -109,7 +113,9 @@ void ServerDaemon::hand_over() {
     hand_on();
     core_.drain([this](std::size_t left) {
       runs_left_ = left;
-      give_up_vote();
+      if (how_ == Stop::Pause) return tell_leave();
+      removal_timer_ = core_.loop().make_timer();
+      wait_until_spared(0);
     });
   });
   if (raft_->status().role != raft::Status::Role::Leader || !has_successor()) return next();
@@ -142,14 +148,29 @@ void ServerDaemon::hand_on() {
   });
 }
 
+// Servers may have died while the runs drained. A removal that those who stay cannot commit would
+// leave them without a leader, and this server's return would not help them. Others that drain
+// count here, or servers that leave together would wait for each other.
+void ServerDaemon::wait_until_spared(int tries) {
+  if (is_leave_forced_) return give_up_vote();
+  ask_voters(Draining::IsThere, [this, tries](std::size_t there) {
+    const auto allowed = may_leave(there);
+    if (allowed) return give_up_vote();
+    if (tries % kSparedTriesOfWarning == 0) {
+      log::warning(
+          "dkron: this server stays until its vote can be spared, or until `dkron leave --force`",
+          {{"reason", allowed.error()}});
+    }
+    removal_timer_->start(kSparedPause, [this, tries] { wait_until_spared(tries + 1); });
+  });
+}
+
 void ServerDaemon::give_up_vote() {
   const auto next = once([this] {
     stop_timer_->cancel();
     tell_leave();
   });
-  if (how_ == Stop::Pause) return next();
   stop_timer_->start(kGiveUpVoteLimit, next);
-  removal_timer_ = core_.loop().make_timer();
   ask_for_removal(next);
 }
 

@@ -114,6 +114,30 @@ class Operators(ClusterTest):
         eventually(lambda: "draining" in needed.members()[draining.name]["Tags"], "it has told so")
         self.assertIn("the cluster would lose its quorum", needed.dkron("leave").stderr)
 
+    def leave_while_another_dies(self):
+        cluster = self.cluster(servers=3, arguments=["--drain-timeout=0"]).start()
+        leader, (leaving, dead) = cluster.wait_leader(), cluster.followers()
+        leader.set_job("long", "sleep 1000")
+        leader.run("long", wait=False)
+        eventually(lambda: len(leader.executions("long")) == 3, "it runs on all")
+        self.assertEqual(leaving.dkron("leave").returncode, 0)
+        dead.kill()
+        self.assertLess(leader.call("POST", "/v1/jobs/long/cancel").status, 300)
+        leaving.wait_log("this server stays until its vote can be spared")
+        leader.set_job("meanwhile")
+        return cluster, leader, leaving, dead
+
+    def test_a_server_that_became_needed_while_it_drained_leaves_when_it_is_needed_no_more(self):
+        cluster, leader, leaving, dead = self.leave_while_another_dies()
+        dead.start()
+        self.assertEqual(leaving.wait_exit(40), 0)
+        cluster.wait_voters({leader.name, dead.name})
+
+    def test_a_server_that_became_needed_while_it_drained_leaves_when_it_is_forced_to(self):
+        _, _, leaving, _ = self.leave_while_another_dies()
+        self.assertEqual(leaving.dkron("leave", "--force").returncode, 0)
+        self.assertEqual(leaving.wait_exit(40), 0)
+
     def test_a_dead_server_is_made_to_leave_from_afar(self):
         cluster = self.cluster(servers=3)
         cluster.start()
