@@ -118,7 +118,7 @@ add_test(NAME soak.starts CONFIGURATIONS soak
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_cluster.py
                  BringUp.test_starting_at_the_same_moment_forms_one_cluster_again_and_again)
 set_tests_properties(soak.starts PROPERTIES
-  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;ROUNDS=100")
+  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;ROUNDS=100;DKRON_SOAK=1")
 add_test(NAME soak.partition CONFIGURATIONS soak
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_partition.py --rounds 50 Chance)
 set_tests_properties(soak.partition PROPERTIES

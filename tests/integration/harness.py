@@ -283,6 +283,11 @@ class Server:
         return eventually(lambda: len(f := self.finished(name)) >= count and f,
                           f"{count} finished executions of {name}", deadline_s)
 
+    def is_behind(self, name):
+        """Whether instants of the job that were due seconds ago have no outcome yet."""
+        now = datetime.datetime.now(datetime.timezone.utc)
+        return now - parse_time(self.get(f"/v1/jobs/{name}")["next"]) > datetime.timedelta(seconds=2)
+
     def ledger(self, name):
         return self.get(f"/v1/jobs/{name}/ledger?_start=0&_end=1000")
 

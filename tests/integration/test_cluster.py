@@ -55,7 +55,8 @@ class BringUp(ClusterTest):
             cluster.close()
         times.sort()
         print(f"{ROUNDS} starts: leader known to all after {times[ROUNDS // 2]:.2f} s (median), {times[-1]:.2f} s (worst)")
-        self.assertLess(times[ROUNDS // 2], 3)  # The worst is that of the machine.
+        # Beside other tests the worst is that of the machine.
+        self.assertLess(times[-1] if os.environ.get("DKRON_SOAK") else times[ROUNDS // 2], 3)
 
     def test_a_server_that_comes_later_is_added_and_votes(self):
         cluster = self.cluster(servers=1)

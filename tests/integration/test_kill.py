@@ -105,7 +105,7 @@ def check_ledger(server, name, policy):
 
 def check_misses(server):
     rows = [r for i in range(1, TICKING_JOBS, 2) for r in server.get(f"/v1/jobs/tick{i}/ledger?_start=0&_end=100000")]
-    assert any(r["outcome"] == "missed" for r in rows), "policy latest: no miss was recorded"
+    assert any(r["outcome"] == "missed" and r["reason"] == "superseded" for r in rows), "policy latest: no miss was recorded"
 
 
 def check_runs(server, marks, name, launched):
@@ -150,6 +150,8 @@ def main():
             server.start()
             check_writes(server, writers)  # The next round writes over them.
         for i in range(TICKING_JOBS):
+            # Disabling records whatever is overdue, which would hide a scheduler that has stopped.
+            eventually(lambda: not server.is_behind(f"tick{i}"), f"tick{i} has caught up")
             server.call("POST", f"/v1/jobs/tick{i}/toggle?disabled=true")
         assert all(writer.acknowledged for writer in writers), "no write was acknowledged"
         total, lost = 0, 0

@@ -1,12 +1,14 @@
 """More runs than the nodes can begin: the leader answers, sheds by the policy, says so, and recovers.
 
-The runs go to an agent that is frozen, so the overload does not depend on the speed of the machine: 800 runs become due
-each second and none begins, until more wait than may wait. When it goes on most jobs are disabled, so that any machine keeps
-up with the others.
+The runs go to an agent that is frozen, or to a server whose parent of all runs is, so the overload does not depend on the
+speed of the machine: 800 runs become due each second and none begins, until more wait than may wait. When it goes on most
+jobs are disabled, so that any machine keeps up with the others.
 """
 
 import concurrent.futures
 import datetime
+import os
+import pathlib
 import signal
 import time
 import unittest
@@ -41,10 +43,6 @@ class Overload(ClusterTest):
                 return float(line.rsplit(" ", 1)[1])
         self.fail(f"no metric {name}")
 
-    def is_behind(self, s, name):
-        now = datetime.datetime.now(datetime.timezone.utc)
-        return now - parse_time(s.get(f"/v1/jobs/{name}")["next"]) > datetime.timedelta(seconds=2)
-
     def check_answers(self, s):
         began = time.monotonic()
         s.get("/v1/jobs?_start=0&_end=50")
@@ -57,14 +55,26 @@ class Overload(ClusterTest):
         # With the times of a wide network the frozen agent counts as alive for long enough.
         cluster = self.cluster_with_worker(servers=1, arguments=("--profile=wan", "--enable-prometheus"))
         s, agent = cluster["server1"], cluster["agent1"]
-        agent.signal(signal.SIGSTOP)
+        self.overload(s, agent.process.pid, lambda name: self.add_load(s, name))
+
+    def test_a_single_server_sheds_its_own_runs(self):
+        s = self.cluster(servers=1, arguments=("--enable-prometheus",)).start()["server1"]
+        reaper, = pathlib.Path(f"/proc/{s.process.pid}/task/{s.process.pid}/children").read_text().split()
+        self.overload(s, int(reaper), lambda name: s.call("POST", "/v1/jobs", {
+            "name": name, "schedule": "@every 1s", "executor": "shell", "executor_config": {"command": "/bin/true"}}))
+
+    def overload(self, s, frozen_pid, add_job):
+        frozen = os.pidfd_open(frozen_pid)
+        self.addCleanup(os.close, frozen)
+        signal.pidfd_send_signal(frozen, signal.SIGSTOP)
+        self.addCleanup(signal.pidfd_send_signal, frozen, signal.SIGCONT)
         names = [f"load{i:03}" for i in range(JOBS)]
-        self.for_all(names, lambda name: self.add_load(s, name))
+        self.for_all(names, add_job)
 
         s.wait_log("too many runs wait for their process or their record, instants are held back", deadline_s=30)
         # Everything is held back now; each job gets instants that it cannot run.
         eventually(lambda: self.metric(s, "dkron_jobs_held_back") == JOBS, "all jobs are held back")
-        eventually(lambda: all(self.is_behind(s, name) for name in SAMPLE), "several instants of each job are due")
+        eventually(lambda: all(s.is_behind(name) for name in SAMPLE), "several instants of each job are due")
         self.check_answers(s)
         waiting = self.metric(s, "dkron_runs_waiting")
         self.assertGreaterEqual(waiting, WAITING_LIMIT - 100)
@@ -73,7 +83,7 @@ class Overload(ClusterTest):
         def disable(name):
             return s.call("POST", f"/v1/jobs/{name}/toggle?disabled=true")
 
-        agent.signal(signal.SIGCONT)
+        signal.pidfd_send_signal(frozen, signal.SIGCONT)
         self.for_all(set(names) - set(SAMPLE), disable)
         shed = 'dkron_instants_without_run_total{reason="overload"}'
         s.wait_log("no more instants are held back", deadline_s=60)

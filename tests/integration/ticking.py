@@ -10,7 +10,7 @@ import threading
 
 from harness import eventually, http, mark_once, parse_time
 
-RETENTION = 100  # Executions that are kept of a job.
+RETENTION = 2000  # Executions that are kept of a job: of more launches than its ledger has.
 
 
 class Writers(threading.Thread):
@@ -66,7 +66,7 @@ class Ticking:
                            f"{self.files}/DOUBLE-$DKRON_JOB_NAME-$DKRON_SCHEDULED_AT")
         leader = cluster.wait_leader()
         for name in self.names:
-            leader.set_job(name, schedule="@every 1s", tags={"kind": "worker:1"},
+            leader.set_job(name, schedule="@every 1s", tags={"kind": "worker:1"}, keep_executions=RETENTION,
                            executor_config={"command": script, "shell": "true"},
                            missed_runs={"policy": "all", "window": "10m"})
 
@@ -101,11 +101,9 @@ class Ticking:
         """Launched instants without an end: nodes that were just started may have to be reached first."""
         is_open = []
         for name in self.names:
-            ended = sorted(e["scheduled_at"] for e in leader.finished(name))
-            oldest_kept = ended[0] if len(ended) >= RETENTION else ""
+            ended = {e["scheduled_at"] for e in leader.finished(name)}
             is_open += [(name, row["scheduled_at"]) for row in leader.ledger(name)
-                        if row["outcome"] in ("launched", "late") and row["scheduled_at"] > oldest_kept
-                        and row["scheduled_at"] not in ended]
+                        if row["outcome"] in ("launched", "late") and row["scheduled_at"] not in ended]
         return is_open
 
     def _check_ledger(self, leader, name, may_lose, is_recovered):
