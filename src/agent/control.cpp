@@ -116,7 +116,9 @@ void LeaderControl::propose_pending(const std::shared_ptr<Pending>& pending) {
           return;
         }
         pending->timer = services_.runner.loop.make_timer();
-        pending->timer->start(kAgainPause, [this, pending] { propose_pending(pending); });
+        // Not a shared pointer, by which it would own itself.
+        pending->timer->start(
+            kAgainPause, [this, weak = std::weak_ptr(pending)] { propose_pending(weak.lock()); });
       },
       false);
 }
