@@ -78,14 +78,12 @@ Result<void> Core::open_local(RunHooks hooks) {
   if (auto opened = open_tls(); !opened) return opened;
   if (auto opened = open_port(); !opened) return opened;
   client_ = rpc::Client::make(loop_, {config().node_name, config().server, client_tls()});
+  auto disk = node::open_disk(config().data_dir / "runs",
+                              {config().kept_outputs.disk_bytes, config().kept_outputs.age});
+  if (!disk) return fail(disk.error());
   auto own =
-      OwnRuns::open({{loop_,
-                      *workers_,
-                      system_clock(),
-                      config().node_name,
-                      config().data_dir / "runs",
-                      executors(),
-                      {config().kept_outputs.disk_bytes, config().kept_outputs.age}},
+      OwnRuns::open({{loop_, *workers_, system_clock(), system_random(), config().node_name,
+                      std::move(*disk), executors()},
                      0,
                      std::move(hooks.deliver),
                      std::move(hooks.on_began),

@@ -100,7 +100,7 @@ class OwnRuns {
   std::map<node::RunKey, std::string> untaken_ends_;
   std::set<node::RunKey> on_the_way_;  // In to_deliver_, or being delivered.
   std::size_t delivering_ = 0;
-  std::unique_ptr<net::Timer> again_timer_;
+  std::unique_ptr<Timer> again_timer_;
   Duration again_pause_ = kAgain;
   bool again_armed_ = false;
   bool is_stopping_ = false;

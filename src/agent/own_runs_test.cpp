@@ -2,6 +2,7 @@
 #include "agent/own_runs.h"
 
 #include "executor/builtin.h"
+#include "net/worker_pool.h"
 #include "process/test_support.h"
 
 namespace dkron::agent {
@@ -14,8 +15,8 @@ class OwnRunsTest : public testing::Test {
  protected:
   void SetUp() override {
     OwnRuns::Options options{
-        .environment = {
-            loop_, workers_, system_clock(), "node1", directory_.path(), executors_, {}}};
+        .environment = {loop_, workers_, system_clock(), system_random(), "node1",
+                        node::open_disk(directory_.path(), {}).value(), executors_}};
     options.deliver = [this](rpc::RunResult result, rpc::ServerService::OnResult taken) {
       delivered_.push_back(std::move(result.execution));
       loop_.post([this, taken = std::move(taken)] {

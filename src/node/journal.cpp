@@ -111,15 +111,19 @@ std::string frames(const std::vector<journal::Record>& records) {
   return bytes;
 }
 
-}  // namespace
+struct FileJournal final : Journal {
+  ~FileJournal() override;
+  void append(const journal::Record& record, bool durable, Written written) override;
+  void rewrite(std::function<std::vector<journal::Record>()> make) override;
+  bool is_bloated() const override;
+  std::uint64_t size_bytes() const override { return file_bytes; }
 
-struct Journal::Impl {
   Path path;
   Post post;
   OnStall on_stall;
   UniqueFd fd;           // Not open: what stands under `path` is to be opened.
   bool is_torn = false;  // Something may stand behind the last whole record.
-  std::atomic<std::uint64_t> size_bytes{0};
+  std::atomic<std::uint64_t> file_bytes{0};
   std::atomic<std::uint64_t> rewritten_bytes{0};
   std::atomic<bool> is_rewrite_queued{false};
   bool is_stalled = false;
@@ -144,7 +148,7 @@ struct Journal::Impl {
   void put(Item item);
 };
 
-void Journal::Impl::put(Item item) {
+void FileJournal::put(Item item) {
   {
     std::lock_guard lock(mutex);
     queue.push_back(std::move(item));
@@ -152,7 +156,7 @@ void Journal::Impl::put(Item item) {
   wake.notify_one();
 }
 
-void Journal::Impl::run() {
+void FileJournal::run() {
   ::pthread_setname_np(::pthread_self(), "journal");
   for (bool is_last = false; !is_last;) {
     is_last = take_items();
@@ -171,7 +175,7 @@ void Journal::Impl::run() {
 }
 
 // Waits for something to write, or for the next try; true when nothing comes any more.
-bool Journal::Impl::take_items() {
+bool FileJournal::take_items() {
   std::unique_lock lock(mutex);
   if (is_stalled) {
     wake.wait_for(lock, kRetryPause, [this] { return stopping; });
@@ -183,7 +187,7 @@ bool Journal::Impl::take_items() {
   return stopping;
 }
 
-void Journal::Impl::answer(const Result<void>& result) {
+void FileJournal::answer(const Result<void>& result) {
   auto callbacks = std::make_shared<std::vector<Written>>();
   for (Item& item : items) {
     if (item.written) callbacks->push_back(std::move(item.written));
@@ -196,20 +200,20 @@ void Journal::Impl::answer(const Result<void>& result) {
   });
 }
 
-void Journal::Impl::stall(const Error& error) {
+void FileJournal::stall(const Error& error) {
   if (std::exchange(is_stalled, true)) return;
   log::error("journal: cannot write; runs wait with their start until it can", {{"error", error}});
   if (on_stall) post([on_stall = on_stall] { on_stall(true); });
 }
 
-void Journal::Impl::go_on() {
+void FileJournal::go_on() {
   if (!std::exchange(is_stalled, false)) return;
   log::info("journal: writes again", {{"records", items.size()}});
   if (on_stall) post([on_stall = on_stall] { on_stall(false); });
 }
 
 // All items, or an Error: then each of them is still to be written.
-Result<void> Journal::Impl::write_items() {
+Result<void> FileJournal::write_items() {
   for (auto item = items.begin(); item != items.end(); ++item) {
     if (!item->replacement) continue;
     const auto replaced = replace(frames(std::exchange(item->replacement, nullptr)()));
@@ -233,7 +237,7 @@ Result<void> Journal::Impl::write_items() {
 
 // Appends. After an Error the next one begins where this one began: also when only the sync failed,
 // since the kernel may have dropped what it could not write.
-Result<void> Journal::Impl::write(const std::string& bytes, bool durable) {
+Result<void> FileJournal::write(const std::string& bytes, bool durable) {
   is_torn = true;
   if (auto written = write_all(fd.get(), bytes, path); !written) {
     if (auto cut = prepare_file(); !cut) log::debug(cut.error().message);
@@ -241,27 +245,27 @@ Result<void> Journal::Impl::write(const std::string& bytes, bool durable) {
   }
   if (durable && ::fdatasync(fd.get()) != 0) return fail_errno(path.string(), errno);
   is_torn = false;
-  size_bytes += bytes.size();
+  file_bytes += bytes.size();
   return {};
 }
 
 // Half a record must not stay in front of the next one; and a new file counts only when its name
 // is durable.
-Result<void> Journal::Impl::prepare_file() {
+Result<void> FileJournal::prepare_file() {
   if (!fd.is_open()) {
     if (auto synced = fsync_directory(path.parent_path()); !synced) return synced;
     auto opened = open_file(path, O_WRONLY | O_APPEND);
     if (!opened) return fail(opened.error());
     fd = std::move(*opened);
   }
-  if (is_torn && ::ftruncate(fd.get(), static_cast<off_t>(size_bytes.load())) != 0)
+  if (is_torn && ::ftruncate(fd.get(), static_cast<off_t>(file_bytes.load())) != 0)
     return fail_errno(path.string(), errno);
   is_torn = false;
   return {};
 }
 
 // Whether `fd` is still what stands under `path`.
-bool Journal::Impl::is_in_place() const {
+bool FileJournal::is_in_place() const {
   struct stat own {};
   struct stat named {};
   return ::fstat(fd.get(), &own) == 0 && ::stat(path.c_str(), &named) == 0 &&
@@ -269,20 +273,49 @@ bool Journal::Impl::is_in_place() const {
 }
 
 // An Error: the file is as it was.
-Result<void> Journal::Impl::replace(const std::string& bytes) {
+Result<void> FileJournal::replace(const std::string& bytes) {
   if (auto prepared = prepare_file(); !prepared) return prepared;
   if (auto written = write_file_durably(path, bytes); !written && is_in_place()) {
-    rewritten_bytes = size_bytes.load();
+    rewritten_bytes = file_bytes.load();
     return written;
   }
   fd.reset();
   is_torn = false;
-  size_bytes = bytes.size();
+  file_bytes = bytes.size();
   rewritten_bytes = bytes.size();
   return {};
 }
 
-Journal::Journal(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+FileJournal::~FileJournal() {
+  {
+    std::lock_guard lock(mutex);
+    stopping = true;
+  }
+  wake.notify_one();
+  if (thread.joinable()) thread.join();
+}
+
+void FileJournal::append(const journal::Record& record, bool durable, Written written) {
+  Item item;
+  append_frame(&item.bytes, record);
+  item.durable = durable;
+  item.written = std::move(written);
+  put(std::move(item));
+}
+
+void FileJournal::rewrite(std::function<std::vector<journal::Record>()> make) {
+  Item item;
+  item.replacement = std::move(make);
+  is_rewrite_queued = true;
+  put(std::move(item));
+}
+
+bool FileJournal::is_bloated() const {
+  if (is_rewrite_queued) return false;
+  return file_bytes > std::max<std::uint64_t>(kCompactBytes, 2 * rewritten_bytes);
+}
+
+}  // namespace
 
 Result<std::unique_ptr<Journal>> Journal::open(const Path& path, Post post, const Keep& keep,
                                                OnStall on_stall) {
@@ -300,52 +333,17 @@ Result<std::unique_ptr<Journal>> Journal::open(const Path& path, Post post, cons
                                         ". To start without it, move the file away: runs that were "
                                         "under way on this node then end as lost");
   }
-  auto impl = std::make_unique<Impl>();
-  impl->path = path;
-  impl->post = std::move(post);
-  impl->on_stall = std::move(on_stall);
+  auto journal = std::make_unique<FileJournal>();
+  journal->path = path;
+  journal->post = std::move(post);
+  journal->on_stall = std::move(on_stall);
   const std::string kept = frames(keep(*records));
   if (auto written = write_file_durably(path, kept); !written) return fail(written.error());
-  impl->size_bytes = kept.size();
-  impl->rewritten_bytes = kept.size();
-  if (auto prepared = impl->prepare_file(); !prepared) return fail(prepared.error());
-  Impl* raw = impl.get();
-  std::unique_ptr<Journal> journal(new Journal(std::move(impl)));
-  raw->thread = std::thread([raw] { raw->run(); });
+  journal->file_bytes = kept.size();
+  journal->rewritten_bytes = kept.size();
+  if (auto prepared = journal->prepare_file(); !prepared) return fail(prepared.error());
+  journal->thread = std::thread([raw = journal.get()] { raw->run(); });
   return journal;
-}
-
-Journal::~Journal() {
-  {
-    std::lock_guard lock(impl_->mutex);
-    impl_->stopping = true;
-  }
-  impl_->wake.notify_one();
-  impl_->thread.join();
-}
-
-void Journal::append(const journal::Record& record, bool durable, Written written) {
-  Item item;
-  append_frame(&item.bytes, record);
-  item.durable = durable;
-  item.written = std::move(written);
-  impl_->put(std::move(item));
-}
-
-void Journal::rewrite(std::function<std::vector<journal::Record>()> make) {
-  Item item;
-  item.replacement = std::move(make);
-  impl_->is_rewrite_queued = true;
-  impl_->put(std::move(item));
-}
-
-bool Journal::is_bloated() const {
-  if (impl_->is_rewrite_queued) return false;
-  return impl_->size_bytes > std::max<std::uint64_t>(kCompactBytes, 2 * impl_->rewritten_bytes);
-}
-
-std::uint64_t Journal::size_bytes() const {
-  return impl_->size_bytes;
 }
 
 }  // namespace dkron::node

@@ -47,23 +47,18 @@ class Journal {
   using OnStall = std::function<void(bool)>;
   static Result<std::unique_ptr<Journal>> open(const Path& path, Post post, const Keep& keep,
                                                OnStall on_stall = nullptr);
-  ~Journal();  // Writes what is queued; stalled, it tries once more.
+  virtual ~Journal() = default;  // Writes what is queued; stalled, it tries once more.
 
   // `durable`: `written` is called after an fdatasync. `written` may be null.
-  void append(const journal::Record& record, bool durable, Written written);
+  virtual void append(const journal::Record& record, bool durable, Written written) = 0;
   // Replaces the file's content; ordered among the appends. `make` runs on the journal's thread, so
   // that the owner does not spend its time on it; it must hold all that it needs.
-  void rewrite(std::function<std::vector<journal::Record>()> make);
+  virtual void rewrite(std::function<std::vector<journal::Record>()> make) = 0;
   // Time for a rewrite: larger than kCompactBytes and twice what the last rewrite left (or, when it
   // failed, what it found).
-  bool is_bloated() const;  // Thread-safe.
+  virtual bool is_bloated() const = 0;  // Thread-safe.
 
-  std::uint64_t size_bytes() const;  // Thread-safe.
-
- private:
-  struct Impl;
-  explicit Journal(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
+  virtual std::uint64_t size_bytes() const = 0;  // Thread-safe.
 };
 
 // For tests and the journal itself.

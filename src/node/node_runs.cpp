@@ -9,39 +9,21 @@
 #include "node/records.h"
 
 namespace dkron::node {
-namespace {
-
-// Zero, which matches nothing, where it cannot be read.
-std::uint64_t read_boot_checksum() {
-  const auto id = read_file("/proc/sys/kernel/random/boot_id", 4096);
-  return id && !id->empty() ? checksum64(*id) : 0;
-}
-
-constexpr std::string_view kKeptDirectory = "outputs";
-constexpr std::string_view kSpareDirectory = "spare";
-
-std::string file_name(const RunKey& key) {
-  return std::to_string(key.uid) + "-" + std::to_string(key.group) + "-" +
-         std::to_string(key.attempt);
-}
-
-}  // namespace
 
 NodeRuns::NodeRuns(Environment environment, Callbacks callbacks)
-    : env_(std::move(environment)), callbacks_(std::move(callbacks)), boot_(read_boot_checksum()) {}
+    : env_(std::move(environment)), callbacks_(std::move(callbacks)), boot_(env_.disk->boot()) {}
 NodeRuns::~NodeRuns() {
   *self_ = nullptr;
 }
 
 Result<std::unique_ptr<NodeRuns>> NodeRuns::open(Environment environment, Callbacks callbacks) {
   std::unique_ptr<NodeRuns> runs(new NodeRuns(std::move(environment), std::move(callbacks)));
-  const Path& directory = runs->env_.directory;
-  if (auto made = make_directories(directory / "spool"); !made) return fail(made.error());
   std::vector<journal::Record> kept;
-  auto journal = Journal::open(
-      directory / "journal", runs->env_.loop.poster(),
-      [&kept, id = &runs->journal_id_](const std::vector<journal::Record>& records) {
-        *id = id_of(records);
+  auto journal = runs->env_.disk->open_journal(
+      runs->env_.loop.poster(),
+      [&kept, id = &runs->journal_id_,
+       &random = runs->env_.random](const std::vector<journal::Record>& records) {
+        *id = id_of(records, random);
         kept = keep_open(records);
         kept.insert(kept.begin(), header_record(*id));
         return kept;
@@ -51,9 +33,6 @@ Result<std::unique_ptr<NodeRuns>> NodeRuns::open(Environment environment, Callba
       });
   if (!journal) return fail(journal.error());
   runs->journal_ = std::move(*journal);
-  runs->spool_ = std::make_unique<SpoolKeeper>(
-      KeptOutputs(directory / kKeptDirectory, runs->env_.kept_outputs),
-      directory / kSpareDirectory);
   runs->announce_timer_ = runs->env_.loop.make_timer();
   runs->collect_timer_ = runs->env_.loop.make_timer();
   runs->take_up(kept);
@@ -63,14 +42,6 @@ Result<std::unique_ptr<NodeRuns>> NodeRuns::open(Environment environment, Callba
 void NodeRuns::resume() {
   resumed_ = true;
   redeliver();
-}
-
-Path NodeRuns::spool_path(const RunKey& key) const {
-  return env_.directory / "spool" / file_name(key);
-}
-
-Path NodeRuns::kept_path(const RunKey& key) const {
-  return env_.directory / kKeptDirectory / file_name(key);
 }
 
 NodeRuns::Known NodeRuns::start(RunOrder order) {
@@ -173,7 +144,7 @@ void NodeRuns::launch(const RunKey& key) {
   executor::Events events;
   events.started = [this, key](std::optional<process::ProcessId> id) { on_began(key, id); };
   events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
-  run.spare = spool_->take_spare();
+  run.spare = env_.disk->take_spare();
   run.handle = executor->second->start(context_of(run), std::move(events));
   if (to_announce_.empty()) {
     announce_timer_->start(kAnnounceAfter, [this] { announce_long_runs(); });
@@ -275,22 +246,19 @@ void NodeRuns::collect_next() {
 bool NodeRuns::post_collection(const RunKey& key, const Run& run) {
   const bool may_wait = env_.clock.steady() - run.ended_at < kOutputGrace;
   return env_.workers.try_post([self = self_, key, may_wait, execution = describe(key, run),
-                                path = spool_path(key), result = run.result,
+                                disk = env_.disk, result = run.result,
                                 post = env_.loop.poster()]() mutable {
-    const bool is_closed = !process::has_writer(path);
-    if (!is_closed && may_wait) {
+    auto collected = disk->collect(key, std::move(result), may_wait);
+    if (!collected) {
       post([self, key] {
         if (*self != nullptr) (*self)->await_output(key);
       });
       return;
     }
-    if (process::has_gap(path)) add_note(&result.trailer, kOutputGapText);
-    if (!is_closed) add_note(&result.trailer, kOutputHeldText);
-    CollectedOutput output = collect_output(path, result);
-    execution.output = std::move(output.text);
-    execution.output_bytes = output.total_bytes;
-    execution.output_truncated = output.truncated;
-    post([self, key, is_closed, execution = std::move(execution)]() mutable {
+    execution.output = std::move(collected->output.text);
+    execution.output_bytes = collected->output.total_bytes;
+    execution.output_truncated = collected->output.truncated;
+    post([self, key, is_closed = collected->is_closed, execution = std::move(execution)]() mutable {
       if (*self != nullptr) (*self)->on_collected(key, std::move(execution), is_closed);
     });
   });
@@ -325,11 +293,9 @@ void NodeRuns::acknowledge(const RunKey& key) {
   const auto found = runs_.find(key);
   if (found == runs_.end() || found->second.phase != Phase::Finished) return;
   if (found->second.delivered) --collecting_;
-  SpoolKeeper::Output output{spool_path(key), std::move(found->second.spare),
-                             found->second.is_closed};
-  if (found->second.is_cut) output.note = note_of(found->second.result);
-  if (found->second.is_taken_up) spool_->remove({process::exit_path(output.file)});
-  const Run& run = found->second;
+  Run& run = found->second;
+  Disk::Remains remains{std::move(run.spare), run.is_closed, run.is_taken_up};
+  if (run.is_cut) remains.note = note_of(run.result);
   EndedRun ended{checksum64(run.order.job_name),
                  run.order.scheduled_at,
                  run.started_at,
@@ -342,7 +308,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
   remember_end(key, std::move(ended));
-  spool_->remove(std::move(output));
+  env_.disk->remove(key, std::move(remains));
   compact_journal();
   collect_next();
 }

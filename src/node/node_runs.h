@@ -32,17 +32,14 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/random.h"
+#include "base/task_loop.h"
 #include "executor/executor.h"
 #include "model/execution.h"
 #include "model/known_run.h"
-#include "net/loop.h"
-#include "net/worker_pool.h"
-#include "node/journal.h"
-#include "node/spool_keeper.h"
+#include "node/disk.h"
 
 namespace dkron::node {
-
-using model::RunKey;
 
 struct RunOrder {
   RunKey key;
@@ -88,15 +85,6 @@ inline constexpr std::string_view kBarredText = "canceled before it began";
 inline constexpr std::string_view kJournalLost =
     "the node lost its run journal since this run was launched, and with it what became of it";
 
-// The last line of an output of which a part is missing.
-inline constexpr std::string_view kOutputGapText =
-    "node: a part of this output is missing, because the disk was full when it was written";
-
-// The last line of an output that was still open kOutputGrace behind the end of its run.
-inline constexpr std::string_view kOutputHeldText =
-    "node: 5s after its end a process that this run left behind still holds the output open; what "
-    "it writes from now on is not recorded";
-
 class NodeRuns {
  public:
   // Ended runs that are remembered, so that a late order of one of them is not executed again.
@@ -127,13 +115,13 @@ class NodeRuns {
     std::function<void(bool)> on_stall;
   };
   struct Environment {
-    net::Loop& loop;
-    net::WorkerPool& workers;
+    TaskLoop& loop;
+    Workers& workers;
     const Clock& clock;
+    Random& random;
     std::string node_name;
-    Path directory;  // <data-dir>/runs
+    std::shared_ptr<Disk> disk;
     std::map<std::string, executor::Executor*> executors;
-    KeptOutputs::Limits kept_outputs{};
     // The leader ends a run that is over its max_run_time. One that no leader can end, since its
     // job was deleted or the node is cut off, the node ends itself so much later.
     Duration limit_grace = seconds(5);
@@ -186,9 +174,9 @@ class NodeRuns {
   // Nothing when it is not under way.
   std::optional<model::Execution> find_running(const RunKey& key) const;
   // The tail of the output so far; blocking, for worker threads: read_tail(spool_path(key)).
-  Path spool_path(const RunKey& key) const;
+  Path spool_path(const RunKey& key) const { return env_.disk->spool_path(key); }
   // What an ended run has written, for some time, when it is more than was recorded.
-  Path kept_path(const RunKey& key) const;
+  Path kept_path(const RunKey& key) const { return env_.disk->kept_path(key); }
   bool is_known(const RunKey& key) const { return runs_.count(key) != 0; }
 
  private:
@@ -204,10 +192,10 @@ class NodeRuns {
     bool file_tells_start = false;
     std::unique_ptr<executor::Run> handle;
     Duration ended_at{0};  // By the steady clock; when taken up: this start.
-    std::unique_ptr<net::Timer> output_timer;
-    std::unique_ptr<net::Timer> limit_timer;  // Null: no limit.
-    bool is_closed = false;                   // Nobody writes to its spool file any more.
-    Path spare;                               // That its spool file may be made of.
+    std::unique_ptr<Timer> output_timer;
+    std::unique_ptr<Timer> limit_timer;  // Null: no limit.
+    bool is_closed = false;              // Nobody writes to its spool file any more.
+    Path spare;                          // That its spool file may be made of.
     process::ProcessId process;
     executor::RunResult result;
     bool is_taken_up = false;  // It may have left a file with its exit behind.
@@ -257,9 +245,8 @@ class NodeRuns {
   // Callbacks that are under way when this object ends find it gone.
   std::shared_ptr<NodeRuns*> self_ = std::make_shared<NodeRuns*>(this);
   std::unique_ptr<Journal> journal_;
-  std::unique_ptr<SpoolKeeper> spool_;
-  std::unique_ptr<net::Timer> announce_timer_;
-  std::unique_ptr<net::Timer> collect_timer_;
+  std::unique_ptr<Timer> announce_timer_;
+  std::unique_ptr<Timer> collect_timer_;
   std::map<RunKey, Run> runs_;
   std::deque<RunKey> to_collect_;
   std::size_t collecting_ = 0;
@@ -278,23 +265,5 @@ class NodeRuns {
   std::deque<RunKey> ended_order_;
   bool resumed_ = false;
 };
-
-// The stored output: error line, the last bytes of the spool file, trailer; at most
-// executor::kOutputLimitBytes, of which the error line is never cut.
-struct CollectedOutput {
-  std::string text;
-  std::uint64_t total_bytes = 0;
-  bool truncated = false;
-};
-// Of a run of which nobody knows how it ended.
-executor::RunResult lost_result(std::string_view text);
-void add_note(std::string* trailer, std::string_view note);
-// What an output says of its run's end, beside what the run has written.
-std::string note_of(const executor::RunResult& result);
-// The last `limit_bytes` of the file, empty when there is none; `*total_bytes` is its length.
-std::string read_tail(const Path& path, std::size_t limit_bytes, std::uint64_t* total_bytes);
-// What stands from `*offset` on, which grows when the spool keeper took the head away.
-std::string read_part(const Path& path, std::size_t limit_bytes, std::uint64_t* offset);
-CollectedOutput collect_output(const Path& spool, const executor::RunResult& result);
 
 }  // namespace dkron::node

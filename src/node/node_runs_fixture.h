@@ -19,6 +19,7 @@
 
 #include "base/checksum.h"
 #include "executor/builtin.h"
+#include "net/worker_pool.h"
 #include "node/node_runs.h"
 #include "node/test_support.h"
 #include "process/test_support.h"
@@ -54,9 +55,9 @@ class Node {
       stalls.push_back(stalled);
       loop.stop();
     };
-    auto opened = NodeRuns::open(
-        {loop, workers_, system_clock(), "node1", directory, executors_, {}, limit_grace},
-        std::move(callbacks));
+    auto opened = NodeRuns::open({loop, workers_, system_clock(), system_random(), "node1",
+                                  open_disk(directory, {}).value(), executors_, limit_grace},
+                                 std::move(callbacks));
     EXPECT_TRUE(opened) << opened.error().message;
     runs = std::move(*opened);
   }

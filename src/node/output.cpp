@@ -1,8 +1,10 @@
+#include "node/output.h"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "node/node_runs.h"
+#include <algorithm>
 
 namespace dkron::node {
 namespace {

@@ -40,11 +40,11 @@ journal::Record header_record(std::uint64_t id) {
   return record;
 }
 
-std::uint64_t id_of(const std::vector<journal::Record>& records) {
+std::uint64_t id_of(const std::vector<journal::Record>& records, Random& random) {
   for (const journal::Record& record : records) {
     if (record.has_header() && record.header().id() != 0) return record.header().id();
   }
-  return std::max<std::uint64_t>(system_random().next(), 1);
+  return std::max<std::uint64_t>(random.next(), 1);
 }
 
 journal::Record starting_record(const RunOrder& order, const executor::Config& config,

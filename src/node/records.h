@@ -12,7 +12,7 @@ namespace dkron::node {
 // The run that a record is about; the zero key for the header.
 RunKey key_of(const journal::Record& record);
 // The journal's id that the records tell, or a new one.
-std::uint64_t id_of(const std::vector<journal::Record>& records);
+std::uint64_t id_of(const std::vector<journal::Record>& records, Random& random);
 
 journal::Record header_record(std::uint64_t id);
 // `boot` is the checksum of the kernel's boot id, here and below; 0 when it is not known.

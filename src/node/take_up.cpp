@@ -32,15 +32,9 @@ std::vector<journal::Record> NodeRuns::keep_open(const std::vector<journal::Reco
 void NodeRuns::take_up(const std::vector<journal::Record>& records) {
   for (const journal::Record& record : records) take_up(record);
   settle_taken_up();
-  std::set<std::string> known;
-  for (const auto& [key, run] : runs_) {
-    known.insert(spool_path(key).filename().string());
-    if (run.is_taken_up) known.insert(process::exit_path(spool_path(key)).filename().string());
-  }
-  std::error_code error;
-  for (const auto& file : std::filesystem::directory_iterator(env_.directory / "spool", error)) {
-    if (known.count(file.path().filename().string()) == 0) spool_->remove({file.path()});
-  }
+  std::set<RunKey> known;
+  for (const auto& [key, run] : runs_) known.insert(key);
+  env_.disk->remove_all_but(known);
 }
 
 void NodeRuns::take_up(const journal::Record& record) {
@@ -102,15 +96,14 @@ void NodeRuns::settle_taken_up() {
 void NodeRuns::settle_uncertain_starts() {
   for (auto entry = runs_.begin(); entry != runs_.end();) {
     auto& [key, run] = *entry;
-    std::error_code error;
-    const bool never_began = run.phase == Phase::Starting && run.file_tells_start &&
-                             !std::filesystem::exists(spool_path(key), error) && !error;
+    const bool never_began =
+        run.phase == Phase::Starting && run.file_tells_start && !env_.disk->may_have_output(key);
     if (never_began) {
       entry = runs_.erase(entry);
       continue;
     }
     if (run.phase == Phase::Starting) {
-      if (const auto process = process::read_process(spool_path(key))) {
+      if (const auto process = env_.disk->find_process(key)) {
         run.phase = Phase::Running;
         run.process = *process;
         journal_->append(process_record(key, run.process, boot_, run.started_at), false, nullptr);
@@ -121,13 +114,13 @@ void NodeRuns::settle_uncertain_starts() {
 }
 
 void NodeRuns::settle_taken_up(const RunKey& key, Run& run) {
+  run.is_taken_up = true;
   if (run.phase == Phase::Collecting) {
     run.ended_at = env_.clock.steady();
     to_collect_.push_back(key);
     return;
   }
   run.phase = Phase::Running;
-  run.is_taken_up = true;
   const auto executor = env_.executors.find(run.order.executor);
   if (executor != env_.executors.end()) {
     executor::Events events;
