@@ -52,6 +52,7 @@ model::Job Client::any_job(std::size_t number) {
   job.displayname = "write-" + std::to_string(writes_.size());
   job.owner = job.displayname;
   job.schedule = any_schedule();
+  job.executor = "shell";
   job.retries = static_cast<std::uint32_t>(random_.below(4));
   static const char* const kPolicies[] = {"allow", "allow", "forbid", "forbid", "queue", "replace"};
   job.concurrency = kPolicies[random_.below(std::size(kPolicies))];

@@ -1,44 +1,29 @@
-// Fleet: the nodes that execute runs, with the contract of node/node_runs.h.
+// Fleet: the agents. Each is the program's OwnRuns and NodeRuns on a SimMachine.
 //
-// A node starts each run (job, group, attempt) at most once, however often it is ordered, and keeps
-// its result until that is committed; it tries to deliver it to whoever leads, as far as the
-// network lets it. Orders and results survive a crash of the node (its journal), processes do not:
-// those runs end as lost. Servers come and go without the nodes noticing.
+// Agents take orders over streams (sim_run_client.h) and deliver results to whoever leads, as far
+// as the network lets them. Their programs die, their machines lose power, and sometimes their
+// disks. Servers come and go without the agents noticing.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
+#include <memory>
+#include <set>
 #include <string>
-#include <tuple>
-#include <utility>
 #include <vector>
 
-#include "raft/node.h"
-#include "rpc/client.h"
+#include "agent/own_runs.h"
+#include "sim_machine.h"
 #include "sim_network.h"
 
 namespace dkron::sim {
-
-using model::RunKey;
-
-struct Order {
-  RunKey key;
-  std::string node;
-  std::string job_name;
-  Instant scheduled_at;
-  std::uint64_t fence = 0;
-  // What the launcher started, and so must hold back when too much waits.
-  bool is_first_of_scheduled() const { return !scheduled_at.is_zero() && key.attempt == 1; }
-};
 
 // Where a node reports to: the server that holds office, or nobody.
 class Headquarters {
  public:
   virtual ~Headquarters() = default;
   virtual const std::string& name() const = 0;
-  virtual std::uint64_t life() const = 0;  // Tells the lives of servers apart.
   // Proposes the result; the callback says whether it needs no further delivery.
   virtual void report(std::uint64_t uid, model::Execution execution,
                       std::function<void(bool)> done) = 0;
@@ -46,87 +31,70 @@ class Headquarters {
 
 class Fleet {
  public:
-  static constexpr Duration kAgain = milliseconds(500);
-
   // `limit`: of scheduled runs that wait at the same time.
-  Fleet(SimTime& time, Random& random, const Clock& clock, const SimNetwork& network,
-        std::size_t nodes, std::size_t limit);
+  Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& faults,
+        const SimNetwork& network, std::size_t nodes, std::size_t limit);
+  ~Fleet();
 
-  std::function<void(const Order&)> on_process;
+  std::function<void(const std::string& node, const RunKey&, std::uint64_t fence)> on_process;
   // Null: that node reaches nobody who leads.
   std::function<Headquarters*(const std::string& node)> find_headquarters;
 
   std::vector<std::string> names() const;
-  using Stream = rpc::RunClient::RunHandlers;
-  // Both for a node that is up. `stream` takes the place of an earlier one of that run.
-  void order(const Order& order, Stream stream);
-  bool stop(const std::string& node, const RunKey& key);  // True: it never begins.
-  void crash(std::size_t node);
+  bool is_up(const std::string& node) const { return is_up(index_of(node)); }
+  // What it tells in its tags.
+  std::uint64_t journal_of(const std::string& node) const {
+    return nodes_[index_of(node)]->journal;
+  }
+  // Both for a node that is up.
+  void order(const std::string& node, rpc::RunRequest request,
+             std::shared_ptr<rpc::RunStream> stream);
+  Result<bool> stop(const rpc::StopOrder& order);
+
+  enum class Loss { Program, Power, Disk };  // Each with those before it.
+  void crash(std::size_t node, Loss loss);
   void start(std::size_t node);
   void start_all();
-  bool is_up(std::size_t node) const { return nodes_[node].up; }
-  bool is_up(const std::string& node) const { return is_up(index_of(node)); }
-  // Time between two process starts of a node.
-  void set_pace(std::size_t node, Duration pace) { nodes_[node].pace = pace; }
-  // A new leader is there.
-  void deliver();
+  bool is_up(std::size_t node) const { return nodes_[node]->program != nullptr; }
+  SimMachine& machine(std::size_t node) { return *nodes_[node]->machine; }
 
-  std::size_t waiting() const { return waiting_; }
+  std::size_t waiting() const;
   std::size_t size() const { return nodes_.size(); }
   std::uint64_t started() const { return started_; }
   std::uint64_t lost() const { return lost_; }
+  std::uint64_t crashes() const { return crashes_; }
   std::size_t most_waiting() const { return most_waiting_; }
-  // Nothing waits, runs, or has a result to deliver.
-  bool is_idle() const { return waiting_ == 0 && active_ == 0; }
+  // Nothing waits, runs, has a result to deliver, or has left a file behind.
+  bool is_idle() const;
 
  private:
-  enum class Phase { Barred, Waiting, Running, Finished, Acknowledged };
-  struct Run {
-    Order order;
-    Phase phase = Phase::Waiting;
-    Instant started_at;
-    Instant finished_at;
-    bool success = false;
-    bool lost = false;
-    std::uint64_t delivering_to = 0;  // Life of the server that proposes it now.
-    std::optional<Stream> stream;
-  };
+  struct Program;
   struct Node {
     std::string name;
-    bool up = true;
-    std::uint64_t boot = 1;
-    Duration pace{0};
-    bool is_starting = false;
-    std::map<RunKey, Run> runs;
-    std::vector<RunKey> queue;  // Waiting, in order; from `queue_at`.
-    std::size_t queue_at = 0;
-    std::vector<RunKey> open;  // Finished, not acknowledged.
+    std::shared_ptr<SimMachine> machine;
+    std::unique_ptr<Program> program;  // Null: down.
+    std::uint64_t journal = 0;
+    // Of each run that was ever ordered here: the boot of the machine, 0 when it was meant for an
+    // earlier disk.
+    std::map<RunKey, std::uint64_t> ordered_in;
+    // What the launcher started and so must hold back when too much waits, and has no process yet.
+    std::set<RunKey> scheduled_waiting;
   };
   std::size_t index_of(const std::string& node) const;
-  void count_waiting(const Order& order);
-  void leave_queue(const Order& order);
-  static void end_stream(Run& run, const Result<void>& end);
-  void start_next(std::size_t node);
-  void launch(std::size_t node, Run& run);
-  void finish(std::size_t node, const RunKey& key, bool success, bool lost);
-  void deliver(std::size_t node);
-  void deliver(std::size_t node, Run& run, Headquarters& headquarters);
-  Duration any_run_time();
-  void tick();
-  static model::Execution describe(const Node& node, const Run& run);
+  void check_waiting();
+  void deliver(Node& node, rpc::RunResult result, rpc::ServerService::OnResult done);
 
   SimTime& time_;
   Random& random_;
   const Clock& clock_;
+  const Faults& faults_;
   const SimNetwork& network_;
-  std::vector<Node> nodes_;
+  std::vector<std::unique_ptr<Node>> nodes_;
   const std::size_t limit_;
-  std::size_t waiting_ = 0;
-  std::size_t scheduled_waiting_ = 0;
   std::size_t most_waiting_ = 0;
-  std::size_t active_ = 0;
   std::uint64_t started_ = 0;
   std::uint64_t lost_ = 0;
+  std::uint64_t crashes_ = 0;
 };
 
 }  // namespace dkron::sim

@@ -13,8 +13,8 @@ SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
       leader_(leader),
       peers_(clock, "global"),
       client_(world_,
-              [this](const Order& order) {
-                under_way_.erase({order.node, order.key});
+              [this](const std::string& node, const RunKey& key) {
+                under_way_.erase({node, key});
               }),
       remote_({loop, clock, peers_, client_, [] { return raft::Identity(); }, kLostAfter,
                [](std::uint64_t, const model::Execution&) {},
@@ -36,14 +36,16 @@ void SimNodes::watch(const std::string& node) {
 }
 
 void SimNodes::believe(const std::string& node, bool alive) {
-  if (alive == is_alive(node)) return;
+  // Only a node that is heard of tells of a new journal.
+  const std::uint64_t journal = alive ? world_.fleet.journal_of(node) : journal_of(node);
+  if (alive == is_alive(node) && journal == journal_of(node)) return;
   gossip::Member member;
   member.name = node;
   member.status = alive ? gossip::MemberStatus::Alive : gossip::MemberStatus::Failed;
   member.meta = gossip::encode_tags({{"role", "dkron"},
                                      {"region", "global"},
                                      {"rpc_addr", node},
-                                     {std::string(agent::kLedgerTag), "1"}});
+                                     {std::string(agent::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);
   remote_.on_peer_change(node);
 }
@@ -53,10 +55,15 @@ std::vector<state::RunTarget> SimNodes::select(const std::optional<model::String
   if (on == "none") return {};
   std::vector<state::RunTarget> alive;
   for (const auto& [name, peer] : peers_.all()) {
-    if (peer.is_alive()) alive.push_back({name});
+    if (peer.is_alive()) alive.push_back({name, peer.journal});
   }
   if (on == "all" || alive.empty()) return alive;
   return {alive[world_.random.below(alive.size())]};
+}
+
+std::uint64_t SimNodes::journal_of(const std::string& node) const {
+  const agent::Peer* peer = peers_.find(node);
+  return peer == nullptr ? 0 : peer->journal;
 }
 
 void SimNodes::dispatch(const state::AttemptOpened& attempt) {

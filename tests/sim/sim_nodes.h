@@ -39,7 +39,7 @@ class SimNodes final : public runner::Nodes {
 
   // The tag `on` says where a job runs: `all`, `none`; without it on one node.
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override;
-  std::uint64_t journal_of(const std::string&) const override { return 0; }
+  std::uint64_t journal_of(const std::string& node) const override;
   bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
   void dispatch(const state::AttemptOpened& attempt) override;
   void cancel(const state::CancelOrdered& order) override;

@@ -16,23 +16,33 @@ tl::unexpected<Error> broken() {
 }
 
 // The node's end of a stream.
-Fleet::Stream open_stream(const std::shared_ptr<const SimRunClient::Surroundings>& world,
-                          const std::string& node, const std::weak_ptr<Handlers>& listener) {
-  const auto is_open = std::make_shared<bool>(true);
-  const auto end = [world, is_open, listener](const Result<void>& result) {
-    if (!std::exchange(*is_open, false)) return;
-    world->post([listener, result] {
-      if (const auto handlers = listener.lock()) handlers->on_end(result);
-    });
-  };
-  const auto tell = [world, is_open, listener, node, end](const model::Execution& execution) {
-    if (!*is_open || !world->reaches(node)) return end(broken());
-    world->post([listener, execution] {
+class SimStream final : public rpc::RunStream {
+ public:
+  SimStream(std::shared_ptr<const SimRunClient::Surroundings> world, std::string node,
+            std::weak_ptr<Handlers> listener)
+      : world_(std::move(world)), node_(std::move(node)), listener_(std::move(listener)) {}
+  ~SimStream() override { finish(broken()); }
+
+  void send(const model::Execution& execution) override {
+    if (has_ended_ || !world_->reaches(node_)) return finish(broken());
+    world_->post([listener = listener_, execution] {
       if (const auto handlers = listener.lock()) handlers->on_message(execution);
     });
-  };
-  return {tell, end};
-}
+  }
+  void finish(const Result<void>& status) override {
+    if (std::exchange(has_ended_, true)) return;
+    world_->post([listener = listener_, status] {
+      if (const auto handlers = listener.lock()) handlers->on_end(status);
+    });
+  }
+  bool is_open() const override { return !has_ended_ && !listener_.expired(); }
+
+ private:
+  const std::shared_ptr<const SimRunClient::Surroundings> world_;
+  const std::string node_;
+  const std::weak_ptr<Handlers> listener_;
+  bool has_ended_ = false;
+};
 
 }  // namespace
 
@@ -40,26 +50,22 @@ std::unique_ptr<rpc::RemoteRun> SimRunClient::run(const std::string& node, rpc::
                                                   RunHandlers handlers) {
   auto listener = std::make_unique<Listener>();
   listener->handlers = std::make_shared<Handlers>(std::move(handlers));
-  const rpc::Launch& launch = *request.launch;
-  const Order order{{launch.uid, request.execution.group, request.execution.attempt},
-                    node,
-                    request.job.name,
-                    launch.scheduled_at,
-                    launch.fence};
-  send([this, world = world_, order, stream = open_stream(world_, node, listener->handlers)] {
-    if (happens(world->random, kBreakPermille)) return stream.on_end(broken());
-    if (!world->reaches(order.node)) return stream.on_end(fail(ErrorCode::Unavailable, "refused"));
-    world->fleet.order(order, stream);
-    world->post([this, order] { on_arrival_(order); });
-    if (happens(world->random, kBreakPermille)) stream.on_end(broken());
+  const RunKey key{request.launch->uid, request.execution.group, request.execution.attempt};
+  send([this, world = world_, node, key, request = std::move(request),
+        stream = std::make_shared<SimStream>(world_, node, listener->handlers)] {
+    if (happens(world->random, kBreakPermille)) return stream->finish(broken());
+    if (!world->reaches(node)) return stream->finish(fail(ErrorCode::Unavailable, "refused"));
+    world->fleet.order(node, request, stream);
+    world->post([this, node, key] { on_arrival_(node, key); });
+    if (happens(world->random, kBreakPermille)) stream->finish(broken());
   });
   return listener;
 }
 
 void SimRunClient::stop_run(const std::string& node, rpc::StopOrder order, OnStopped done) {
-  send([world = world_, node, run = order.run, done = std::move(done)] {
+  send([world = world_, node, order = std::move(order), done = std::move(done)] {
     Result<bool> answer = fail(ErrorCode::Unavailable, "refused");
-    if (world->reaches(node)) answer = world->fleet.stop(node, run);
+    if (world->reaches(node)) answer = world->fleet.stop(order);
     if (happens(world->random, kBreakPermille)) answer = broken();
     world->post([done, answer] { done(answer); });
   });

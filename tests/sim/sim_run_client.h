@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "fleet.h"
+#include "rpc/client.h"
 
 namespace dkron::sim {
 
@@ -29,7 +30,8 @@ class SimRunClient final : public rpc::RunClient {
       return fleet.is_up(node) && network.is_open_both(server, node);
     }
   };
-  using OnArrival = std::function<void(const Order&)>;  // On the server's loop.
+  using OnArrival =
+      std::function<void(const std::string& node, const RunKey&)>;  // On the server's loop.
   SimRunClient(Surroundings world, OnArrival on_arrival)
       : world_(std::make_shared<Surroundings>(std::move(world))),
         on_arrival_(std::move(on_arrival)) {}

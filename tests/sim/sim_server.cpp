@@ -43,9 +43,8 @@ SimServer::SimServer(Environment environment)
   raft_->start();
   launcher_ = std::make_unique<runner::Launcher>(services(), groups_);
   runner_ = std::make_unique<runner::Runner>(services(), groups_);
-  office_ = std::make_unique<agent::Office>(
-      agent::Office::Services{*raft_, services(), *launcher_, *runner_,
-                              [this] { env_.fleet.deliver(); }, [this] { nodes_->stop(); }});
+  office_ = std::make_unique<agent::Office>(agent::Office::Services{
+      *raft_, services(), *launcher_, *runner_, [] {}, [this] { nodes_->stop(); }});
   load_index();
   control_ = std::make_unique<agent::LeaderControl>(
       agent::LeaderControl::Services{services(),

@@ -55,7 +55,7 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   const runner::Launcher& launcher() const { return *launcher_; }
 
   const std::string& name() const override { return env_.name; }
-  std::uint64_t life() const override { return env_.life; }
+  std::uint64_t life() const { return env_.life; }  // Tells the lives of servers apart.
   void report(std::uint64_t uid, model::Execution execution,
               std::function<void(bool)> done) override;
 

@@ -14,12 +14,12 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled)
       witness_(time_),
       node_clock_(time_),
       // A former leader's launches may come on top of a new one's.
-      fleet_(time_, random_, node_clock_, network_, scenario_.nodes,
+      fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
              scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
       client_(random_, node_clock_, scenario_.jobs) {
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
-  fleet_.on_process = [this](const Order& order) {
-    witness_.on_used({order.key.uid, order.key.group, order.node, order.key.attempt, order.fence});
+  fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {
+    witness_.on_used({key.uid, key.group, node, key.attempt, fence});
   };
   for (std::size_t i = 0; i < scenario_.servers; ++i) {
     auto seat = std::make_unique<Seat>("server" + std::to_string(i + 1), time_, random_);
@@ -152,6 +152,7 @@ void Simulation::summarise() {
   summary_.runs = fleet_.started();
   summary_.moves = witness_.moves();
   summary_.lost = fleet_.lost();
+  summary_.agent_crashes = fleet_.crashes();
   summary_.most_waiting = fleet_.most_waiting();
   summary_.requests = client_.requests();
   for (const auto& seat : seats_) {

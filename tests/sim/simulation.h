@@ -66,6 +66,7 @@ class Simulation {
   void trouble_disk(Seat& seat);
   void trouble_clocks(Seat& seat);
   void trouble_nodes(std::size_t node);
+  void crash_node(std::size_t node);
   void crash_for_a_while(Seat& seat);
   void stop_for_a_while(Seat& seat);
   void partition(Seat& seat);

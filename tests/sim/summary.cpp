@@ -17,6 +17,7 @@ Summary& Summary::operator+=(const Summary& o) {
   most_waiting = std::max(most_waiting, o.most_waiting);
   requests += o.requests;
   crashes += o.crashes;
+  agent_crashes += o.agent_crashes;
   terms += o.terms;
   partitions += o.partitions;
   installed_snapshots += o.installed_snapshots;
@@ -40,7 +41,8 @@ std::string describe(const Summary& s) {
   add(s.lost, "lost");
   add(s.most_waiting, "waiting at most");
   add(s.requests, "requests");
-  add(s.crashes, "crashes");
+  add(s.crashes, "crashes of servers");
+  add(s.agent_crashes, "of agents");
   add(s.terms, "terms");
   add(s.partitions, "partitions");
   add(s.installed_snapshots, "snapshots installed");

@@ -21,6 +21,7 @@ struct Summary {
   std::uint64_t most_waiting = 0;
   std::uint64_t requests = 0;
   std::uint64_t crashes = 0;
+  std::uint64_t agent_crashes = 0;
   std::uint64_t terms = 0;  // With a leader.
   std::uint64_t partitions = 0;
   std::uint64_t installed_snapshots = 0;

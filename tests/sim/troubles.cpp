@@ -159,16 +159,29 @@ void Simulation::step_clocks(Duration by) {
 void Simulation::trouble_nodes(std::size_t node) {
   if (scenario_.node_crashes) faults_.suspicion_permille = random_.below(2) * 400;
   if (scenario_.slow_nodes) {
-    fleet_.set_pace(node, random_.below(3) == 0
-                              ? any_duration(random_, milliseconds(100), seconds(4))
-                              : microseconds(200));
+    const auto any = [this](Duration usual) {
+      return random_.below(3) == 0 ? any_duration(random_, milliseconds(100), seconds(4)) : usual;
+    };
+    const Duration pace = any(SimMachine::kUsualPace);
+    fleet_.machine(node).set_speed(pace, any(SimMachine::kUsualLatency));
   }
-  if (scenario_.node_crashes && random_.below(6) == 0 && fleet_.is_up(node)) {
-    fleet_.crash(node);
-    time_.after(any_duration(random_, milliseconds(50), seconds(40)), [this, node] {
-      if (!fleet_.is_up(node)) fleet_.start(node);
-    });
-  }
+  if (!scenario_.node_crashes) return;
+  const std::uint64_t when = random_.below(6);
+  if (when == 0) crash_node(node);
+  if (when >= 4) fleet_.machine(node).at_a_step([this, node] { crash_node(node); });
+}
+
+void Simulation::crash_node(std::size_t node) {
+  if (!is_troubled_ || !fleet_.is_up(node)) return;
+  using Loss = Fleet::Loss;
+  const std::uint64_t kind = random_.below(10);
+  fleet_.crash(node, kind < 5 ? Loss::Program : kind < 9 ? Loss::Power : Loss::Disk);
+  const Duration longest = seconds(random_.below(2) == 0 ? 1 : 40);
+  time_.after(any_duration(random_, milliseconds(50), longest), [this, node] {
+    if (!fleet_.is_up(node)) fleet_.start(node);
+  });
+  // Once more, while it takes up what it finds.
+  if (random_.below(4) == 0) fleet_.machine(node).at_a_step([this, node] { crash_node(node); });
 }
 
 void Simulation::end_troubles() {
@@ -177,7 +190,8 @@ void Simulation::end_troubles() {
   network_.heal();
   network_.set_weather(Weather{});
   fleet_.start_all();
-  for (std::size_t i = 0; i < fleet_.size(); ++i) fleet_.set_pace(i, microseconds(200));
+  for (std::size_t i = 0; i < fleet_.size(); ++i)
+    fleet_.machine(i).set_speed(SimMachine::kUsualPace, SimMachine::kUsualLatency);
   for (const auto& seat : seats_) {
     seat->disk.set_latency(milliseconds(3));
     seat->disk.set_full(false, false);
