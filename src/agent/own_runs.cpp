@@ -127,6 +127,7 @@ bool OwnRuns::stop(const node::RunKey& key, const std::string& why) {
 
 Result<bool> OwnRuns::stop(const rpc::StopOrder& order) {
   if (auto meant = check_name(order.node_name); !meant) return fail(meant.error());
+  if (order.journal != 0 && order.journal != runs_->journal_id()) return false;
   return stop(order.run, order.why);
 }
 

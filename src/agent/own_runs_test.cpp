@@ -59,6 +59,12 @@ TEST_F(OwnRunsTest, ends_nothing_in_the_name_of_another_node) {
   EXPECT_TRUE(delivered_.back().success);
 }
 
+TEST_F(OwnRunsTest, does_not_say_that_a_run_of_a_lost_journal_never_began) {
+  const std::uint64_t journal = runs_->runs().journal_id();
+  EXPECT_FALSE(runs_->stop({"node1", {7, 1, 1}, "by me", journal ^ 2}).value());
+  EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "by me", journal}).value());
+}
+
 TEST_F(OwnRunsTest, tells_a_new_leader_of_an_end_until_it_is_taken) {
   EXPECT_TRUE(runs_->stop({7, 1, 1}, "by me"));  // It never begins.
   is_led_ = false;                               // Whoever orders it is not yet in office.

@@ -308,7 +308,8 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
   if (peer == nullptr || !peer->is_alive() || !peer->has_journal()) return;
   if (std::exchange(attempt.is_stopping, true)) return;
   const node::RunKey key = key_of(attempt.opened);
-  services_.client.stop_run(peer->rpc_address, {node, key, attempt.stop_because},
+  services_.client.stop_run(peer->rpc_address,
+                            {node, key, attempt.stop_because, attempt.opened.journal},
                             [this, node, key](const Result<bool>& never_begins) {
                               Attempt* stopped = find(node, key);
                               if (stopped != nullptr) on_stopped(*stopped, never_begins);
@@ -347,7 +348,7 @@ void RemoteRuns::look(const Peer* peer, Attempt& attempt) {
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {
     // Nobody waits for a node to come back only to hear that it is to end something.
-    add_orphan(attempt.opened.node, key_of(attempt.opened), attempt.stop_because);
+    add_orphan(attempt.opened, attempt.stop_because);
     return give_up(attempt,
                    attempt.stop_because + "; the node " + attempt.opened.node + " is gone");
   }
@@ -435,9 +436,10 @@ void RemoteRuns::on_peer_change(const std::string& name) {
   order_next();
 }
 
-void RemoteRuns::add_orphan(const std::string& node, const node::RunKey& key, std::string why) {
-  auto& orphans = to_stop_[node];
-  if (orphans.size() < kOrphansOfNode) orphans.try_emplace(key, Orphan{std::move(why)});
+void RemoteRuns::add_orphan(const state::AttemptOpened& opened, std::string why) {
+  auto& orphans = to_stop_[opened.node];
+  if (orphans.size() < kOrphansOfNode)
+    orphans.try_emplace(key_of(opened), Orphan{std::move(why), opened.journal});
 }
 
 // Again and again until the node has answered, or is forgotten.
@@ -459,7 +461,7 @@ void RemoteRuns::stop_orphans_of(const std::string& node) {
   for (auto& [key, orphan] : orphans->second) {
     if (++calls > kOrphansAtOnce) return;
     if (std::exchange(orphan.is_being_told, true)) continue;
-    services_.client.stop_run(peer.rpc_address, {node, key, orphan.why},
+    services_.client.stop_run(peer.rpc_address, {node, key, orphan.why, orphan.journal},
                               [this, node, key = key](const Result<bool>& answer) {
                                 on_orphan_told(node, key, answer.has_value());
                               });
@@ -481,9 +483,9 @@ void RemoteRuns::on_change(const state::AttemptFinished& change) {
   const model::Execution& execution = change.execution;
   const node::RunKey key{change.uid, execution.group, execution.attempt};
   // When its node comes back it may still be running there, beside the retry.
-  if (execution.lost && change.has_retry && find(execution.node_name, key) != nullptr) {
-    add_orphan(execution.node_name, key, "it was taken for lost and is tried again");
-  }
+  const Attempt* attempt = find(execution.node_name, key);
+  if (execution.lost && change.has_retry && attempt != nullptr)
+    add_orphan(attempt->opened, "it was taken for lost and is tried again");
   erase(execution.node_name, key);
 }
 

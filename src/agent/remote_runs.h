@@ -111,7 +111,7 @@ class RemoteRuns {
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);
-  void add_orphan(const std::string& node, const node::RunKey& key, std::string why);
+  void add_orphan(const state::AttemptOpened& opened, std::string why);
   void stop_orphans();
   void stop_orphans_of(const std::string& node);
   void on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard);
@@ -141,6 +141,7 @@ class RemoteRuns {
   // Ended here though its node was gone and may run it yet: to be ended there, too.
   struct Orphan {
     std::string why;
+    std::uint64_t journal = 0;
     bool is_being_told = false;
   };
   std::map<std::string, std::map<node::RunKey, Orphan>> to_stop_;  // By the node's name.

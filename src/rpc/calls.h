@@ -132,6 +132,8 @@ struct StopOrder {
   std::string node_name;  // Any other node refuses it: runs of one group have the same key on all.
   model::RunKey run;
   std::string why;
+  // That the run was launched for; 0: any. A node with another one cannot know that it never began.
+  std::uint64_t journal = 0;
 };
 
 using OnDone = state::OnDone;

@@ -321,6 +321,7 @@ class GrpcClient final : public Client {
     cluster::StopRunRequest message;
     set_run(order.run, message.mutable_run());
     message.set_why(std::move(order.why));
+    message.set_journal(order.journal);
     message.set_node_name(std::move(order.node_name));
     call<cluster::StopRunResponse>(
         address, {Service::Cluster, "StopRun"}, std::move(message),

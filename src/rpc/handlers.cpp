@@ -514,7 +514,8 @@ void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) con
 void Handlers::stop_run(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::StopRunRequest>(call, bytes);
   if (!request) return;
-  const StopOrder order{request->node_name(), to_key(request->run()), request->why()};
+  const StopOrder order{request->node_name(), to_key(request->run()), request->why(),
+                        request->journal()};
   on_node(call, [call, order](NodeService& node) {
     const Result<bool> never_begins = node.stop_run(order);
     if (!never_begins) return call->fail(never_begins.error());

@@ -76,9 +76,9 @@ TEST_F(Rpc, says_that_a_call_was_passed_on) {
   }));
   EXPECT_EQ(services_.local.last, "calendar days deleted me");
   EXPECT_TRUE(ask<bool>([&](Client& c, auto d) {
-                c.stop_run(address_, {"n1", {5, -7, 2}, "because"}, d);
+                c.stop_run(address_, {"n1", {5, -7, 2}, "because", 9}, d);
               }).value_or(false));
-  EXPECT_EQ(services_.local.last, "stop n1 5 -7 2 because");
+  EXPECT_EQ(services_.local.last, "stop n1 5 -7 2 because 9");
   const auto output = ask<model::OutputPart>([&](Client& c, auto d) {
     c.read_output(address_, {5, 7, 1}, 41, 1, d);
   });

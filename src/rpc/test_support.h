@@ -141,9 +141,10 @@ class FakeServices final : public NodeService, public ServerService {
   }
   void leave(bool force, OnDone done) override { local.answer(with("leave", force), done); }
   Result<bool> stop_run(const StopOrder& order) override {
-    const auto& [node_name, run, why] = order;
+    const auto& [node_name, run, why, journal] = order;
     local.last = "stop " + node_name + " " + std::to_string(run.uid) + " " +
-                 std::to_string(run.group) + " " + std::to_string(run.attempt) + " " + why;
+                 std::to_string(run.group) + " " + std::to_string(run.attempt) + " " + why + " " +
+                 std::to_string(journal);
     return true;
   }
   void read_output(const model::RunKey& run, std::uint64_t offset, std::uint64_t newest_bytes,
