@@ -4,6 +4,7 @@
 #include <cstring>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/assert.h"
 #include "base/log.h"
@@ -53,19 +54,24 @@ bool is_only_voter(const struct raft_configuration& configuration, raft_id self)
 // would refuse others, so `has_leader` says whether it has one.
 class VotesForNow {
  public:
-  VotesForNow(struct raft& raft, bool has_leader) : raft_(raft) {
-    for (unsigned i = 0; i < raft.configuration.n; ++i) {
-      struct raft_server& server = raft.configuration.servers[i];
-      if (server.id == raft.id) server_ = &server;
+  VotesForNow(struct raft& raft, bool has_leader) : raft_(raft), group_(raft.configuration) {
+    if (raft.state != RAFT_FOLLOWER) return;
+    const auto* own = std::find_if(group_.servers, group_.servers + group_.n,
+                                   [&raft](const auto& server) { return server.id == raft.id; });
+    const bool is_listed = own != group_.servers + group_.n;
+    // Its removal may never be committed.
+    if (is_listed ? own->role == RAFT_VOTER : raft.configuration_uncommitted_index == 0) return;
+    servers_.assign(group_.servers, group_.servers + group_.n);
+    if (is_listed) {
+      servers_[static_cast<std::size_t>(own - group_.servers)].role = RAFT_VOTER;
+    } else {
+      servers_.push_back({raft.id, raft.address, RAFT_VOTER});
     }
-    if (server_ == nullptr || server_->role == RAFT_VOTER) return;
-    role_ = server_->role;
-    server_->role = RAFT_VOTER;
-    if (has_leader || raft_.state != RAFT_FOLLOWER) return;
-    leader_ = std::exchange(raft_.follower_state.current_leader.id, 0);
+    raft.configuration = {servers_.data(), static_cast<unsigned>(servers_.size())};
+    if (!has_leader) leader_ = std::exchange(raft.follower_state.current_leader.id, 0);
   }
   ~VotesForNow() {
-    if (role_) server_->role = *role_;
+    if (!servers_.empty()) raft_.configuration = group_;
     // Its address is still there, for libraft to free.
     if (leader_ != 0 && raft_.state == RAFT_FOLLOWER) {
       raft_.follower_state.current_leader.id = leader_;
@@ -76,8 +82,8 @@ class VotesForNow {
 
  private:
   struct raft& raft_;
-  struct raft_server* server_ = nullptr;  // A request for a vote does not change the group.
-  std::optional<int> role_;
+  const struct raft_configuration group_;    // A request for a vote does not change it.
+  std::vector<struct raft_server> servers_;  // Stand in for its servers meanwhile.
   raft_id leader_ = 0;
 };
 

@@ -18,7 +18,8 @@
 //                  Votes for who is no candidate any more are dropped: libraft reads the state of
 //                  a candidate for them, and may raise its term by what else stands there.
 //                  A server without a vote votes all the same: it may not know yet that it has one,
-//                  and the others may need it. Who asks counts the votes of its own group only.
+//                  and the others may need it. So does one whose removal is not committed. Who asks
+//                  counts the votes of its own group only.
 //                  A leader elected while the disks of a majority are full is made known to the
 //                  part of libraft that keeps our requests: it would not fail them when the
 //                  leadership ends, and take entries of others at their places for them.

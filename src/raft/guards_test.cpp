@@ -272,6 +272,7 @@ TEST_F(GuardsTest, a_server_votes_although_it_knows_of_no_vote) {
   Voters group(raft_.configuration, {1});
   struct raft_server& own = raft_.configuration.servers[0];
   own.role = RAFT_STANDBY;
+  raft_.state = RAFT_FOLLOWER;
   const auto receive = [](struct raft_io* io, struct raft_message*) {
     fake.received = static_cast<struct raft*>(io->data)->configuration.servers[0].role;
   };
@@ -281,6 +282,25 @@ TEST_F(GuardsTest, a_server_votes_although_it_knows_of_no_vote) {
   fake.receive(&io_, &message);
   EXPECT_EQ(fake.received, RAFT_VOTER);
   EXPECT_EQ(own.role, RAFT_STANDBY);
+}
+
+TEST_F(GuardsTest, a_server_votes_until_its_removal_is_committed) {
+  install(0);
+  Voters group(raft_.configuration, {2, 3});
+  raft_.state = RAFT_FOLLOWER;
+  const auto receive = [](struct raft_io* io, struct raft_message*) {
+    const auto& seen = static_cast<struct raft*>(io->data)->configuration;
+    fake.received = seen.servers[seen.n - 1].id == 1 && seen.servers[seen.n - 1].role == RAFT_VOTER;
+  };
+  ASSERT_EQ(io_.start(&io_, 100, nullptr, receive), 0);
+  struct raft_message message = {};
+  message.type = RAFT_REQUEST_VOTE;
+  for (const bool is_committed : {false, true}) {
+    raft_.configuration_uncommitted_index = is_committed ? 0 : 175;
+    fake.receive(&io_, &message);
+    EXPECT_EQ(fake.received != 0, !is_committed);
+    EXPECT_EQ(raft_.configuration.n, 2U);
+  }
 }
 
 TEST_F(GuardsTest, a_leader_whose_election_ended_with_an_error_counts_as_one) {
