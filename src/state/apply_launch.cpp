@@ -197,12 +197,13 @@ Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command
 }
 
 // A child has no due instants; what kept it from running stands under the time of its run, which is
-// its number, too. Rows follow each other also when the clock was set back.
+// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
+// set back.
 Result<void> Applier::add_skipped_child(const store::DependentRunCommand& command,
                                         const Admission& admission, store::JobState* state) {
+  const Instant time = std::min(Instant::from_unix_nanos(command.group()), get_time(command.now()));
   const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
-  set_time(state->mutable_last_instant(),
-           std::max(Instant::from_unix_nanos(command.group()), behind_newest));
+  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
   LedgerRow row = row_of(admission, state->last_instant(), command.now());
   row.set_outcome(LedgerRow::SKIPPED);
   return add_ledger_row(state, row);

@@ -247,6 +247,21 @@ TEST(ApplyLaunch, a_node_that_is_named_twice_runs_once) {
   EXPECT_EQ(bench.row<store::OpenGroup>(keys::group(uid, 10))->targets_size(), 2);
 }
 
+TEST(ApplyLaunch, a_skipped_child_is_not_recorded_in_the_future_of_a_clock_that_was_wrong) {
+  Bench bench;
+  store::DependentRunCommand command;
+  command.set_parent_uid(bench.set_job(job_named("p")));
+  bench.set_job(job_named("c", "p"));
+  bench.launch("p", 10);
+  bench.finish("p", 10, true);
+  command.set_name("c");
+  command.set_parent_group(10);
+  command.set_group(at(kStart + 3600).unix_nanos());
+  model::set_time(command.mutable_now(), at(kStart + 12));
+  bench.apply(Kind::DependentRun, command);  // It has no node.
+  EXPECT_EQ(model::get_time(bench.ledger("c").at(0).last()), at(kStart + 12));
+}
+
 TEST(ApplyLaunch, a_success_lists_the_children_and_each_is_started_once) {
   Bench bench;
   const auto parent = bench.set_job(job_named("p"));
