@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <map>
@@ -68,9 +69,12 @@ void exit_at_once(int) noexcept {
   ::_exit(1);
 }
 
+std::atomic<bool> was_signaled_in_leave{false};
+
 // Also a signal handler. Kubernetes' hook before a stop has the node leave, and the signal follows
 // at once: it asks for what happens already.
 void expect_another(int) noexcept {
+  was_signaled_in_leave = true;
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, exit_at_once);
 }
 
@@ -181,8 +185,9 @@ Result<void> Agent::run_daemon(const config::Config& config) {
     begins_anew_ = true;
     loop_->stop();
   };
-  auto daemon = Daemon::start(*loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost,
-                                       on_replaced, [this] { stop(Daemon::Stop::Leave); }});
+  auto daemon = Daemon::start(
+      *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
+               [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); }});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
   log::info("agent: Listen for events");

@@ -28,6 +28,8 @@ struct DaemonOptions {
   std::function<void()> on_replaced;
   // The node was asked over the network to leave for good: stop(Stop::Leave) is due.
   std::function<void()> on_leave;
+  // A signal has come while it leaves.
+  std::function<bool()> is_urged;
 };
 
 class Daemon {

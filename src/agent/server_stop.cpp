@@ -150,12 +150,18 @@ void ServerDaemon::hand_on() {
 
 // Servers may have died while the runs drained. A removal that those who stay cannot commit would
 // leave them without a leader, and this server's return would not help them. Others that drain
-// count here, or servers that leave together would wait for each other.
+// count here, or servers that leave together would wait for each other. The wait lasts as long as
+// it keeps the cluster at work, and nobody wants the process to end.
 void ServerDaemon::wait_until_spared(int tries) {
   if (is_leave_forced_) return give_up_vote();
   ask_voters(Draining::IsThere, [this, tries](std::size_t there) {
     const auto allowed = may_leave(there);
     if (allowed) return give_up_vote();
+    if (core_.options().is_urged() || !leaderless_->is_leader_near()) {
+      log::warning("dkron: this server ends, and keeps its vote", {{"reason", allowed.error()}});
+      how_ = Stop::Pause;
+      return tell_leave();
+    }
     if (tries % kSparedTriesOfWarning == 0) {
       log::warning(
           "dkron: this server stays until its vote can be spared, or until `dkron leave --force`",

@@ -138,6 +138,18 @@ class Operators(ClusterTest):
         self.assertEqual(leaving.dkron("leave", "--force").returncode, 0)
         self.assertEqual(leaving.wait_exit(40), 0)
 
+    def test_a_server_that_became_needed_while_it_drained_obeys_a_signal_and_keeps_its_vote(self):
+        cluster, leader, leaving, _ = self.leave_while_another_dies()
+        leaving.signal(signal.SIGTERM)
+        self.assertEqual(leaving.wait_exit(20), 0)
+        leaving.start()
+        cluster.wait_leader([leader, leaving]).set_job("later")
+
+    def test_a_server_that_became_needed_while_it_drained_does_not_stay_alone(self):
+        _, leader, leaving, _ = self.leave_while_another_dies()
+        leader.kill()
+        self.assertEqual(leaving.wait_exit(30), 0)
+
     def test_a_dead_server_is_made_to_leave_from_afar(self):
         cluster = self.cluster(servers=3)
         cluster.start()
