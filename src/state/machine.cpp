@@ -1,6 +1,7 @@
 #include "state/machine.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/assert.h"
 #include "base/checksum.h"
@@ -67,7 +68,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
     if (!outcome) {
       store_.discard();
       changes_.clear();
-      if (auto loaded = load(); !loaded) return fail(loaded.error());
+      std::ignore = load();  // Without this entry's requests. The first error is the one to tell.
       return fail(outcome.error());
     }
     outcomes.push_back(std::move(*outcome));

@@ -238,6 +238,7 @@ rocksdb::Options database_options() {
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomRatio;
   // Keys of one kind mostly come in order; the search for a key's place begins at the last one's.
+  // The kinds of a restored state (generations.h) share their prefix, and gain little.
   options.allow_concurrent_memtable_write = false;
   options.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewCappedPrefixTransform(kKindBytes));
