@@ -25,7 +25,8 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
   const bool is_leader = services_.control.is_leader();
   if (is_leader && services_.is_paused()) return exchange->error(503, kPausedText);
-  auto job = model::parse_job(exchange->request().body);
+  std::vector<std::string> warnings;
+  auto job = model::parse_job(exchange->request().body, false, &warnings);
   if (!job) {
     return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
   }
@@ -41,17 +42,21 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
   if (!options) return exchange->error(options.error());
   services_.control.set_job(
       std::move(*job), {false, *options},
-      [this, exchange, repeatable = options->repeatable](const Result<model::Job>& stored) {
+      [this, exchange, warnings,
+       repeatable = options->repeatable](const Result<model::Job>& stored) {
         if (!stored) return answer_refusal(exchange, stored.error());
         if (!exchange->flag("runoncreate") || stored->disabled)
-          return answer_created(exchange, *stored, {});
+          return answer_created(exchange, *stored, warnings);
         // The answer waits for the launch, which a crash behind it would lose without a word.
         services_.control.run_job(
             stored->name, {false, false, {{}, continued(repeatable, 1)}},
-            [this, exchange, job = *stored](const Result<state::StartedRun>& run) {
-              if (run) return answer_created(exchange, job, {});
-              log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
-              answer_created(exchange, job, {"runoncreate: " + run.error().message});
+            [this, exchange, warnings = warnings,
+             job = *stored](const Result<state::StartedRun>& run) mutable {
+              if (!run) {
+                log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
+                warnings.push_back("runoncreate: " + run.error().message);
+              }
+              answer_created(exchange, job, warnings);
             });
       });
 }

@@ -19,7 +19,9 @@ namespace dkron::model {
 
 // Reads one job. Computed members that a client sends are ignored unless `take_computed` (restore).
 // Errors are InvalidArgument with a cause for people, e.g. `retries must be a whole number`.
-Result<Job> parse_job(std::string_view json, bool take_computed = false);
+// Members that a job does not have are ignored; `warnings` gets a sentence for the first few.
+Result<Job> parse_job(std::string_view json, bool take_computed = false,
+                      std::vector<std::string>* warnings = nullptr);
 
 // The body of a request that runs a job: {"env":{..},"args":[..],"payload":".."}, each optional.
 // Null when it speaks of none of them; an error when it does and is broken or has other members.

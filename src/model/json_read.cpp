@@ -14,6 +14,7 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr std::size_t kUnknownMembersTold = 8;
 constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
 
 // Malformed bytes become U+FFFD, since rows and answers hold valid UTF-8 only.
@@ -264,7 +265,7 @@ Result<void> read(const json::value& value, std::string_view member, DeclaredInp
   return {};
 }
 
-// What a member of that (lower-case) name is read into. Members not listed are ignored.
+// What a member of that (lower-case) name is read into. NotFound: a job has none.
 Result<void> read_member(Job* job, Job* computed, std::string_view name, const json::value& value) {
   if (name == "name") return read(value, name, &job->name);
   if (name == "displayname") return read(value, name, &job->displayname);
@@ -312,7 +313,8 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const j
   if (name == "status") return read(value, name, &computed->status);
   if (name == "next") return read(value, name, &computed->next);
   if (name == "dependent_jobs") return read(value, name, &computed->dependent_jobs);
-  return {};
+  if (name == "id") return {};  // Its name once more.
+  return fail(ErrorCode::NotFound, "");
 }
 
 // Only the first JSON value is read; what follows it is not looked at, as in the original.
@@ -333,7 +335,8 @@ Result<json::value> parse_first_value(std::string_view text) {
   return invalid(describe_json_error(text, position, is_syntax ? "" : error.message()));
 }
 
-Result<Job> read_job(const json::value& value, bool take_computed) {
+Result<Job> read_job(const json::value& value, bool take_computed,
+                     std::vector<std::string>* warnings = nullptr) {
   if (!value.is_object()) {
     return invalid("a job must be an object, not " + std::string(kind_name(value)));
   }
@@ -342,7 +345,13 @@ Result<Job> read_job(const json::value& value, bool take_computed) {
   for (const auto& [key, entry] : value.get_object()) {
     // Member names match without regard to case.
     const std::string name = ascii_lower(std::string_view(key.data(), key.size()));
-    if (auto done = read_member(&job, &computed, name, entry); !done) return fail(done.error());
+    const auto done = read_member(&job, &computed, name, entry);
+    if (done) continue;
+    if (done.error().code != ErrorCode::NotFound) return fail(done.error());
+    if (warnings != nullptr && warnings->size() < kUnknownMembersTold) {
+      warnings->push_back("a job has no member " +
+                          go::quote(utf8(name.substr(0, kNameLimitBytes))) + ": it is ignored");
+    }
   }
   if (take_computed) {
     job.success_count = computed.success_count;
@@ -387,11 +396,12 @@ Result<void> read_input(const json::value& value, std::string_view name, RunInpu
 
 }  // namespace
 
-Result<Job> parse_job(std::string_view text, bool take_computed) {
+Result<Job> parse_job(std::string_view text, bool take_computed,
+                      std::vector<std::string>* warnings) {
   if (text.find_first_not_of(" \t\r\n") == text.npos) return invalid("the body is empty");
   const auto value = parse_first_value(text);
   if (!value) return fail(value.error());
-  return value->is_null() ? Job{} : read_job(*value, take_computed);
+  return value->is_null() ? Job{} : read_job(*value, take_computed, warnings);
 }
 
 Result<std::vector<Job>> parse_jobs(std::string_view text, bool take_computed) {

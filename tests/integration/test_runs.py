@@ -98,6 +98,14 @@ class Runs(ServerTest):
         self.assertEqual((plain.json, plain.headers["X-Dkron-Warning"]), ('["success create back1"]', "job back1: " + told["back1"]))
         self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/restore", jobs[1:2]).headers)
 
+    def test_a_misspelt_member_is_told_and_none_of_those_that_the_server_writes(self):
+        s = self.shared
+        job = {"name": "misspelt", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}}
+        answer = s.call("POST", "/v1/jobs", {**job, "retrys": 3})
+        self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]),
+                         (201, 'a job has no member "retrys": it is ignored'))
+        self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/jobs", s.get("/v1/jobs/misspelt")).headers)
+
     def test_the_process_learns_which_run_it_is(self):
         s = self.shared
         s.set_job("env1", executor_config={"command": "env", "env": "A=1"})
