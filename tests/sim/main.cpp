@@ -109,6 +109,11 @@ int run_all(const Wish& wish) {
 }  // namespace
 }  // namespace dkron::sim
 
+// For LeakSanitizer: libraft loses the bytes of a configuration in some changes of the group.
+extern "C" const char* __lsan_default_suppressions() {
+  return "leak:configurationEncode";
+}
+
 int main(int argc, char** argv) {
   dkron::sim::Wish wish;
   if (!dkron::sim::read_wish(argc, argv, &wish)) return 2;
