@@ -191,9 +191,10 @@ rpc::Standing ServerCalls::standing(const rpc::Standing& asker) {
 // can be committed any more, this removal included.
 Result<void> ServerCalls::may_remove(const std::string& name) const {
   if (services_.peers.is_alive_server(name) || name == services_.own_name) {
-    return fail(ErrorCode::Conflict, "the server " + name +
-                                         " is alive and would be added again: let it leave, or "
-                                         "stop it first");
+    return fail(ErrorCode::Conflict,
+                "the server " + name +
+                    " is alive and would be added again: let it leave, or "
+                    "stop it first (a dead one counts as alive for some seconds)");
   }
   const Voters rest =
       count_voters(services_.raft.status(), services_.peers, services_.own_name, name);

@@ -38,8 +38,8 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
              "older than the "
              "job's missed-run window";
     case LedgerRow::SUPERSEDED:
-      return "several instants were due at once and the job's missed-run policy runs the latest "
-             "only";
+      return "it could not be launched before the next instant was due (no server led, or none "
+             "could write), and the job's missed-run policy runs the latest only";
     case LedgerRow::POLICY_SKIP:
       return "it could not be launched in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";

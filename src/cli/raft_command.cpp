@@ -138,7 +138,8 @@ Command leave_command() {
   command.description =
       "Takes a node out of the cluster for good and ends it: by default the one that answers at\n"
       "--rpc-addr, with --node a dead one. A server gives up its vote. It is refused when the\n"
-      "servers that stay would be no majority.";
+      "servers that stay would be no majority. The answer comes at once: the node has left when\n"
+      "its process has ended. Let servers leave one after the other.";
   return command;
 }
 

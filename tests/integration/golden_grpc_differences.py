@@ -82,7 +82,8 @@ DIFFERENCES = [
                lambda e: e["file"] == "no_leader" and e.get("code", "OK") != "OK" and "GetJob" not in e["name"] and
                "SetExecution" not in e["name"], fails("no leader: <why>", "Unavailable")),
     Difference("the last voter cannot be removed, in our own words (recovery 2)", steps("raft", "removepeer.only_voter 1"),
-               fails("the server node1 is alive and would be added again: let it leave, or stop it first")),
+               fails("the server node1 is alive and would be added again: let it leave, or stop it first "
+                     "(a dead one counts as alive for some seconds)")),
     # The end of a process.
     Difference("the process ends when it has left (cli 10.1)", steps("leave", "leave.single end"), has_ended),
     Difference("the process ends when it has left (cli 10.1): nobody answers",

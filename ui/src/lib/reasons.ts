@@ -29,7 +29,7 @@ const REASONS: Record<string, Reason> = {
   },
   superseded: {
     title: 'A later one ran instead',
-    text: 'Several instants were due at once, and the job’s missed-run policy runs only the latest.',
+    text: 'It could not be launched before the next instant was due (no server led, or none could write), and the job’s missed-run policy runs only the latest.',
   },
   'policy skip': {
     title: 'Missed, and not made up for',
