@@ -80,8 +80,8 @@ class Smtp {
     for (;;) {
       const UniqueFd connection(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
       if (!connection.is_open()) return;
-      std::unique_ptr<FILE, decltype(&::fclose)> lines(::fdopen(::dup(connection.get()), "r"),
-                                                       &::fclose);
+      std::unique_ptr<FILE, int (*)(FILE*)> lines(::fdopen(::dup(connection.get()), "r"),
+                                                  &::fclose);
       answer(connection.get(), "", "220 here");
       bool is_message = false;
       for (char line[2048]; ::fgets(line, sizeof line, lines.get()) != nullptr;) {
