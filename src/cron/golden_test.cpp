@@ -84,6 +84,8 @@ class Golden : public ::testing::Test {
  protected:
   static void SetUpTestSuite() {
     ::setenv("TZ", "UTC", 1);
+    // Not those of the system: countries change their rules, and what was recorded stays.
+    ::setenv("TZDIR", (golden_folder() / "zoneinfo").c_str(), 1);
     for (const auto& value : load_entries(golden_folder() / "ours.json")) {
       const auto& entry = value.as_object();
       EXPECT_FALSE(text_of(entry, "why").empty());
