@@ -25,7 +25,7 @@ class Authority:
         self.certificate = directory / "ca.pem"
         self.key = directory / "ca.key"
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", str(self.key), "-out",
-                str(self.certificate), "-days", "2", "-subj", f"/CN={name}")
+                str(self.certificate), "-days", "2", "-subj", f"/CN={name}", "-addext", "keyUsage=keyCertSign,cRLSign")
 
     def issue(self, name, ip, days=1):
         request, certificate, key = (self.directory / f"{name}.{end}" for end in ("csr", "pem", "key"))
@@ -43,9 +43,11 @@ class Named(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         subject = dict(pair[0] for pair in self.connection.getpeercert()["subject"])
+        name = subject["commonName"].encode()
         self.send_response(200)
+        self.send_header("Content-Length", str(len(name)))
         self.end_headers()
-        self.wfile.write(subject["commonName"].encode())
+        self.wfile.write(name)
 
     def log_message(self, *_):
         pass
