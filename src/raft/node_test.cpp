@@ -297,7 +297,8 @@ TEST(Node, snapshots_come_by_themselves_by_entries_and_by_bytes) {
   ASSERT_TRUE(server.open());
   ASSERT_TRUE(server.propose(std::string(120 * 1000, 'x')));
   ASSERT_TRUE(server.loop.run_until(has_snapshot));
-  EXPECT_LT(server.node->status().log_bytes, 1000u);
+  // The published status follows a turn of the loop later.
+  EXPECT_TRUE(server.loop.run_until([&] { return server.node->status().log_bytes < 1000; }));
 }
 
 TEST(Node, a_snapshot_does_not_begin_the_next_one) {
