@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "gossip/observer.h"
-#include "gossip/serf.h"
+#include "gossip/memberlist/observer.h"
+#include "gossip/serf/serf.h"
 #include "telemetry/metrics.h"
 
 namespace dkron::agent {

@@ -1,8 +1,9 @@
 // MemberMemory: remembers on disk who the members were, so that a restarted node finds them again.
 //
-// Keeps Serf's snapshot file (gossip/snapshot.h), which blocks, on a worker: news is gathered and
-// written at most twice a second, one batch at a time. Losing the last moment is harmless. A node
-// that leaves for good forgets its cluster, so that it can be given to another. Main loop's thread.
+// Keeps Serf's snapshot file (gossip/serf/snapshot.h), which blocks, on a worker: news is gathered
+// and written at most twice a second, one batch at a time. Losing the last moment is harmless. A
+// node that leaves for good forgets its cluster, so that it can be given to another. Main loop's
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +13,7 @@
 #include <vector>
 
 #include "base/task_loop.h"
-#include "gossip/snapshot.h"
+#include "gossip/serf/snapshot.h"
 
 namespace dkron::agent {
 

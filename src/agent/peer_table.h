@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/random.h"
-#include "gossip/member.h"
+#include "gossip/serf/member.h"
 #include "model/job.h"
 
 namespace dkron::agent {

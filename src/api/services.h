@@ -16,7 +16,7 @@
 #include "archive/archive.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "gossip/key_queries.h"
+#include "gossip/serf/key_queries.h"
 #include "model/execution.h"
 #include "model/raft_servers.h"
 #include "net/http.h"

@@ -7,9 +7,9 @@
 
 #include "base/base64.h"
 #include "codec/test_golden.h"
-#include "gossip/packet.h"
-#include "gossip/stream.h"
 #include "gossip/test_json.h"
+#include "gossip/wire/packet.h"
+#include "gossip/wire/stream.h"
 
 namespace dkron::gossip {
 namespace {

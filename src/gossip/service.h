@@ -12,8 +12,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/random.h"
-#include "gossip/serf.h"
-#include "gossip/socket_transport.h"
+#include "gossip/memberlist/socket_transport.h"
+#include "gossip/serf/serf.h"
 #include "net/loop.h"
 
 namespace dkron::gossip {

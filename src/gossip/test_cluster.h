@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/random.h"
-#include "gossip/serf.h"
+#include "gossip/serf/serf.h"
 #include "gossip/test_network.h"
 
 namespace dkron::gossip {

@@ -5,8 +5,8 @@
 #include <boost/json.hpp>
 #include <string_view>
 
-#include "gossip/messages.h"
-#include "gossip/serf_messages.h"
+#include "gossip/wire/messages.h"
+#include "gossip/wire/serf_messages.h"
 
 namespace dkron::gossip::testing_support {
 

@@ -17,9 +17,9 @@
 #include <utility>
 
 #include "base/random.h"
-#include "gossip/stream.h"
-#include "gossip/timers.h"
-#include "gossip/transport.h"
+#include "gossip/memberlist/timers.h"
+#include "gossip/memberlist/transport.h"
+#include "gossip/wire/stream.h"
 
 namespace dkron::gossip {
 

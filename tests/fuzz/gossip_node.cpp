@@ -7,9 +7,9 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "gossip/compress.h"
-#include "gossip/stream.h"
 #include "gossip/test_cluster.h"
+#include "gossip/wire/compress.h"
+#include "gossip/wire/stream.h"
 
 using namespace dkron;
 using namespace dkron::gossip;

@@ -4,9 +4,9 @@
 
 #include "agreement.h"
 #include "fitting_tags.h"
-#include "gossip/messages.h"
-#include "gossip/packet.h"
-#include "gossip/serf_messages.h"
+#include "gossip/wire/messages.h"
+#include "gossip/wire/packet.h"
+#include "gossip/wire/serf_messages.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include "agreement.h"
 #include "fitting_tags.h"
-#include "gossip/serf_messages.h"
+#include "gossip/wire/serf_messages.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron::gossip;

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "agreement.h"
-#include "gossip/stream.h"
+#include "gossip/wire/stream.h"
 
 namespace {
 

@@ -1,0 +1,264 @@
+// The http executor: one exchange per run, all of them under way at once on the fetcher's thread.
+// What may block or take long (certificates, the output file, expressions over long answers) is
+// done on a few threads before and behind the exchange.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <mutex>
+
+#include "executor/builtin.h"
+#include "executor/http/http_config.h"
+#include "net/worker_pool.h"
+
+namespace dkron::executor {
+namespace {
+
+// The loop's side of a run.
+struct Waiter {
+  Events events;
+  std::string cancel_reason;
+};
+
+// An answer that takes long is shown while it comes: its beginning goes to the output file, which
+// holds all of it at the end.
+constexpr Duration kShowAfter = seconds(1);
+constexpr std::size_t kShownLimit = std::size_t{1024} * 1024;
+
+struct Shown {
+  std::mutex mutex;  // Of what follows; never held while a file is written.
+  std::string waiting;
+  std::size_t size = 0;  // Of the body so far.
+  bool is_slow = false;  // What comes goes to the file at once.
+  bool is_posted = false;
+
+  std::mutex file_mutex;
+  bool is_over = false;
+};
+
+// What threads share of a run.
+struct Exchange {
+  std::uint64_t id = 0;
+  Config config;
+  model::RunInputsPtr inputs;
+  Path spool_path;
+  Path spare_path;
+  HttpPlan plan;
+  std::atomic<bool> is_canceled{false};
+  Shown shown;
+  // Locked on the loop's thread only, so the events never leave it. Gone: nobody waits.
+  std::weak_ptr<Waiter> waiter;
+};
+using ExchangePtr = std::shared_ptr<Exchange>;
+
+Result<void> append_to(const Path& path, std::string_view bytes) {
+  auto file = open_file(path, O_WRONLY | O_APPEND | O_CREAT);
+  if (!file) return fail(file.error());
+  return write_all(file->get(), bytes, path);
+}
+
+Result<void> prepare(Exchange* exchange) {
+  auto plan = plan_http(exchange->config);
+  if (!plan) return fail(std::move(plan.error()));
+  // Its file is there from before the request on (executor.h).
+  if (!use_spare(exchange->spare_path, exchange->spool_path)) {
+    if (auto created = append_to(exchange->spool_path, ""); !created)
+      return fail(created.error().code, "cannot open the output file: " + created.error().message);
+  }
+  exchange->plan = std::move(*plan);
+  net::FetchOptions& request = exchange->plan.request;
+  if (exchange->inputs != nullptr && exchange->inputs->payload)
+    request.body = *exchange->inputs->payload;
+  request.canceled = &exchange->is_canceled;
+  return {};
+}
+
+// In place of what was shown of it.
+Result<void> write_output(Exchange& exchange, std::string_view output) {
+  const std::lock_guard lock(exchange.shown.file_mutex);
+  exchange.shown.is_over = true;
+  auto file = open_file(exchange.spool_path, O_WRONLY | O_CREAT);
+  if (!file) return fail(file.error());
+  if (auto written = write_all(file->get(), output, exchange.spool_path); !written) return written;
+  if (::ftruncate(file->get(), static_cast<off_t>(output.size())) == 0) return {};
+  return fail(ErrorCode::Io, exchange.spool_path.string() + ": " + std::strerror(errno));
+}
+
+void show_more(Exchange& exchange) {
+  Shown& shown = exchange.shown;
+  const std::lock_guard lock(shown.file_mutex);
+  std::string more;
+  {
+    const std::lock_guard waiting(shown.mutex);
+    more.swap(shown.waiting);
+    shown.is_posted = false;
+  }
+  // What fails here fails again at the end, where it is told.
+  if (!shown.is_over) static_cast<void>(append_to(exchange.spool_path, more));
+}
+
+RunResult conclude(Exchange& exchange, const Result<net::FetchResult>& answer) {
+  RunResult result;
+  std::string output = exchange.plan.preamble;
+  if (answer) {
+    output += answer->body;
+    result.error = check_answer(exchange.plan, answer->status, answer->body);
+    if (answer->body_truncated) {
+      result.trailer = "Warning: the response body was cut after " +
+                       std::to_string(answer->body.size()) + " bytes.";
+    }
+  } else {
+    result.error = answer.error().message;
+    result.timed_out = answer.error().code == ErrorCode::Timeout;
+  }
+  if (auto written = write_output(exchange, output); !written && result.error.empty()) {
+    result.error = "cannot write the output file: " + written.error().message;
+  }
+  result.success = result.error.empty();
+  return result;
+}
+
+class HttpRun final : public Run {
+ public:
+  HttpRun(std::shared_ptr<net::Fetcher> fetcher, ExchangePtr exchange,
+          std::shared_ptr<Waiter> waiter, std::unique_ptr<Timer> slow_timer)
+      : fetcher_(std::move(fetcher)),
+        exchange_(std::move(exchange)),
+        waiter_(std::move(waiter)),
+        slow_timer_(std::move(slow_timer)) {}
+  ~HttpRun() override { break_off(); }
+  void cancel(std::string_view reason) override {
+    if (break_off()) waiter_->cancel_reason = reason;
+  }
+
+ private:
+  bool break_off() {
+    if (exchange_->is_canceled.exchange(true)) return false;
+    // Where it is not begun yet, the flag keeps it from that.
+    fetcher_->cancel(exchange_->id);
+    return true;
+  }
+
+  std::shared_ptr<net::Fetcher> fetcher_;
+  ExchangePtr exchange_;
+  std::shared_ptr<Waiter> waiter_;
+  std::unique_ptr<Timer> slow_timer_;
+};
+
+class HttpExecutor final : public Executor {
+ public:
+  HttpExecutor(net::Loop& loop, std::shared_ptr<net::Fetcher> fetcher)
+      : loop_(loop), post_(loop.poster()), fetcher_(std::move(fetcher)) {}
+  ~HttpExecutor() override { fetcher_->stop(); }  // It hands its answers to the pool.
+
+  std::string_view name() const override { return "http"; }
+  Result<void> validate(const Config& config) const override { return validate_http(config); }
+
+  Result<void> check_plan(const Config& config) const override {
+    const auto plan = plan_http(config);
+    return plan ? Result<void>() : fail(plan.error());
+  }
+
+  Result<void> check_inputs(const model::RunInputs& inputs) const override {
+    if (inputs.env.empty() && inputs.args.empty()) return {};
+    return fail(ErrorCode::InvalidArgument, "the http executor takes a payload only");
+  }
+
+  std::unique_ptr<Run> start(RunContext context, Events events) override {
+    auto waiter = std::make_shared<Waiter>();
+    waiter->events = std::move(events);
+    auto exchange = std::make_shared<Exchange>();
+    exchange->id = next_id_++;
+    exchange->config = std::move(context.config);
+    exchange->inputs = std::move(context.inputs);
+    exchange->spool_path = std::move(context.spool_path);
+    exchange->spare_path = std::move(context.spare_path);
+    exchange->waiter = waiter;
+    if (!pool_.try_post([this, exchange] { begin(exchange); })) {
+      finish(exchange, {false, "http: too many requests wait on this node", {}});
+    }
+    auto slow_timer = loop_.make_timer();
+    slow_timer->start(kShowAfter, [this, exchange] {
+      const std::lock_guard lock(exchange->shown.mutex);
+      exchange->shown.is_slow = true;
+      post_shown(exchange);
+    });
+    return std::make_unique<HttpRun>(fetcher_, std::move(exchange), std::move(waiter),
+                                     std::move(slow_timer));
+  }
+
+ private:
+  void begin(const ExchangePtr& exchange) {
+    if (exchange->is_canceled) {
+      finish(exchange, {});
+      return;
+    }
+    post_([exchange] {
+      if (const auto waiter = exchange->waiter.lock()) waiter->events.started(std::nullopt);
+    });
+    if (auto prepared = prepare(exchange.get()); !prepared) {
+      finish(exchange, {false, prepared.error().message, {}});
+      return;
+    }
+    {
+      const std::lock_guard lock(exchange->shown.mutex);
+      exchange->shown.waiting = exchange->plan.preamble;
+    }
+    exchange->plan.request.on_part = [this, exchange](std::string_view part) {
+      show(exchange, part);
+    };
+    fetcher_->fetch(exchange->id, std::move(exchange->plan.request),
+                    [this, exchange](Result<net::FetchResult> answer) {
+                      take_answer(exchange, std::move(answer));
+                    });
+  }
+
+  // On the fetcher's thread.
+  void show(const ExchangePtr& exchange, std::string_view part) {
+    Shown& shown = exchange->shown;
+    const std::lock_guard lock(shown.mutex);
+    shown.size += part.size();
+    if (shown.size > kShownLimit) return;  // Nor what follows: there would be a gap.
+    shown.waiting += part;
+    if (shown.is_slow) post_shown(exchange);
+  }
+  // With the mutex held.
+  void post_shown(const ExchangePtr& exchange) {
+    if (exchange->shown.is_posted || exchange->shown.waiting.empty()) return;
+    exchange->shown.is_posted = pool_.try_post([exchange] { show_more(*exchange); });
+  }
+
+  void take_answer(const ExchangePtr& exchange, Result<net::FetchResult> answer) {
+    const auto shared = std::make_shared<Result<net::FetchResult>>(std::move(answer));
+    const Task end = [this, exchange, shared] { finish(exchange, conclude(*exchange, *shared)); };
+    if (!pool_.try_post(end)) end();  // Slow, but nothing of what was done is lost.
+  }
+
+  void finish(const ExchangePtr& exchange, RunResult result) {
+    post_([exchange, result = std::move(result)]() mutable {
+      const auto waiter = exchange->waiter.lock();
+      if (waiter == nullptr) return;
+      // There is nothing to be broken off any more.
+      if (exchange->is_canceled.exchange(true))
+        result = {false, "canceled: " + waiter->cancel_reason, {}};
+      waiter->events.finished(std::move(result));
+    });
+  }
+
+  net::Loop& loop_;
+  Post post_;
+  std::shared_ptr<net::Fetcher> fetcher_;
+  std::uint64_t next_id_ = 0;
+  net::WorkerPool pool_{kHttpFileThreads};  // Last, so that it ends first.
+};
+
+}  // namespace
+
+std::unique_ptr<Executor> make_http_executor(net::Loop& loop,
+                                             std::shared_ptr<net::Fetcher> fetcher) {
+  return std::make_unique<HttpExecutor>(loop, std::move(fetcher));
+}
+
+}  // namespace dkron::executor
