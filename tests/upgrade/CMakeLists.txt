@@ -1,0 +1,1 @@
+# Compatibility with the released build: its stored data and its public interface.
