@@ -28,5 +28,7 @@ foreach(name cluster types/v1/dkron types/dkron)
 endforeach()
 add_library(dkron_services STATIC ${SERVICES})
 target_link_libraries(dkron_services PUBLIC dkron_proto gRPC::grpc++)
+# What lint needs in order to parse our sources.
+add_custom_target(dkron_generated DEPENDS ${MESSAGES} ${SERVICES})
 # Generated files have the same private names.
 set_target_properties(dkron_proto dkron_services PROPERTIES UNITY_BUILD OFF)

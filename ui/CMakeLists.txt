@@ -3,14 +3,13 @@
 find_program(DKRON_NPM npm REQUIRED)
 find_program(DKRON_NODE node REQUIRED)
 set(source ${CMAKE_CURRENT_SOURCE_DIR})
-set(installed ${source}/node_modules/.package-lock.json)  # Written by npm, last of all.
+set(installed ${source}/node_modules/.installed)  # Written by install-packages.
 file(GLOB_RECURSE ui_sources CONFIGURE_DEPENDS ${source}/src/* ${source}/public/*)
 list(FILTER ui_sources EXCLUDE REGEX "\\.test\\.ts$")
 
 add_custom_command(
   OUTPUT ${installed}
-  COMMAND ${DKRON_NPM} ci --no-audit --no-fund --loglevel=error
-  COMMAND ${CMAKE_COMMAND} -E touch ${installed}
+  COMMAND ${source}/install-packages
   DEPENDS package.json package-lock.json .npmrc
   WORKING_DIRECTORY ${source}
   COMMENT "Installing what the web page is made with")
@@ -22,7 +21,9 @@ add_custom_command(
   DEPENDS ${installed} ${ui_sources} index.html pack.mjs tsconfig.json vite.config.ts
   WORKING_DIRECTORY ${source}
   COMMENT "Building the web page")
+add_custom_target(ui_packages DEPENDS ${installed})
 add_custom_target(ui DEPENDS ${DKRON_UI_PACK})
+add_dependencies(ui ui_packages)
 
 if(DKRON_TESTS)
   add_test(NAME ui.unit COMMAND ${DKRON_NPM} test --silent WORKING_DIRECTORY ${source})

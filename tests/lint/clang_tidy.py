@@ -1,0 +1,67 @@
+"""Runs clang-tidy on one translation unit per directory.
+
+Parsing the headers of the standard library, protobuf and GoogleTest is nearly all that clang-tidy costs, so the new
+files of a directory are included in a single unit. A unit that passed is not checked again until its input changes.
+"""
+
+import collections
+import hashlib
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+
+# Two files with an entry point cannot share a unit.
+ENTRY_POINT = re.compile(r"^(int main|extern \"C\" int LLVMFuzzerTestOneInput)\(", re.MULTILINE)
+
+
+def group_into_units(root: pathlib.Path, files: list[str]) -> dict[str, list[str]]:
+    """Returns the files of each unit by the unit's name."""
+    units = collections.defaultdict(list)
+    for name in files:
+        is_program = ENTRY_POINT.search((root / name).read_text())
+        units[name if is_program else str(pathlib.PurePath(name).parent)].append(name)
+    return dict(units)
+
+
+def read_flags(build: pathlib.Path) -> list[str]:
+    """Returns the include paths and definitions of all targets. The build's other flags are specific to GCC."""
+    flags = {"-std=c++20": None}
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        words = shlex.split(entry["command"].replace("-isystem ", "-isystem"))
+        flags.update(dict.fromkeys(word for word in words if word.startswith(("-I", "-isystem", "-D"))))
+    # As a flag, the compiler's own directory would come too early in the search path.
+    return [flag for flag in flags if flag != "-isystem/usr/include"]
+
+
+class ClangTidy:
+    def __init__(self, root: pathlib.Path, build: pathlib.Path, version: str) -> None:
+        self.root = root
+        self.version = version
+        self.flags = read_flags(build)
+        self.directory = build / "lint"
+        self.directory.mkdir(exist_ok=True)
+
+    def check(self, name: str, files: list[str]) -> subprocess.CompletedProcess[str]:
+        unit = self.directory / (name.replace("/", "-") + ".cpp")
+        paths = [self.root / file for file in files]
+        unit.write_text("".join(f'#include "{path}"  // NOLINT(bugprone-suspicious-include)\n' for path in paths))
+        own_files = "(^|/)(" + "|".join(re.escape(file) for file in files) + ")$"
+        command = [f"clang-tidy-{self.version}", "--quiet", f"--config-file={self.root / '.clang-tidy'}",
+                   f"--header-filter={own_files}", str(unit), "--", *self.flags]
+        passed, digest = unit.with_suffix(".passed"), self.digest(unit, paths, command)
+        if passed.exists() and passed.read_text() == digest:
+            return subprocess.CompletedProcess(command, 0, "")
+        result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        if result.returncode == 0:
+            passed.write_text(digest)
+        return result
+
+    def digest(self, unit: pathlib.Path, paths: list[pathlib.Path], command: list[str]) -> str:
+        """Covers the files themselves as well as the preprocessed unit, which lacks their NOLINT comments."""
+        preprocessed = subprocess.run([f"clang++-{self.version}", "-E", *self.flags, str(unit)], capture_output=True)
+        digest = hashlib.sha256(preprocessed.stdout + preprocessed.stderr + shlex.join(command).encode())
+        for path in [self.root / ".clang-tidy", *paths]:
+            digest.update(path.read_bytes())
+        return digest.hexdigest()

@@ -1,0 +1,114 @@
+"""Lints the files that were added after the first release. Run it with `./dev lint`."""
+
+import argparse
+import concurrent.futures
+import functools
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable
+
+import clang_tidy
+import new_files
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+SKIPPED = 77
+LANGUAGES = {".cpp": "c++", ".h": "c++", ".py": "python", ".sh": "shell",
+             ".ts": "typescript", ".tsx": "typescript", ".js": "typescript", ".mjs": "typescript"}
+# The only Python below tests/ that is tooling rather than test code, and therefore has types.
+TOOLS = ("tests/lint/", "tests/runner/")
+
+Check = Callable[[], subprocess.CompletedProcess[str]]
+
+
+def language_of(path: pathlib.Path) -> str | None:
+    if path.suffix:
+        return LANGUAGES.get(path.suffix)
+    with path.open("rb") as file:
+        interpreter = re.match(rb"#!.*\b(sh|bash|python3)\b", file.readline(200))
+    if not interpreter:
+        return None
+    return "python" if interpreter[1] == b"python3" else "shell"
+
+
+def needs_types(name: str) -> bool:
+    is_test_code = name.startswith("tests/") and not name.startswith(TOOLS)
+    return not is_test_code and not pathlib.PurePath(name).name.startswith("test_")
+
+
+def find_clang_version() -> str:
+    """Debian 12 has clang 16, Debian 13 has clang 19."""
+    return "19" if shutil.which("clang-tidy-19") else "16"
+
+
+def run_tool(command: list[str], files: list[str], directory: pathlib.Path) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([*command, *(str(ROOT / name) for name in files)], cwd=directory, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True)
+
+
+def plan_checks(files: list[str], build: pathlib.Path) -> dict[str, Check]:
+    """Returns the checks by name, the slow ones first."""
+    def written_in(language: str) -> list[str]:
+        return [name for name in files if language_of(ROOT / name) == language]
+
+    version = find_clang_version()
+    tidy = clang_tidy.ClangTidy(ROOT, build, version)
+    checks: dict[str, Check] = {f"clang-tidy {name}": functools.partial(tidy.check, name, unit)
+                                for name, unit in clang_tidy.group_into_units(ROOT, written_in("c++")).items()}
+    tools = [
+        (["mypy", "--strict", "--scripts-are-modules", f"--cache-dir={build / 'lint/mypy'}"],
+         list(filter(needs_types, written_in("python"))), ROOT),
+        (["node_modules/.bin/eslint", "--max-warnings=0"], written_in("typescript"), ROOT / "ui"),
+        ([f"clang-format-{version}", "--dry-run", "-Werror"], written_in("c++"), ROOT),
+        (["flake8"], written_in("python"), ROOT),
+        (["shellcheck"], written_in("shell"), ROOT),
+    ]
+    for command, selected, directory in tools:
+        if selected:
+            checks[pathlib.PurePath(command[0]).name] = functools.partial(run_tool, command, selected, directory)
+    return checks
+
+
+def run_checks(checks: dict[str, Check]) -> int:
+    """Prints the result of each check and returns the number of failures."""
+    failures = 0
+    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for name, future in [(name, pool.submit(check)) for name, check in checks.items()]:
+            result = future.result()
+            print(f"FAILED {name}\n{result.stdout}" if result.returncode else f"ok     {name}", flush=True)
+            failures += result.returncode != 0
+    return failures
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
+    parser.add_argument("--format", action="store_true", help="format the new C++ files instead of checking")
+    parser.add_argument("paths", nargs="*", type=pathlib.Path, help="only the new files at or below these paths")
+    arguments = parser.parse_args()
+
+    baseline = new_files.RELEASED_COMMIT
+    if not new_files.has_commit(ROOT, "HEAD"):
+        print("lint: skipped, because new files cannot be identified outside a git checkout")
+        return SKIPPED
+    if not new_files.has_commit(ROOT, baseline):
+        print(f"lint: the history lacks commit {baseline}, so only uncommitted files count as new. "
+              "Run `git fetch --unshallow` to lint all new files.")
+        baseline = "HEAD"
+    files = [name for name in new_files.find_new_files(ROOT, baseline)
+             if any((ROOT / name).is_relative_to(path.resolve()) for path in arguments.paths or [ROOT])]
+
+    if arguments.format:
+        sources = [str(ROOT / name) for name in files if language_of(ROOT / name) == "c++"]
+        return subprocess.call([f"clang-format-{find_clang_version()}", "-i", *sources]) if sources else 0
+    checks = plan_checks(files, arguments.build.resolve())
+    failures = run_checks(checks)
+    print(f"lint: {len(files)} new files, {failures} of {len(checks)} checks failed")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
