@@ -119,11 +119,13 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
   Addresses longest = addresses;
   if (longest.rpc_port == 0) longest.rpc_port = std::numeric_limits<std::uint16_t>::max();
   auto tags = member_tags(config, longest);
-  for (const std::string_view key : {kClusterIdTag, kLedgerTag}) tags[std::string(key)] = number;
-  for (const std::string_view key : {kDrainingTag, kStalledTag}) tags[std::string(key)] = "true";
+  for (const std::string_view key : {cluster::kClusterIdTag, cluster::kLedgerTag})
+    tags[std::string(key)] = number;
+  for (const std::string_view key : {cluster::kDrainingTag, cluster::kStalledTag})
+    tags[std::string(key)] = "true";
   if (config.server) {
-    tags[std::string(kRecoveryEpochTag)] = number;
-    tags[std::string(kLeavingTag)] = "true";
+    tags[std::string(cluster::kRecoveryEpochTag)] = number;
+    tags[std::string(cluster::kLeavingTag)] = "true";
   }
   const std::size_t size = gossip::encode_tags(tags).size();
   if (size <= gossip::kMaxMetaBytes) return {};
@@ -134,10 +136,10 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
           std::to_string(gossip::kMaxMetaBytes) + " bytes");
 }
 
-Result<Membership::Options> membership_options(const config::Config& config,
-                                               const Addresses& addresses,
-                                               std::map<std::string, std::string> tags) {
-  Membership::Options options;
+Result<cluster::Membership::Options> membership_options(const config::Config& config,
+                                                        const Addresses& addresses,
+                                                        std::map<std::string, std::string> tags) {
+  cluster::Membership::Options options;
   const auto bind = gossip::Ip::parse(addresses.bind.host);
   const auto advertised = gossip::Ip::parse(addresses.gossip.host);
   if (!advertised) return no_serf("invalid advertise address: " + addresses.gossip.host);

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/membership.h"
+#include "cluster/membership.h"
 #include "config/address.h"
 #include "config/config.h"
 
@@ -34,8 +34,8 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
 Result<> check_tags_fit(const config::Config& config, const Addresses& addresses);
 
 // InvalidArgument: an unknown profile, a key that is none.
-Result<Membership::Options> membership_options(const config::Config& config,
-                                               const Addresses& addresses,
-                                               std::map<std::string, std::string> tags);
+Result<cluster::Membership::Options> membership_options(const config::Config& config,
+                                                        const Addresses& addresses,
+                                                        std::map<std::string, std::string> tags);
 
 }  // namespace dkron::agent

@@ -58,10 +58,11 @@ TEST(Addresses, tags_leave_room_for_those_of_the_node_itself) {
   EXPECT_GT(most, 150U);
   config.tags["x"].pop_back();
   auto tags = member_tags(config, *addresses);
-  for (const auto key : {kClusterIdTag, kRecoveryEpochTag, kLedgerTag}) {
+  for (const auto key : {cluster::kClusterIdTag, cluster::kRecoveryEpochTag, cluster::kLedgerTag}) {
     tags[std::string(key)] = std::to_string(~std::uint64_t{0});
   }
-  for (const auto key : {kDrainingTag, kStalledTag, kLeavingTag}) tags[std::string(key)] = "true";
+  for (const auto key : {cluster::kDrainingTag, cluster::kStalledTag, cluster::kLeavingTag})
+    tags[std::string(key)] = "true";
   EXPECT_EQ(gossip::encode_tags(tags).size(), gossip::kMaxMetaBytes);
 }
 

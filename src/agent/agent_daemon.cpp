@@ -12,7 +12,7 @@ Result<void> AgentDaemon::open() {
       {[this](rpc::RunResult result, auto done) { deliver(std::move(result), std::move(done)); },
        nullptr, nullptr, nullptr});
   if (!opened) return opened;
-  calls_ = std::make_unique<NodeCalls>(core_.own_runs(), [this](bool, rpc::OnDone done) {
+  calls_ = std::make_unique<node::NodeCalls>(core_.own_runs(), [this](bool, rpc::OnDone done) {
     log::info("agent: Called member stop, now stopping");
     core_.loop().post([this] { core_.options().on_leave(); });
     done({});
@@ -32,7 +32,7 @@ void AgentDaemon::deliver(rpc::RunResult result, rpc::ServerService::OnResult do
     done(fail(ErrorCode::Unavailable, "no suitable server found to send the request, aborting"));
     return;
   }
-  const Peer* chosen = core_.peers().find(favourite_);
+  const cluster::Peer* chosen = core_.peers().find(favourite_);
   if (chosen == nullptr || !chosen->is_alive() || chosen->rpc_address.empty()) {
     chosen = servers[system_random().below(servers.size())];
   }
@@ -47,7 +47,7 @@ void AgentDaemon::deliver(rpc::RunResult result, rpc::ServerService::OnResult do
 // An agent belongs to the cluster whose servers it meets first, and refuses others as long as it
 // has servers there.
 void AgentDaemon::on_peer_change(const std::string& name) {
-  const Peer* peer = core_.peers().find(name);
+  const cluster::Peer* peer = core_.peers().find(name);
   const bool has_cluster =
       peer != nullptr && peer->is_server && peer->is_alive() && !peer->cluster_id.empty();
   if (cluster_id_.empty() && has_cluster) belong_to(peer->cluster_id);
@@ -79,7 +79,7 @@ void AgentDaemon::belong_to(const std::string& cluster_id) {
 
 std::map<std::string, std::string> AgentDaemon::tags() const {
   auto tags = member_tags(core_.config(), core_.addresses());
-  if (!cluster_id_.empty()) tags[std::string(kClusterIdTag)] = cluster_id_;
+  if (!cluster_id_.empty()) tags[std::string(cluster::kClusterIdTag)] = cluster_id_;
   return tags;
 }
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "agent/core.h"
-#include "agent/node_calls.h"
+#include "node/node_calls.h"
 
 namespace dkron::agent {
 
@@ -33,7 +33,7 @@ class AgentDaemon final : public Daemon {
   std::map<std::string, std::string> tags() const;
 
   Core core_;
-  std::unique_ptr<NodeCalls> calls_;
+  std::unique_ptr<node::NodeCalls> calls_;
   // The server that took the last result; the next one goes there too.
   std::string favourite_;
   std::string cluster_id_;  // Of the servers; empty while none was seen.

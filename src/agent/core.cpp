@@ -57,10 +57,11 @@ Core::Deliver Core::timed_delivery(Deliver deliver) {
     const Duration length = run.finished_at - run.started_at;
     const bool has_begun = !run.started_at.is_zero();
     deliver(std::move(result),
-            timed(timings_.deliver, [this, length, has_begun, done = std::move(done)](auto answer) {
-              if (answer && has_begun) timings_.own_run.observe(length);
-              done(std::move(answer));
-            }));
+            telemetry::timed(timings_.deliver,
+                             [this, length, has_begun, done = std::move(done)](auto answer) {
+                               if (answer && has_begun) timings_.own_run.observe(length);
+                               done(std::move(answer));
+                             }));
   };
 }
 
@@ -81,23 +82,23 @@ Result<void> Core::open_local(RunHooks hooks) {
   auto disk = node::open_disk(config().data_dir / "runs",
                               {config().kept_outputs.disk_bytes, config().kept_outputs.age});
   if (!disk) return fail(disk.error());
-  auto own =
-      OwnRuns::open({{loop_, *workers_, system_clock(), system_random(), config().node_name,
-                      std::move(*disk), executors()},
-                     0,
-                     std::move(hooks.deliver),
-                     std::move(hooks.on_began),
-                     std::move(hooks.on_started),
-                     [this, on_stall = std::move(hooks.on_journal_stall)](bool stalled) {
-                       // Runs would wait here; others can take them.
-                       is_stalled_ = stalled;
-                       refresh_tags();
-                       if (on_stall) on_stall(stalled);
-                     },
-                     traces_ != nullptr,
-                     [this](const model::Execution& e) { job_instruments_.on_over(e); },
-                     [this](std::uint64_t epoch) { return peers_.has_epoch(epoch); },
-                     config().server ? OwnRuns::kDeliveriesOfServer : OwnRuns::kDeliveriesOfAgent});
+  auto own = node::OwnRuns::open(
+      {{loop_, *workers_, system_clock(), system_random(), config().node_name, std::move(*disk),
+        executors()},
+       0,
+       std::move(hooks.deliver),
+       std::move(hooks.on_began),
+       std::move(hooks.on_started),
+       [this, on_stall = std::move(hooks.on_journal_stall)](bool stalled) {
+         // Runs would wait here; others can take them.
+         is_stalled_ = stalled;
+         refresh_tags();
+         if (on_stall) on_stall(stalled);
+       },
+       traces_ != nullptr,
+       [this](const model::Execution& e) { job_instruments_.on_over(e); },
+       [this](std::uint64_t epoch) { return peers_.has_epoch(epoch); },
+       config().server ? node::OwnRuns::kDeliveriesOfServer : node::OwnRuns::kDeliveriesOfAgent});
   if (!own) return fail(own.error());
   own_runs_ = std::move(*own);
   return {};
@@ -178,16 +179,16 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
 Result<void> Core::join() {
   auto membership = membership_options(config(), addresses_, tags());
   if (!membership) return fail(membership.error());
-  outdated_check_.emplace(OutdatedCheck::Services{
+  outdated_check_.emplace(recover::OutdatedCheck::Services{
       loop_, *client_, system_clock(), [this] { return network_.may_lead && network_.may_lead(); },
       [this] { return network_.standing ? network_.standing() : rpc::Standing(); },
       [this](const Error& error) { give_way(error); }});
-  Membership::Handlers events{
+  cluster::Membership::Handlers events{
       [this](const gossip::MemberEvent& e) { on_member_event(e); }, options_.on_fatal,
-      [this](const OutdatedCheck::Hint& hint) { outdated_check_->on_hint(hint); }};
+      [this](const recover::OutdatedCheck::Hint& hint) { outdated_check_->on_hint(hint); }};
   membership->gossip.observer = &gossip_instruments_;
-  auto started = Membership::start(loop_, *workers_, system_clock(), std::move(*membership),
-                                   std::move(events));
+  auto started = cluster::Membership::start(loop_, *workers_, system_clock(),
+                                            std::move(*membership), std::move(events));
   if (!started) return fail(started.error());
   membership_ = std::move(*started);
   for (const gossip::Member& member : membership_->serf().members()) peers_.apply(member);
@@ -196,7 +197,8 @@ Result<void> Core::join() {
   self.status = gossip::MemberStatus::Alive;
   peers_.apply(self);
   own_runs_->resume();
-  run_check_.emplace(RunCheck::Services{loop_, config().node_name, *own_runs_, peers_, *client_});
+  run_check_.emplace(
+      node::RunCheck::Services{loop_, config().node_name, *own_runs_, peers_, *client_});
   return start_push();
 }
 
@@ -207,7 +209,7 @@ void Core::hear_of(const rpc::Standing& other) {
   if (!is_later || !outdated_check_) return;
   outdated_check_->on_hint(
       {other.node_name, other.address, own.cluster_id, own.recovery_epoch,
-       why_outdated(other.node_name, own.recovery_epoch, other.recovery_epoch)});
+       cluster::why_outdated(other.node_name, own.recovery_epoch, other.recovery_epoch)});
 }
 
 // Agents that obey this server go on to do so until they know that it is gone.
@@ -259,9 +261,9 @@ void Core::dial(const std::string& node_name, const std::string& known_address,
 
 std::map<std::string, std::string> Core::tags() const {
   auto tags = network_.tags();
-  tags[std::string(kLedgerTag)] = std::to_string(own_runs_->runs().journal_id());
-  if (is_draining_) tags[std::string(kDrainingTag)] = "true";
-  if (is_stalled_) tags[std::string(kStalledTag)] = "true";
+  tags[std::string(cluster::kLedgerTag)] = std::to_string(own_runs_->runs().journal_id());
+  if (is_draining_) tags[std::string(cluster::kDrainingTag)] = "true";
+  if (is_stalled_) tags[std::string(cluster::kStalledTag)] = "true";
   return tags;
 }
 

@@ -15,22 +15,22 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
-#include "agent/gossip_instruments.h"
-#include "agent/job_instruments.h"
-#include "agent/membership.h"
-#include "agent/metrics_push.h"
-#include "agent/own_runs.h"
-#include "agent/peer_table.h"
-#include "agent/run_check.h"
-#include "agent/timings.h"
+#include "agent/metrics/gossip_instruments.h"
+#include "agent/metrics/job_instruments.h"
+#include "agent/metrics/metrics_push.h"
+#include "cluster/membership.h"
+#include "cluster/peer_table.h"
 #include "executor/executor.h"
 #include "net/port.h"
 #include "net/worker_pool.h"
+#include "node/own_runs.h"
+#include "node/run_check.h"
 #include "process/process.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
 #include "rpc/trace_exporter.h"
 #include "telemetry/metrics.h"
+#include "telemetry/timings.h"
 
 namespace dkron::agent {
 
@@ -86,18 +86,18 @@ class Core {
   // For what clients of the API ask, so that no launch waits behind it. Begun at the first call.
   net::WorkerPool& request_workers();
   telemetry::Metrics& metrics() { return metrics_; }
-  const Timings& timings() const { return timings_; }
+  const telemetry::Timings& timings() const { return timings_; }
   void refresh_metrics();  // Before they are read.
   JobInstruments& job_instruments() { return job_instruments_; }
-  OwnRuns& own_runs() { return *own_runs_; }
-  const PeerTable& peers() const { return peers_; }
+  node::OwnRuns& own_runs() { return *own_runs_; }
+  const cluster::PeerTable& peers() const { return peers_; }
   // A node has connected and says where it answers.
   void on_contact(const std::string& node_name, const std::string& rpc_address) {
     peers_.heard_from(node_name, rpc_address);
   }
   rpc::Client& client() { return *client_; }
   rpc::TraceExporter* traces() { return traces_.get(); }  // Null: nobody wants them.
-  Membership& membership() { return *membership_; }
+  cluster::Membership& membership() { return *membership_; }
   const net::TlsPtr& tls() const { return tls_; }
   rpc::Client::Options::Tls client_tls() const;  // As the certificates are now.
   std::map<std::string, executor::Executor*> executors();
@@ -127,23 +127,23 @@ class Core {
   std::optional<net::WorkerPool> workers_;
   std::optional<net::WorkerPool> request_workers_;
   telemetry::Metrics metrics_;
-  Timings timings_{metrics_};
+  telemetry::Timings timings_{metrics_};
   GossipInstruments gossip_instruments_;
   JobInstruments job_instruments_;
   std::unique_ptr<rpc::TraceExporter> traces_;
   std::optional<process::Spawner> spawner_;
   std::unique_ptr<executor::Executor> shell_;
   std::unique_ptr<executor::Executor> http_executor_;
-  PeerTable peers_;
+  cluster::PeerTable peers_;
   net::TlsPtr tls_;
   std::unique_ptr<rpc::Client> client_;
-  std::optional<OutdatedCheck> outdated_check_;
-  std::unique_ptr<OwnRuns> own_runs_;
-  std::optional<RunCheck> run_check_;
+  std::optional<recover::OutdatedCheck> outdated_check_;
+  std::unique_ptr<node::OwnRuns> own_runs_;
+  std::optional<node::RunCheck> run_check_;
   NetworkHooks network_;
   std::unique_ptr<rpc::Server> rpc_;
   std::unique_ptr<net::Port> port_;
-  std::unique_ptr<Membership> membership_;
+  std::unique_ptr<cluster::Membership> membership_;
   std::unique_ptr<MetricsPush> push_;
 
   bool is_draining_ = false;  // Shown in the tags.

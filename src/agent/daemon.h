@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "cluster/stop.h"
 #include "config/config.h"
 #include "net/loop.h"
 #include "process/reaper.h"
@@ -39,8 +40,7 @@ class Daemon {
   static Result<std::unique_ptr<Daemon>> start(net::Loop& loop, DaemonOptions options);
   virtual ~Daemon() = default;
 
-  // Pause: it comes back, so a server keeps its vote. Leave: for good; a server gives its vote up.
-  enum class Stop { Pause, Leave };
+  using Stop = cluster::Stop;
   // Hands leadership over, stops launching, refuses new commands, waits for runs on this node up to
   // config.drain_timeout, then closes. `stopped` tells how many runs are left (they are watched
   // again by the next start).

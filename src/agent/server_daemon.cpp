@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "agent/process_variables.h"
-#include "agent/run_spans.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "node/run_spans.h"
 #include "recover/left_behind.h"
 #include "runner/report.h"
+#include "server/process_variables.h"
 #include "state/views.h"
 
 namespace dkron::agent {
@@ -51,8 +51,8 @@ runner::Services ServerDaemon::runner_services() {
                           instruments_.runner_counters()};
 }
 
-RemoteRuns::Services ServerDaemon::remote_services() {
-  return RemoteRuns::Services{
+leader::RemoteRuns::Services ServerDaemon::remote_services() {
+  return leader::RemoteRuns::Services{
       core_.loop(),
       system_clock(),
       core_.peers(),
@@ -88,13 +88,14 @@ void ServerDaemon::propose(std::vector<raft::Command> commands, raft::ProposeCal
 void ServerDaemon::propose_started(std::uint64_t uid, const model::Execution& execution) {
   if (!office_->is_held()) return;
   propose({runner::started_command(uid, execution)},
-          timed(core_.timings().set_execution, [](const Result<std::vector<raft::Outcome>>&) {}),
+          telemetry::timed(core_.timings().set_execution,
+                           [](const Result<std::vector<raft::Outcome>>&) {}),
           true);
 }
 
 void ServerDaemon::take_result(rpc::RunResult result, rpc::ServerService::OnResult done) {
   server_calls_->take_result(std::move(result), false,
-                             timed(core_.timings().execution_done, std::move(done)));
+                             telemetry::timed(core_.timings().execution_done, std::move(done)));
 }
 
 bool ServerDaemon::stands_still() const {
@@ -116,7 +117,7 @@ std::string ServerDaemon::leader_by_others() {
       if (server.is_leader && server.id != config().node_name) leader_by_others_ = server.address;
     }
   };
-  for (const Peer* peer : core_.peers().alive_servers()) {
+  for (const cluster::Peer* peer : core_.peers().alive_servers()) {
     if (peer->name != config().node_name)
       core_.client().raft_configuration(peer->rpc_address, on_answer);
   }
@@ -139,13 +140,13 @@ std::map<std::string, std::string> ServerDaemon::tags() const {
   auto tags = member_tags(config(), core_.addresses());
   const raft::Identity identity = raft_->identity();
   if (identity.cluster_id != 0) {
-    tags[std::string(kClusterIdTag)] = std::to_string(identity.cluster_id);
+    tags[std::string(cluster::kClusterIdTag)] = std::to_string(identity.cluster_id);
   }
   if (identity.recovery_epoch != 0) {
-    tags[std::string(kRecoveryEpochTag)] = std::to_string(identity.recovery_epoch);
+    tags[std::string(cluster::kRecoveryEpochTag)] = std::to_string(identity.recovery_epoch);
   }
   if (joins_only_) tags.erase("expect");  // It founds nothing with others.
-  if (leaves_for_good_) tags[std::string(kLeavingTag)] = "true";
+  if (leaves_for_good_) tags[std::string(cluster::kLeavingTag)] = "true";
   return tags;
 }
 
@@ -180,10 +181,10 @@ api::Services ServerDaemon::api_services() {
   services.describe_state = [this] { return describe_state(); };
   services.scratch_directory = config().data_dir;
   services.variables = [this]() -> std::function<std::string()> {
-    ProcessVariables variables{core_.options().command_line, config().node_name,
-                               office_->is_held()};
+    server::ProcessVariables variables{core_.options().command_line, config().node_name,
+                                       office_->is_held()};
     return [this, variables = std::move(variables)] {
-      return variables_text(variables, store_->reader());
+      return server::variables_text(variables, store_->reader());
     };
   };
   if (config().enable_prometheus) {
@@ -207,7 +208,7 @@ archive::Meta ServerDaemon::describe_state() const {
 // The leader follows all runs of the cluster; without one it is only known what runs here.
 void ServerDaemon::list_busy(std::function<void(api::Busy)> done) {
   if (leads()) {
-    done = timed(core_.timings().active_executions, std::move(done));
+    done = telemetry::timed(core_.timings().active_executions, std::move(done));
     return done(to_busy(server_calls_->active_executions()));
   }
   const std::string leader = leader_address();
@@ -236,7 +237,7 @@ void ServerDaemon::read_output(const std::string& node, const model::RunKey& run
                                rpc::NodeService::OnOutput done) {
   if (node == config().node_name)
     return core_.own_runs().read_output(run, offset, newest_bytes, std::move(done));
-  const Peer* peer = core_.peers().find(node);
+  const cluster::Peer* peer = core_.peers().find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty()) {
     return done(fail(ErrorCode::Unavailable, "the node " + node + " cannot be reached"));
   }
@@ -409,7 +410,7 @@ void ServerDaemon::on_change(const state::AttemptFinished& change) {
   instruments_.on_change(change);
   news_->on_change(change);
   const model::Execution& run = change.execution;
-  if (core_.traces() != nullptr && !change.was_told) core_.traces()->add(to_span(run));
+  if (core_.traces() != nullptr && !change.was_told) core_.traces()->add(node::to_span(run));
   if (run.node_name.empty())
     log::error("job: Error running job", {{"job", run.job_name}, {"error", "no node matches"}});
   if (!run.started_at.is_zero() && !change.was_told)

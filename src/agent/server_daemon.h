@@ -11,30 +11,31 @@
 #include <string>
 #include <vector>
 
-#include "agent/cluster_nodes.h"
-#include "agent/consistent_reads.h"
-#include "agent/control.h"
 #include "agent/core.h"
-#include "agent/forwarding_control.h"
-#include "agent/founder.h"
-#include "agent/group_keeper.h"
-#include "agent/hand_over.h"
-#include "agent/http_watch.h"
-#include "agent/instruments.h"
-#include "agent/jobless_runs.h"
-#include "agent/leaderless.h"
-#include "agent/led_periods.h"
-#include "agent/left_behind_watch.h"
-#include "agent/node_calls.h"
-#include "agent/office.h"
-#include "agent/run_news.h"
-#include "agent/run_recall.h"
-#include "agent/snapshot_schedule.h"
-#include "agent/timed_control.h"
+#include "agent/metrics/http_watch.h"
+#include "agent/metrics/instruments.h"
 #include "api/api.h"
 #include "archive/archive.h"
 #include "base/clock.h"
+#include "cluster/founder.h"
+#include "cluster/group_keeper.h"
+#include "cluster/hand_over.h"
+#include "cluster/leaderless.h"
+#include "leader/cluster_nodes.h"
+#include "leader/control.h"
+#include "leader/office.h"
+#include "leader/run_news.h"
+#include "leader/run_recall.h"
+#include "leader/snapshot_schedule.h"
+#include "leader/timed_control.h"
 #include "net/http_server.h"
+#include "node/node_calls.h"
+#include "recover/online/led_periods.h"
+#include "recover/online/left_behind_watch.h"
+#include "server/consistent_reads.h"
+#include "server/forwarding_control.h"
+#include "server/jobless_runs.h"
+#include "server/rpc_service.h"
 #include "state/machine.h"
 
 namespace dkron::agent {
@@ -70,7 +71,7 @@ class ServerDaemon final : public Daemon {
   Result<void> open_calls();
   Result<void> open_api();
   runner::Services runner_services();
-  RemoteRuns::Services remote_services();
+  leader::RemoteRuns::Services remote_services();
   api::Services api_services();
   api::Health health() const;
   archive::Meta describe_state() const;
@@ -138,37 +139,38 @@ class ServerDaemon final : public Daemon {
   state::JobIndex index_;
   runner::GroupIds groups_;
   Instruments instruments_;
-  std::unique_ptr<Processing> processing_;
-  std::unique_ptr<RunNews> news_;
-  std::unique_ptr<RemoteRuns> remote_;
-  std::unique_ptr<ClusterNodes> nodes_;
+  std::unique_ptr<leader::Processing> processing_;
+  std::unique_ptr<leader::RunNews> news_;
+  std::unique_ptr<leader::RemoteRuns> remote_;
+  std::unique_ptr<leader::ClusterNodes> nodes_;
   std::unique_ptr<state::Machine> machine_;
   std::unique_ptr<raft::Node> raft_;
   std::unique_ptr<runner::Launcher> launcher_;
   std::unique_ptr<runner::Runner> runner_;
-  std::unique_ptr<RunRecall> recall_;
-  std::unique_ptr<Office> office_;
-  std::unique_ptr<HandOver> hand_over_;
-  std::unique_ptr<LeaderControl> control_;
-  std::unique_ptr<TimedControl> timed_control_;
-  std::unique_ptr<AppliedLog> log_;
-  std::unique_ptr<ForwardingControl> forwarding_;
-  std::unique_ptr<Leaderless> leaderless_;
-  std::unique_ptr<Founder> founder_;
-  std::unique_ptr<LeftBehindWatch> left_behind_watch_;  // Null: of a cluster never recovered.
-  std::vector<raft::Server> left_behind_;               // By a recovery, until others vote, too.
-  std::unique_ptr<GroupKeeper> keeper_;
-  std::unique_ptr<SnapshotSchedule> snapshots_;
-  std::unique_ptr<NodeCalls> node_calls_;
-  std::unique_ptr<ServerCalls> server_calls_;
-  std::unique_ptr<ConsistentReads> reads_;
-  std::unique_ptr<JoblessRuns> jobless_runs_;
+  std::unique_ptr<leader::RunRecall> recall_;
+  std::unique_ptr<leader::Office> office_;
+  std::unique_ptr<cluster::HandOver> hand_over_;
+  std::unique_ptr<leader::LeaderControl> control_;
+  std::unique_ptr<leader::TimedControl> timed_control_;
+  std::unique_ptr<server::AppliedLog> log_;
+  std::unique_ptr<server::ForwardingControl> forwarding_;
+  std::unique_ptr<cluster::Leaderless> leaderless_;
+  std::unique_ptr<cluster::Founder> founder_;
+  std::unique_ptr<recover::LeftBehindWatch>
+      left_behind_watch_;                  // Null: of a cluster never recovered.
+  std::vector<raft::Server> left_behind_;  // By a recovery, until others vote, too.
+  std::unique_ptr<cluster::GroupKeeper> keeper_;
+  std::unique_ptr<leader::SnapshotSchedule> snapshots_;
+  std::unique_ptr<node::NodeCalls> node_calls_;
+  std::unique_ptr<server::ServerCalls> server_calls_;
+  std::unique_ptr<server::ConsistentReads> reads_;
+  std::unique_ptr<server::JoblessRuns> jobless_runs_;
   std::unique_ptr<HttpWatch> http_watch_;
   std::unique_ptr<api::Api> api_;
   std::unique_ptr<net::HttpServer> http_;
   std::uint64_t told_cluster_id_ = 0;  // In our tags.
-  RecoveryHistory recoveries_;
-  LedPeriods led_periods_;
+  server::RecoveryHistory recoveries_;
+  recover::LedPeriods led_periods_;
   Duration opened_at_{0};
   bool may_take_office_ = false;  // See look_at_office().
   std::unique_ptr<net::Timer> meet_timer_;

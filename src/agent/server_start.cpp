@@ -2,16 +2,16 @@
 #include <utility>
 
 #include "agent/api_listener.h"
-#include "agent/live_group.h"
-#include "agent/run_spans.h"
 #include "agent/server_daemon.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "model/rows.h"
+#include "node/run_spans.h"
 #include "raft/identity.h"
 #include "raft/offline_log.h"
 #include "recover/ingest.h"
 #include "recover/left_behind.h"
+#include "recover/online/live_group.h"
 #include "recover/outdated_mark.h"
 #include "recover/recovery.h"
 #include "state/views.h"
@@ -67,11 +67,11 @@ Result<void> ServerDaemon::open_all() {
 Result<void> ServerDaemon::recover() {
   const Path& data = config().data_dir;
   const bool was_cut_off = recover::is_decided(data);
-  auto recovered = check_before_recovery(data, config().node_name, core_.client_tls());
+  auto recovered = recover::check_before_recovery(data, config().node_name, core_.client_tls());
   if (!recovered) return recovered;
   recovered =
       recover::recover_at_start(data, config().node_name, core_.addresses().rpc(), system_clock());
-  if (recovered && was_cut_off) recovered = check_after_recovery(data, core_.client_tls());
+  if (recovered && was_cut_off) recovered = recover::check_after_recovery(data, core_.client_tls());
   if (!recovered) return recovered;
   return recover::check_not_outdated(data);
 }
@@ -109,8 +109,9 @@ Result<void> ServerDaemon::read_recoveries() {
   for (const store::Recovery& recovery : recoveries->list()) {
     recoveries_.sentences.push_back(state::describe(recovery));
     recoveries_.digest = recovery.digest();
-    recoveries_.partings.push_back({model::get_time(recovery.at()),
-                                    length_at(recovery.kept_index(), recoveries_.partings.size())});
+    recoveries_.partings.push_back(
+        {model::get_time(recovery.at()),
+         recover::length_at(recovery.kept_index(), recoveries_.partings.size())});
     log::info("dkron: " + recoveries_.sentences.back());
   }
   return {};
@@ -143,25 +144,25 @@ Result<void> ServerDaemon::open_raft() {
 }
 
 void ServerDaemon::open_leader() {
-  processing_ = std::make_unique<Processing>(core_.loop(), *store_, core_.metrics());
-  news_ = std::make_unique<RunNews>(core_.loop(), *store_, index_, config().node_name,
-                                    config().notifications);
-  remote_ = std::make_unique<RemoteRuns>(remote_services());
-  nodes_ = std::make_unique<ClusterNodes>(config().node_name, core_.peers(), core_.own_runs(),
-                                          *remote_, system_random());
+  processing_ = std::make_unique<leader::Processing>(core_.loop(), *store_, core_.metrics());
+  news_ = std::make_unique<leader::RunNews>(core_.loop(), *store_, index_, config().node_name,
+                                            config().notifications);
+  remote_ = std::make_unique<leader::RemoteRuns>(remote_services());
+  nodes_ = std::make_unique<leader::ClusterNodes>(config().node_name, core_.peers(),
+                                                  core_.own_runs(), *remote_, system_random());
   launcher_ = std::make_unique<runner::Launcher>(runner_services(), groups_);
   runner_ = std::make_unique<runner::Runner>(runner_services(), groups_);
-  leaderless_ = std::make_unique<Leaderless>(Leaderless::Services{
+  leaderless_ = std::make_unique<cluster::Leaderless>(cluster::Leaderless::Services{
       core_.loop(), system_clock(), *raft_, core_.peers(), config().node_name, led_periods_,
       [this](std::string why) {
         // One for all.
         const auto servers = core_.peers().alive_servers();
-        const bool is_first = std::all_of(servers.begin(), servers.end(), [this](const Peer* peer) {
-          return config().node_name <= peer->name;
-        });
+        const bool is_first = std::all_of(
+            servers.begin(), servers.end(),
+            [this](const cluster::Peer* peer) { return config().node_name <= peer->name; });
         if (is_first) news_->on_no_leader(std::move(why));
       }});
-  recall_ = std::make_unique<RunRecall>(RunRecall::Services{
+  recall_ = std::make_unique<leader::RunRecall>(leader::RunRecall::Services{
       runner_services(),
       {config().node_name, core_.own_runs().runs().journal_id()},
       [this](Instant since) { return core_.own_runs().runs().list_known(since); },
@@ -170,47 +171,47 @@ void ServerDaemon::open_leader() {
       [this] {
         return recoveries_.partings.empty() ? Instant() : recoveries_.partings.back().at;
       }});
-  office_ = std::make_unique<Office>(
-      Office::Services{*raft_, runner_services(), *launcher_, *runner_, [this] { on_taken(); },
-                       [this] { on_lost(); }, &core_.timings(),
-                       [this](RunRecall::OnDone done) { recall_->start(std::move(done)); }});
-  hand_over_ = std::make_unique<HandOver>(HandOver::Services{
+  office_ = std::make_unique<leader::Office>(leader::Office::Services{
+      *raft_, runner_services(), *launcher_, *runner_, [this] { on_taken(); },
+      [this] { on_lost(); }, &core_.timings(),
+      [this](leader::RunRecall::OnDone done) { recall_->start(std::move(done)); }});
+  hand_over_ = std::make_unique<cluster::HandOver>(cluster::HandOver::Services{
       core_.loop(), system_clock(), core_.peers(), [this] { return launcher_->next_due(); },
-      [this](raft::Successor successor, HandOver::OnDone done) {
+      [this](raft::Successor successor, cluster::HandOver::OnDone done) {
         raft_->transfer_leadership(std::move(successor), std::move(done));
       }});
-  control_ = std::make_unique<LeaderControl>(LeaderControl::Services{
+  control_ = std::make_unique<leader::LeaderControl>(leader::LeaderControl::Services{
       runner_services(), groups_, core_.executors(), [this] { return leads(); },
       [this] { return raft_->status().leader_name; },
       [this](const std::string& name, const auto& settings) {
         return processing_->check(name, settings);
       }});
-  timed_control_ = std::make_unique<TimedControl>(*control_, core_.timings());
-  log_ = std::make_unique<AppliedLog>(core_.loop(), system_clock(),
-                                      [this] { return raft_->applied_index(); });
-  forwarding_ = std::make_unique<ForwardingControl>(
-      ForwardingControl::Services{core_.loop(), system_clock(), *timed_control_, core_.client(),
-                                  [this] { return leader_address(); },
-                                  [this] { return !is_stopping_ && leaderless_->is_leader_near(); },
-                                  [this] { return why_no_leader(); }, *log_});
-  founder_ = std::make_unique<Founder>(Founder::Services{
+  timed_control_ = std::make_unique<leader::TimedControl>(*control_, core_.timings());
+  log_ = std::make_unique<server::AppliedLog>(core_.loop(), system_clock(),
+                                              [this] { return raft_->applied_index(); });
+  forwarding_ = std::make_unique<server::ForwardingControl>(server::ForwardingControl::Services{
+      core_.loop(), system_clock(), *timed_control_, core_.client(),
+      [this] { return leader_address(); },
+      [this] { return !is_stopping_ && leaderless_->is_leader_near(); },
+      [this] { return why_no_leader(); }, *log_});
+  founder_ = std::make_unique<cluster::Founder>(cluster::Founder::Services{
       core_.loop(), system_clock(), core_.peers(), core_.client(), config().node_name,
       joins_only_ ? 0 : config().bootstrap_expect, joins_only_,
       [this] { return raft_->status().role == raft::Status::Role::Outside; },
       [this](rpc::OnDone done) { found(std::move(done)); }});
-  keeper_ = std::make_unique<GroupKeeper>(
-      GroupKeeper::Services{core_.loop(), system_clock(), *raft_, core_.peers(), core_.client(),
-                            config().node_name, config().dead_server_limit});
-  snapshots_ = std::make_unique<SnapshotSchedule>(
-      SnapshotSchedule::Services{core_.loop(), system_clock(), core_.workers(), *store_,
-                                 core_.metrics(), [this] { return describe_state(); }},
+  keeper_ = std::make_unique<cluster::GroupKeeper>(cluster::GroupKeeper::Services{
+      core_.loop(), system_clock(), *raft_, core_.peers(), core_.client(), config().node_name,
+      config().dead_server_limit});
+  snapshots_ = std::make_unique<leader::SnapshotSchedule>(
+      leader::SnapshotSchedule::Services{core_.loop(), system_clock(), core_.workers(), *store_,
+                                         core_.metrics(), [this] { return describe_state(); }},
       config().snapshots);
 }
 
 Result<void> ServerDaemon::open_calls() {
-  node_calls_ = std::make_unique<NodeCalls>(
+  node_calls_ = std::make_unique<node::NodeCalls>(
       core_.own_runs(), [this](bool force, rpc::OnDone done) { leave(force, std::move(done)); });
-  server_calls_ = std::make_unique<ServerCalls>(ServerCalls::Services{
+  server_calls_ = std::make_unique<server::ServerCalls>(server::ServerCalls::Services{
       config().node_name,
       runner_services(),
       *raft_,
@@ -234,12 +235,12 @@ Result<void> ServerDaemon::open_calls() {
       *processing_,
       core_.timings(),
       [this](const rpc::Standing& asker) { return meet(asker); }});
-  jobless_runs_ = std::make_unique<JoblessRuns>(JoblessRuns::Services{
+  jobless_runs_ = std::make_unique<server::JoblessRuns>(server::JoblessRuns::Services{
       index_, core_.peers(), core_.own_runs(), core_.client(), config().node_name});
-  reads_ = std::make_unique<ConsistentReads>(
-      ConsistentReads::Services{*log_, [this](rpc::ServerService::OnIndex done) {
-                                  server_calls_->read_index(false, std::move(done));
-                                }});
+  reads_ = std::make_unique<server::ConsistentReads>(
+      server::ConsistentReads::Services{*log_, [this](rpc::ServerService::OnIndex done) {
+                                          server_calls_->read_index(false, std::move(done));
+                                        }});
   auto opened = core_.open_calls(
       {node_calls_.get(), server_calls_.get(),
        [this](UniqueFd connection, const std::string&) { raft_->accept(std::move(connection)); },
@@ -253,7 +254,7 @@ Result<void> ServerDaemon::open_calls() {
 std::vector<raft::Server> ServerDaemon::left_behind() {
   std::vector<raft::Server> servers = left_behind_;
   for (const api::Member& member : core_.membership().refused()) {
-    const std::string address = tag_of(member.tags, "rpc_addr");
+    const std::string address = cluster::tag_of(member.tags, "rpc_addr");
     if (!address.empty())
       servers.push_back({raft::server_id(member.name), member.name, address, true});
   }
@@ -288,15 +289,17 @@ void ServerDaemon::watch_left_behind() {
   if (left_behind_watch_ != nullptr || raft_->identity().recovery_epoch == 0) return;
   const auto own = [this] {
     const raft::Identity identity = raft_->identity();
-    return RecoveredGroup{identity.cluster_id, identity.recovery_epoch, recoveries_.partings,
-                          raft_->status().last_log_index, leaderless_->is_leader_near()};
+    return recover::RecoveredGroup{identity.cluster_id, identity.recovery_epoch,
+                                   recoveries_.partings, raft_->status().last_log_index,
+                                   leaderless_->is_leader_near()};
   };
-  left_behind_watch_ = std::make_unique<LeftBehindWatch>(LeftBehindWatch::Services{
-      core_.loop(), system_clock(), core_.client(), own, [this] { return standing(); },
-      [this] { return left_behind(); },
-      [this](const FoundServer& led) {
-        core_.give_way({ErrorCode::Conflict, give_way_text(led, config().data_dir)});
-      }});
+  left_behind_watch_ =
+      std::make_unique<recover::LeftBehindWatch>(recover::LeftBehindWatch::Services{
+          core_.loop(), system_clock(), core_.client(), own, [this] { return standing(); },
+          [this] { return left_behind(); },
+          [this](const recover::FoundServer& led) {
+            core_.give_way({ErrorCode::Conflict, recover::give_way_text(led, config().data_dir)});
+          }});
 }
 
 Result<void> ServerDaemon::open_api() {

@@ -2,13 +2,13 @@
 #include <algorithm>
 
 #include "agent/server_daemon.h"
-#include "agent/voters.h"
 #include "base/log.h"
+#include "cluster/voters.h"
 
 namespace dkron::agent {
 namespace {
 
-constexpr Duration kHandOverLimit = HandOver::kWaitLimit + seconds(5);
+constexpr Duration kHandOverLimit = cluster::HandOver::kWaitLimit + seconds(5);
 constexpr Duration kGiveUpVoteLimit = seconds(8);
 constexpr Duration kRemovalPause = milliseconds(500);
 constexpr Duration kCloseLimit = seconds(3);
@@ -59,7 +59,7 @@ void ServerDaemon::ask_voters(Draining draining, std::function<void(std::size_t 
   round->done = std::move(done);
   for (const raft::Server& server : raft_->status().configuration) {
     if (!server.is_voter || server.node_name == config().node_name) continue;
-    const Peer* peer = core_.peers().find(server.node_name);
+    const cluster::Peer* peer = core_.peers().find(server.node_name);
     if (peer != nullptr && peer->is_draining && draining == Draining::IsAway) continue;
     ++round->open;
     core_.client().standing(core_.peers().rpc_address(server.node_name, server.address), {},
@@ -82,7 +82,7 @@ Result<void> ServerDaemon::may_leave(std::size_t there) const {
   const bool votes =
       std::any_of(status.configuration.begin(), status.configuration.end(),
                   [&name](const raft::Server& s) { return s.node_name == name && s.is_voter; });
-  Voters others = count_voters(status, core_.peers(), name, name);
+  cluster::Voters others = cluster::count_voters(status, core_.peers(), name, name);
   others.alive = std::min(others.alive, there);
   if (!votes || others.total == 0 || others.have_majority()) return {};
   return fail(ErrorCode::Conflict, "the cluster would lose its quorum: of the other " +
@@ -101,7 +101,7 @@ void ServerDaemon::stop(Stop how, std::function<void(std::size_t)> stopped) {
 
 bool ServerDaemon::has_successor() const {
   const std::string& name = config().node_name;
-  return count_voters(raft_->status(), core_.peers(), name, name).alive > 0;
+  return cluster::count_voters(raft_->status(), core_.peers(), name, name).alive > 0;
 }
 
 // Another leader launches what is due from now on, before this server's own runs have ended.

@@ -1,9 +1,9 @@
 #include "agent/survivor_daemon.h"
 
 #include "agent/api_listener.h"
-#include "agent/live_group.h"
 #include "base/log.h"
 #include "recover/ingest.h"
+#include "recover/online/live_group.h"
 #include "state/views.h"
 
 namespace dkron::agent {
@@ -50,7 +50,7 @@ Result<void> SurvivorDaemon::open() {
 
 Result<void> SurvivorDaemon::prepare() {
   const auto checked =
-      check_before_recovery(order_.data_directory, order_.node_name, core_.client_tls());
+      recover::check_before_recovery(order_.data_directory, order_.node_name, core_.client_tls());
   if (!checked) return checked;
   log::info("found peers.json file, recovering Raft configuration...",
             {{"file", (order_.data_directory / "raft" / "peers.json").string()}});
@@ -135,21 +135,21 @@ void SurvivorDaemon::tell() {
   log::warning("no leader: " + text);
 }
 
-void SurvivorDaemon::act(Survivors::Decision decision) {
-  if (decision == Survivors::Decision::Wait) return;
+void SurvivorDaemon::act(recover::Survivors::Decision decision) {
+  if (decision == recover::Survivors::Decision::Wait) return;
   close([this, decision] {
     if (auto done = carry_out(decision); !done) return core_.options().on_fatal(done.error());
     core_.options().on_replaced();
   });
 }
 
-Result<void> SurvivorDaemon::carry_out(Survivors::Decision decision) {
+Result<void> SurvivorDaemon::carry_out(recover::Survivors::Decision decision) {
   const Path& data = order_.data_directory;
-  if (decision == Survivors::Decision::Stay) {
+  if (decision == recover::Survivors::Decision::Stay) {
     recover::put_away_peers_file(data);
     return recover::give_up(data);
   }
-  const bool leads = decision == Survivors::Decision::Lead;
+  const bool leads = decision == recover::Survivors::Decision::Lead;
   if (!leads) {
     log::warning(
         "recovery: another server held as much or more, so this one begins empty and gets "

@@ -13,10 +13,10 @@
 #include <string>
 
 #include "agent/core.h"
-#include "agent/survivors.h"
-#include "agent/waiting_calls.h"
 #include "api/api.h"
 #include "net/http_server.h"
+#include "recover/online/survivors.h"
+#include "recover/online/waiting_calls.h"
 #include "recover/recovery.h"
 #include "state/job_index.h"
 #include "store/store.h"
@@ -43,8 +43,8 @@ class SurvivorDaemon final : public Daemon {
   archive::Meta describe_state() const;
   void ask();
   void tell();
-  void act(Survivors::Decision decision);
-  Result<void> carry_out(Survivors::Decision decision);
+  void act(recover::Survivors::Decision decision);
+  Result<void> carry_out(recover::Survivors::Decision decision);
   void close(std::function<void()> closed);
 
   Core core_;
@@ -52,8 +52,8 @@ class SurvivorDaemon final : public Daemon {
   recover::Report report_;
   std::unique_ptr<store::Store> store_;  // What was prepared.
   state::JobIndex index_;
-  std::optional<Survivors> survivors_;
-  std::optional<WaitingCalls> calls_;
+  std::optional<recover::Survivors> survivors_;
+  std::optional<recover::WaitingCalls> calls_;
   std::unique_ptr<api::Api> api_;
   std::unique_ptr<net::HttpServer> http_;
   std::unique_ptr<Timer> ask_timer_;

@@ -105,7 +105,7 @@ struct LedPeriod {
 
 // What servers tell each other when several survivors of an outage find out among themselves who of
 // them goes on (recover/ingest.h), or when those meet that hold different histories
-// (agent/meeting.h).
+// (recover/online/meeting.h).
 struct Standing {
   std::string node_name;
   // For the others of its peers.json; otherwise it runs as a member of its group.

@@ -26,7 +26,7 @@ namespace {
 // Of generations that wait to be erased; each is a restore that came to nothing.
 constexpr int kDoomedLimit = 64;
 constexpr std::size_t kBytesErasedAtOnce = std::size_t{4} * 1024 * 1024;
-// Beyond it the numbers of foreign runs begin (agent/own_runs.cpp).
+// Beyond it the numbers of foreign runs begin (node/own_runs.cpp).
 constexpr std::uint64_t kUidLimit = std::uint64_t{1} << 62;
 constexpr const char* kOtherRestore =
     "this restore was given up, or another one has taken its place";

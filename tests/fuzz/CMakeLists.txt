@@ -7,7 +7,8 @@ dkron_fuzz(router SOURCES router.cpp ${api}/router.cpp ${api}/exchange.cpp DEPS 
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/router)
 dkron_fuzz(restore_body SOURCES restore_body.cpp DEPS dkron_model dkron_net
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/restore_body)
-dkron_fuzz(journal SOURCES journal.cpp DEPS dkron_node SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/journal)
+dkron_fuzz(journal SOURCES journal.cpp ${PROJECT_SOURCE_DIR}/src/node/journal.cpp DEPS dkron_base dkron_proto
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/journal)
 dkron_fuzz(dkron4_log SOURCES dkron4_log.cpp DEPS dkron_dkron4 SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dkron4_log)
 dkron_fuzz(raft_entry SOURCES raft_entry.cpp DEPS dkron_raft SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/raft_entry)
 dkron_fuzz(job_json SOURCES job_json.cpp ${api}/gossip_key.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/job_json)

@@ -2,7 +2,7 @@
 add_executable(dkron_sim client.cpp fleet.cpp main.cpp operator.cpp report.cpp scenario.cpp sim_disk.cpp
   sim_io.cpp sim_machine.cpp sim_network.cpp sim_nodes.cpp sim_raft.cpp sim_run_client.cpp sim_server.cpp sim_time.cpp simulation.cpp
   summary.cpp trace.cpp troubles.cpp watched_machine.cpp witness.cpp witness_raft.cpp)
-target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_own_runs dkron_warnings)
+target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_warnings)
 dkron_take_headers(dkron_sim dkron_common_headers)
 set(seeds 200)
 if(DKRON_SANITIZE)

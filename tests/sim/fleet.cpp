@@ -15,7 +15,7 @@ struct Fleet::Program {
 
   SimLoop loop;
   SimWorkers workers;
-  std::unique_ptr<agent::OwnRuns> own;
+  std::unique_ptr<node::OwnRuns> own;
 };
 
 Fleet::Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& faults,
@@ -129,15 +129,15 @@ void Fleet::start(std::size_t i) {
   Node& node = *nodes_[i];
   node.program = std::make_unique<Program>(time_, random_, faults_);
   Program& program = *node.program;
-  agent::OwnRuns::Options options{.environment = {program.loop,
-                                                  program.workers,
-                                                  clock_,
-                                                  random_,
-                                                  node.name,
-                                                  node.machine,
-                                                  {{"shell", node.machine.get()}}}};
+  node::OwnRuns::Options options{.environment = {program.loop,
+                                                 program.workers,
+                                                 clock_,
+                                                 random_,
+                                                 node.name,
+                                                 node.machine,
+                                                 {{"shell", node.machine.get()}}}};
   options.deliver = std::bind_front(&Fleet::deliver, this, std::ref(node));
-  auto own = agent::OwnRuns::open(std::move(options));
+  auto own = node::OwnRuns::open(std::move(options));
   if (!own) fail_simulation(node.name + " does not start: " + own.error().message);
   program.own = std::move(*own);
   node.journal = program.own->runs().journal_id();

@@ -45,7 +45,7 @@ void SimNodes::believe(const std::string& node, bool alive) {
   member.meta = gossip::encode_tags({{"role", "dkron"},
                                      {"region", "global"},
                                      {"rpc_addr", node},
-                                     {std::string(agent::kLedgerTag), std::to_string(journal)}});
+                                     {std::string(cluster::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);
   remote_.on_peer_change(node);
 }
@@ -62,7 +62,7 @@ std::vector<state::RunTarget> SimNodes::select(const std::optional<model::String
 }
 
 std::uint64_t SimNodes::journal_of(const std::string& node) const {
-  const agent::Peer* peer = peers_.find(node);
+  const cluster::Peer* peer = peers_.find(node);
   return peer == nullptr ? 0 : peer->journal;
 }
 

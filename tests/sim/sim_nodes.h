@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/remote_runs.h"
+#include "leader/remote_runs.h"
 #include "runner/services.h"
 #include "sim_run_client.h"
 
@@ -60,9 +60,9 @@ class SimNodes final : public runner::Nodes {
   const SimRunClient::Surroundings world_;
   const std::size_t spare_;
   Leader& leader_;
-  agent::PeerTable peers_;
+  cluster::PeerTable peers_;
   SimRunClient client_;
-  agent::RemoteRuns remote_;
+  leader::RemoteRuns remote_;
   std::set<std::pair<std::string, RunKey>> under_way_;  // To their nodes.
 };
 

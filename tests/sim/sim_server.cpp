@@ -43,16 +43,16 @@ SimServer::SimServer(Environment environment)
   raft_->start();
   launcher_ = std::make_unique<runner::Launcher>(services(), groups_);
   runner_ = std::make_unique<runner::Runner>(services(), groups_);
-  office_ = std::make_unique<agent::Office>(agent::Office::Services{
+  office_ = std::make_unique<leader::Office>(leader::Office::Services{
       *raft_, services(), *launcher_, *runner_, [] {}, [this] { nodes_->stop(); }});
   load_index();
-  control_ = std::make_unique<agent::LeaderControl>(
-      agent::LeaderControl::Services{services(),
-                                     groups_,
-                                     {},
-                                     [this] { return office_->is_held(); },
-                                     [this] { return raft_->status().leader_name; },
-                                     [](const auto&, const auto&) { return Result<void>(); }});
+  control_ = std::make_unique<leader::LeaderControl>(
+      leader::LeaderControl::Services{services(),
+                                      groups_,
+                                      {},
+                                      [this] { return office_->is_held(); },
+                                      [this] { return raft_->status().leader_name; },
+                                      [](const auto&, const auto&) { return Result<void>(); }});
   loop_.post([this] { office_->on_role_change(); });
 }
 

@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "agent/control.h"
-#include "agent/office.h"
+#include "leader/control.h"
+#include "leader/office.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
 #include "store/memory_store.h"
@@ -44,7 +44,7 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   bool holds_office() const { return office_->is_held() && raft_->is_leader(); }
   // Results are proposed as soon as raft takes them.
   bool takes_results() const { return raft_->is_leader(); }
-  agent::LeaderControl& control() { return *control_; }
+  leader::LeaderControl& control() { return *control_; }
   SimRaft& raft() { return *raft_; }
   const SimClock& clock() const { return env_.clock; }
   const state::Machine& machine() const { return *machine_; }
@@ -107,8 +107,8 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   std::unique_ptr<SimRaft> raft_;
   std::unique_ptr<runner::Launcher> launcher_;
   std::unique_ptr<runner::Runner> runner_;
-  std::unique_ptr<agent::Office> office_;
-  std::unique_ptr<agent::LeaderControl> control_;
+  std::unique_ptr<leader::Office> office_;
+  std::unique_ptr<leader::LeaderControl> control_;
 };
 
 }  // namespace dkron::sim

@@ -1,6 +1,6 @@
 """House rules that a machine can check, as an ordinary test: layers, lengths, banned words, includes, private names.
 
-The layer numbers are those of docs/architecture.md; a folder includes only what is above it. Run by ctest as
+The layer numbers are those of docs/internals/architecture.md; a folder includes only lower layers. Run by ctest as
 `tidy`; prints every violation and fails when there is one.
 """
 
@@ -18,9 +18,14 @@ LAYERS = {
     "model": 2, "config": 2,
     "discovery": 3, "dkron4": 3, "gossip": 3, "raft": 3, "store": 3, "plugin": 3,
     "state": 4, "scheduler": 4, "executor": 4, "processor": 4, "notify": 4,
-    "node": 5, "archive": 5, "recover": 5, "runner": 6, "rpc": 6, "api": 6,
-    "agent": 7,
-    "cli": 8,
+    "archive": 5, "rpc": 5, "runner": 5,
+    "recover": 6,
+    "api": 7, "cluster": 7,
+    "node": 8,
+    "leader": 9,
+    "server": 10,
+    "agent": 11,
+    "cli": 12,
 }
 # Folders of one layer that may see each other; the pairs are one-way.
 SAME_LAYER = {("process", "net")}
@@ -95,14 +100,19 @@ def check_layers(path, problems):
         problems.append(f"{relative}:{number}: {folder} must not include {other}")
 
 
+def library_of(path):
+    """Sub-folders are compiled with their parent."""
+    return path.relative_to(ROOT).parts[1]
+
+
 def check_private_names(problems):
     """A folder is compiled as one unit, where functions of two files would overload or hide each other without a word."""
     paths = [path for path in sources_below("src") if not re.search("test|fixture", path.name)]
-    owners = {(path.parent, name): path for path in paths if path.suffix == ".h"
+    owners = {(library_of(path), name): path for path in paths if path.suffix == ".h"
               for name in FUNCTION.findall(path.read_text())}
     for path in paths:
         for name in FUNCTION.findall("".join(UNNAMED_NAMESPACE.findall(path.read_text()))):
-            owner = owners.setdefault((path.parent, name), path)
+            owner = owners.setdefault((library_of(path), name), path)
             if owner != path:
                 problems.append(f"{path.relative_to(ROOT)}: {owner.name} has a function {name}() as well")
 

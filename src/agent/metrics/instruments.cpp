@@ -1,0 +1,151 @@
+#include "agent/metrics/instruments.h"
+
+#include <utility>
+
+#include "telemetry/timings.h"
+
+namespace dkron::agent {
+namespace {
+
+const std::vector<double> kLagBounds = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25,
+                                        0.5,   1,    2.5,   5,    10,  60};
+const std::vector<double> kDurationBounds = {0.01, 0.1, 1, 10, 60, 600, 3600, 86400};
+
+using Role = raft::Status::Role;
+
+std::string state_name(Role role) {
+  return "dkron.raft.state." + std::string(to_string(role));
+}
+
+constexpr char kSkipped[] = "dkron.instants_without_run_total";
+constexpr char kSkippedHelp[] = "Due instants that were recorded without a run.";
+
+}  // namespace
+
+Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version)
+    : metrics_(metrics),
+      raft_(metrics),
+      runner_{metrics.counter("dkron.launches_total", "Runs launched for a due instant.",
+                              {{"late", "false"}}),
+              metrics.counter("dkron.launches_total", "Runs launched for a due instant.",
+                              {{"late", "true"}}),
+              metrics.counter("dkron.retries_total", "Further attempts of failed runs.")},
+      scheduler_starts_(metrics.counter("dkron.scheduler.start")),
+      jobs_added_(metrics.counters("dkron.scheduler.job_add", "", "job")),
+      jobs_removed_(metrics.counters("dkron.scheduler.job_delete", "", "job")),
+      lost_(metrics.counter("dkron.executions_lost_total", "Executions whose end nobody saw.")),
+      journal_stalls_(metrics.counter("dkron.run_journal_stalls_total",
+                                      "Times the run journal could not be written.")),
+      journal_stalled_(
+          metrics.gauge("dkron.run_journal_stalled", "1 while the run journal cannot be written.")),
+      succeeded_(metrics.counters("dkron.job.executions_succeeded_total",
+                                  "Total number of successful job executions", "job_name")),
+      failed_(metrics.counters("dkron.job.executions_failed_total",
+                               "Total number of failed job executions", "job_name")),
+      lag_(metrics.histogram("dkron.schedule_lag_seconds",
+                             "Start of a run behind its scheduled instant.", kLagBounds)),
+      duration_(metrics.histogram("dkron.execution_duration_seconds", "Length of executions.",
+                                  kDurationBounds)),
+      is_leader_(metrics.gauge("dkron.is_leader", "1 while this server leads.")),
+      last_index_(metrics.gauge("dkron.raft.last_index", "Index of the last entry of the log.")),
+      commit_index_(metrics.gauge("dkron.raft.commit_index", "Index of the last committed entry.")),
+      applied_index_(metrics.gauge("dkron.raft.applied_index", "Index of the last applied entry.")),
+      proposals_(metrics.counter("dkron.raft.apply")),
+      commit_time_(metrics.timer("dkron.raft.commitTime")),
+      last_contact_(metrics.timer("dkron.raft.leader.lastContact")),
+      peers_(metrics.gauge("dkron.raft.peers")),
+      term_(metrics.gauge("dkron.raft.term", "Current term.")),
+      log_bytes_(
+          metrics.gauge("dkron.raft.log_bytes", "Bytes of the log since the last snapshot.")),
+      jobs_(metrics.gauge("dkron.jobs", "Jobs.")),
+      running_(metrics.gauge("dkron.executions_running", "Executions under way on this node.")),
+      waiting_(metrics.gauge(
+          "dkron.runs_waiting",
+          "Launched runs that wait for their process, or for the record of their end.")),
+      held_back_(
+          metrics.gauge("dkron.jobs_held_back", "Due jobs held back because too many runs wait.")) {
+  metrics.gauge("dkron.build_info", "1; the labels tell the version.", {{"version", version}})
+      .set(1);
+  for (const auto role : {Role::Follower, Role::Candidate, Role::Leader})
+    metrics.counter(state_name(role));
+  for (int reason = store::LedgerRow::CONCURRENCY; reason <= store::LedgerRow::RESTORED; ++reason) {
+    const auto name = state::reason_name(static_cast<store::LedgerRow::Reason>(reason));
+    metrics.counter(kSkipped, kSkippedHelp, {{"reason", std::string(name)}});
+  }
+}
+
+void Instruments::on_change(const state::AttemptFinished& change) {
+  const model::Execution& e = change.execution;
+  // A counter cannot go back: as failed it counts already, and its start was seen.
+  if (change.was_told) {
+    if (e.success) succeeded_.add(e.job_name);
+    return;
+  }
+  (e.success ? succeeded_ : failed_).add(e.job_name);
+  if (e.lost) lost_.add();
+  if (e.started_at.is_zero()) return;
+  duration_.observe(to_seconds(e.finished_at - e.started_at));
+  const bool first_of_schedule = !e.scheduled_at.is_zero() && e.attempt == 1 && e.repeats.empty();
+  if (first_of_schedule) lag_.observe(to_seconds(e.started_at - e.scheduled_at));
+}
+
+void Instruments::on_change(const state::InstantsSkipped& change) {
+  metrics_
+      .counter(kSkipped, kSkippedHelp, {{"reason", std::string(state::reason_name(change.reason))}})
+      .add(change.count);
+}
+
+// A job that changed is taken out of the reference's scheduler and put in again.
+void Instruments::on_job_change(const state::JobSummary* before, const state::JobSummary& now) {
+  const auto is_scheduled = [](const state::JobSummary& job) {
+    return !job.disabled && !job.has_parent;
+  };
+  if (before != nullptr && is_scheduled(*before)) jobs_removed_.add(now.name);
+  if (is_scheduled(now)) jobs_added_.add(now.name);
+}
+
+void Instruments::on_change(const state::JobDeleted& change) {
+  jobs_added_.remove(change.name);
+  jobs_removed_.remove(change.name);
+  succeeded_.remove(change.name);
+  failed_.remove(change.name);
+}
+
+raft::ProposeCallback Instruments::measured_proposal(raft::ProposeCallback done) const {
+  proposals_.add();
+  return telemetry::timed(commit_time_, std::move(done));
+}
+
+void Instruments::on_role(raft::Status::Role role) {
+  if (std::exchange(role_, role) == role) return;
+  if (role == Role::Follower || role == Role::Candidate || role == Role::Leader)
+    metrics_.counter(state_name(role)).add();
+}
+
+void Instruments::on_journal_stall(bool stalled) {
+  if (stalled) journal_stalls_.add();
+  journal_stalled_.set(stalled ? 1 : 0);
+}
+
+void Instruments::show(const Moment& moment) const {
+  const auto set = [](const telemetry::Gauge& gauge, auto value) {
+    gauge.set(static_cast<double>(value));
+  };
+  set(is_leader_, moment.is_leader ? 1 : 0);
+  set(last_index_, moment.raft.last_log_index);
+  set(commit_index_, moment.raft.commit_index);
+  set(applied_index_, moment.raft.applied_index);
+  set(peers_, moment.raft.configuration.size());
+  set(term_, moment.raft.term);
+  set(log_bytes_, moment.raft.log_bytes);
+  set(jobs_, moment.jobs);
+  set(running_, moment.running);
+  set(waiting_, moment.waiting);
+  set(held_back_, moment.held_back);
+  const Duration now = system_clock().steady();
+  for (const raft::Status::Follower& follower : moment.raft.followers) {
+    if (follower.heard_at != Duration(0)) last_contact_.observe(now - follower.heard_at);
+  }
+}
+
+}  // namespace dkron::agent

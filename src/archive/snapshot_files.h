@@ -1,0 +1,29 @@
+// The directory of scheduled snapshots: dkron-<time>-<index>.snapshot, whose names sort by time.
+// All calls block.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "archive/archive.h"
+#include "store/store.h"
+
+namespace dkron::archive {
+
+struct SnapshotFile {
+  Path path;
+  Instant written_at;
+  std::uint64_t size_bytes = 0;
+};
+
+std::optional<SnapshotFile> newest_snapshot(const Path& directory);
+
+// Writes the state of now, reads it again and checks it, and only then gives it its name.
+Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Meta& meta,
+                                    const Path& directory);
+
+// Leaves `keep` ones: `newest`, which was written last, and those with the latest times.
+void remove_old_snapshots(const Path& directory, std::size_t keep, const Path& newest);
+
+}  // namespace dkron::archive

@@ -1,0 +1,8 @@
+dkron_library(cluster
+  SOURCES founder.cpp group_keeper.cpp hand_over.cpp joiner.cpp leaderless.cpp member_memory.cpp
+          membership.cpp peer_table.cpp voters.cpp
+  DEPS dkron_config dkron_discovery dkron_gossip dkron_raft dkron_recover dkron_rpc)
+dkron_test(cluster
+  SOURCES founder_test.cpp group_keeper_test.cpp hand_over_test.cpp leaderless_test.cpp
+          peer_table_test.cpp
+  DEPS dkron_cluster dkron_memory_store dkron_runner)

@@ -1,0 +1,62 @@
+#include "cluster/leaderless.h"
+
+#include "base/test_directory.h"
+#include "cluster/test_support.h"
+
+namespace dkron::cluster {
+namespace {
+
+using namespace testing_support;
+
+class LeaderlessTest : public testing::Test {
+ protected:
+  LeaderlessTest() {
+    periods_.open(directory_.path(), {});
+    peers_.apply(server("s1"));
+  }
+  void know_group() {
+    for (const char* name : {"s1", "s2", "s3"})
+      group_.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});
+  }
+
+  dkron::testing_support::TemporaryDirectory directory_;
+  ManualClock clock_;
+  ManualLoop loop_{clock_};
+  PeerTable peers_{clock_, "global"};
+  FakeGroup group_;
+  recover::LedPeriods periods_;
+  std::vector<std::string> told_;
+  Leaderless leaderless_{{loop_, clock_, group_, peers_, "s1", periods_,
+                          [this](std::string why) { told_.push_back(std::move(why)); }}};
+};
+
+TEST_F(LeaderlessTest, a_server_that_finds_no_leader_behind_its_start_tells_it_once) {
+  know_group();
+  leaderless_.start();
+  loop_.pass(Leaderless::kTellAfter - seconds(1));
+  EXPECT_TRUE(told_.empty());
+  for (int i = 0; i < 10; ++i) loop_.pass(Leaderless::kTellAfter);
+  ASSERT_EQ(told_.size(), 1U);
+  EXPECT_TRUE(told_[0].starts_with("no leader: 2 of 3 voting servers are needed")) << told_[0];
+}
+
+TEST_F(LeaderlessTest, the_log_says_why_every_thirty_seconds) {
+  know_group();
+  leaderless_.start();
+  for (int i = 0; i < 60; ++i) loop_.pass(seconds(1));
+  testing::internal::CaptureStderr();
+  for (int i = 0; i < 300; ++i) loop_.pass(seconds(1));
+  const std::string lines = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 10) << lines;
+  EXPECT_NE(lines.find("level=warning"), std::string::npos);
+  EXPECT_NE(lines.find("missing: s2"), std::string::npos) << lines;
+}
+
+TEST_F(LeaderlessTest, a_server_that_waits_for_its_first_cluster_misses_nobody) {
+  leaderless_.start();
+  for (int i = 0; i < 10; ++i) loop_.pass(Leaderless::kTellAfter);
+  EXPECT_TRUE(told_.empty());
+}
+
+}  // namespace
+}  // namespace dkron::cluster

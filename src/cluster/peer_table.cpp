@@ -1,0 +1,194 @@
+#include "cluster/peer_table.h"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+
+#include "base/log.h"
+#include "model/unicode.h"
+#include "net/http.h"
+
+namespace dkron::cluster {
+namespace {
+
+template <class Number>
+Number number_of(const std::string& text) {
+  Number number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
+  Peer peer;
+  peer.name = member.name;
+  peer.status = member.status;
+  peer.rpc_address = peer.told_address = tag_of(tags, "rpc_addr");
+  peer.is_server = tag_of(tags, "server") == "true";
+  peer.journal = number_of<std::uint64_t>(tag_of(tags, kLedgerTag));
+  peer.leaves_for_good = tags.contains(std::string(kLeavingTag));
+  peer.is_draining = tags.contains(std::string(kDrainingTag));
+  peer.is_stalled = tags.contains(std::string(kStalledTag));
+  peer.expect = number_of<int>(tag_of(tags, "expect"));
+  peer.cluster_id = tag_of(tags, kClusterIdTag);
+  peer.recovery_epoch = tag_of(tags, kRecoveryEpochTag);
+  peer.tags = std::move(tags);
+  return peer;
+}
+
+struct Wish {
+  std::vector<std::pair<std::string, std::string>> tags;
+  std::size_t count = std::numeric_limits<std::size_t>::max();
+};
+
+Wish read_wish(const model::StringMap& tags) {
+  Wish wish;
+  for (const auto& [key, value] : tags) {
+    const auto filter = model::parse_tag_filter(value);
+    if (!filter) {
+      log::error("improper cardinality specified for tag " + key + ": " + value);
+      wish.count = 0;
+      return wish;
+    }
+    wish.tags.emplace_back(key, filter->value);
+    if (filter->count) wish.count = std::min<std::size_t>(wish.count, *filter->count);
+  }
+  return wish;
+}
+
+// The original writes the names of a file's tags in lower case, and jobs that were made for it have
+// them so; here a node keeps its own writing.
+gossip::Tags::const_iterator find_tag(const gossip::Tags& tags, const std::string& name) {
+  const auto exact = tags.find(name);
+  if (exact != tags.end()) return exact;
+  return std::ranges::find_if(
+      tags, [&](const auto& tag) { return net::is_same_header(tag.first, name); });
+}
+
+bool matches(const Peer& peer, const Wish& wish) {
+  return std::all_of(wish.tags.begin(), wish.tags.end(), [&peer](const auto& tag) {
+    const auto own = find_tag(peer.tags, tag.first);
+    return own != peer.tags.end() && own->second == tag.second;
+  });
+}
+
+}  // namespace
+
+std::string tag_of(const gossip::Tags& tags, std::string_view key) {
+  const auto found = tags.find(std::string(key));
+  return found == tags.end() ? std::string() : found->second;
+}
+
+void PeerTable::apply(const gossip::MemberEvent& event) {
+  for (const gossip::Member& member : event.members) {
+    if (event.type == gossip::MemberEvent::Type::Reap) {
+      on_change();
+      peers_.erase(member.name);
+    } else {
+      apply(member);
+    }
+  }
+}
+
+void PeerTable::apply(const gossip::Member& member) {
+  on_change();
+  gossip::Tags tags = member.tags();
+  // A name that is no text could not be stored with a run.
+  if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
+      !model::is_valid_utf8(member.name)) {
+    peers_.erase(member.name);
+    return;
+  }
+  Peer peer = to_peer(member, std::move(tags));
+  const Peer* before = find(member.name);
+  if (before != nullptr && before->told_address == peer.told_address)
+    peer.rpc_address = before->rpc_address;
+  if (!peer.is_alive()) {
+    const bool was_gone = before != nullptr && !before->is_alive();
+    peer.gone_since = was_gone ? before->gone_since : clock_.steady();
+  }
+  peers_[member.name] = std::move(peer);
+}
+
+void PeerTable::heard_from(const std::string& name, const std::string& rpc_address) {
+  const auto found = peers_.find(name);
+  if (found == peers_.end() || found->second.rpc_address == rpc_address) return;
+  on_change();
+  found->second.rpc_address = rpc_address;
+}
+
+void PeerTable::on_change() {
+  ++revision_;
+  matches_.clear();
+}
+
+const Peer* PeerTable::find(const std::string& name) const {
+  const auto found = peers_.find(name);
+  return found == peers_.end() ? nullptr : &found->second;
+}
+
+bool PeerTable::is_alive(const std::string& name) const {
+  const Peer* peer = find(name);
+  return peer != nullptr && peer->is_alive();
+}
+
+bool PeerTable::is_alive_server(const std::string& name) const {
+  return is_alive(name) && find(name)->is_server;
+}
+
+std::string PeerTable::rpc_address(const std::string& name,
+                                   const std::string& known_address) const {
+  const Peer* peer = find(name);
+  return peer != nullptr && !peer->rpc_address.empty() ? peer->rpc_address : known_address;
+}
+
+bool PeerTable::has_epoch(std::uint64_t recovery_epoch) const {
+  return std::ranges::any_of(alive_servers(), [recovery_epoch](const Peer* peer) {
+    std::uint64_t epoch = 0;
+    const std::string& text = peer->recovery_epoch;
+    std::from_chars(text.data(), text.data() + text.size(), epoch);
+    return epoch >= recovery_epoch;
+  });
+}
+
+std::vector<const Peer*> PeerTable::alive_servers() const {
+  std::vector<const Peer*> servers;
+  for (const auto& [name, peer] : peers_) {
+    if (peer.is_server && peer.is_alive() && !peer.rpc_address.empty()) servers.push_back(&peer);
+  }
+  return servers;
+}
+
+PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
+  if (const auto kept = matches_.find(tags); kept != matches_.end()) return kept->second;
+  if (matches_.size() == kKeptMatches) matches_.clear();
+  const Wish wish = read_wish(tags);
+  Match& match = matches_[tags];
+  for (const auto& [name, peer] : peers_) {
+    const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
+    if (takes_runs && matches(peer, wish)) match.peers.push_back(&peer);
+  }
+  match.count = std::min(wish.count, match.peers.size());
+  return match;
+}
+
+// Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
+std::vector<std::string> PeerTable::select(
+    const std::optional<model::StringMap>& tags, Random& random,
+    const std::function<Fitness(const std::string&)>& fitness_of) const {
+  auto& [peers, count] = tags ? match_of(*tags) : match_of({});
+  std::map<Fitness, std::vector<const Peer*>> drawn;
+  for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
+    if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
+    const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
+    drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
+  }
+  std::vector<std::string> names;
+  for (const auto& [fitness, equals] : drawn) {
+    for (const Peer* peer : equals) {
+      if (names.size() < count) names.push_back(peer->name);
+    }
+  }
+  return names;
+}
+
+}  // namespace dkron::cluster

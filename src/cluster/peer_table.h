@@ -1,0 +1,114 @@
+// PeerTable: the nodes of the cluster as the rest of the program needs them: where they answer,
+// what they are, since when they are gone.
+//
+// Fed with the news of gossip; knows nodes of our region that say they are dkron's. A node is
+// `gone` from the moment it stops being alive, by whatever way. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/random.h"
+#include "gossip/serf/member.h"
+#include "model/job.h"
+
+namespace dkron::cluster {
+
+// Tags beyond those of the original. kLedgerTag: the id of the node's run journal (node/): ordering
+// a run again is safe, and the node delivers results by itself.
+inline constexpr std::string_view kClusterIdTag = "cluster_id";
+// Of servers: which recovery their data come from; absent: none. See recover/.
+inline constexpr std::string_view kRecoveryEpochTag = "recovery_epoch";
+inline constexpr std::string_view kLedgerTag = "run_journal";
+// The node leaves for good, so it is to be taken out of the raft group.
+inline constexpr std::string_view kLeavingTag = "leaving";
+// The node is going down: it gets no new runs.
+inline constexpr std::string_view kDrainingTag = "draining";
+// It cannot write its run journal, so runs would wait there: others are chosen where there is a
+// choice.
+inline constexpr std::string_view kStalledTag = "stalled";
+
+// Empty when there is no such tag.
+std::string tag_of(const gossip::Tags& tags, std::string_view key);
+
+struct Peer {
+  std::string name;
+  gossip::MemberStatus status = gossip::MemberStatus::None;
+  gossip::Tags tags;
+  std::string rpc_address;   // host:port
+  std::string told_address;  // The same as gossip tells it.
+  bool is_server = false;
+  std::uint64_t journal = 0;  // See kLedgerTag; 0: it keeps none.
+  bool leaves_for_good = false;
+  bool is_draining = false;
+  bool is_stalled = false;
+  int expect = 0;          // Its bootstrap-expect.
+  std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
+  std::string recovery_epoch;
+  Duration gone_since{0};  // Steady time; only while it is not alive.
+
+  bool has_journal() const { return journal != 0; }
+  bool is_alive() const { return status == gossip::MemberStatus::Alive; }
+};
+
+// How soon a node would begin another run; the best first.
+enum class Fitness { Ready, Behind, Stuck };
+
+class PeerTable {
+ public:
+  PeerTable(const Clock& clock, std::string region) : clock_(clock), region_(std::move(region)) {}
+  PeerTable(const PeerTable&) = delete;
+  PeerTable& operator=(const PeerTable&) = delete;
+
+  void apply(const gossip::MemberEvent& event);
+  void apply(const gossip::Member& member);
+  // The node itself says where it answers. Holds until gossip has news: that may speak of the
+  // address before a crash for as long as it takes to give that one up.
+  void heard_from(const std::string& name, const std::string& rpc_address);
+
+  // Grows with each change, for who keeps what follows from the table.
+  std::uint64_t revision() const { return revision_; }
+  const Peer* find(const std::string& name) const;
+  bool is_alive(const std::string& name) const;
+  bool is_alive_server(const std::string& name) const;
+  // Where the node answers now; `known_address` when it does not tell.
+  std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;
+  const std::map<std::string, Peer>& all() const { return peers_; }
+  std::vector<const Peer*> alive_servers() const;
+  // Whether a server that has gone through this recovery, or a later one, is alive.
+  bool has_epoch(std::uint64_t recovery_epoch) const;
+
+  // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
+  // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
+  // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
+  // all nodes.
+  std::vector<std::string> select(
+      const std::optional<model::StringMap>& tags, Random& random,
+      const std::function<Fitness(const std::string&)>& fitness_of = nullptr) const;
+
+ private:
+  static constexpr std::size_t kKeptMatches = 4'096;
+
+  struct Match {
+    std::vector<const Peer*> peers;
+    std::size_t count = 0;  // How many of them a run takes.
+  };
+
+  void on_change();
+  Match& match_of(const model::StringMap& tags) const;
+
+  const Clock& clock_;
+  const std::string region_;
+  std::map<std::string, Peer> peers_;
+  std::uint64_t revision_ = 0;
+  mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.
+};
+
+}  // namespace dkron::cluster

@@ -1,0 +1,287 @@
+// What clients ask about definitions (see control.h).
+#include "base/ascii.h"
+#include "leader/control.h"
+#include "model/news.h"
+#include "model/rows.h"
+#include "scheduler/plan.h"
+#include "state/commands.h"
+#include "state/transaction.h"
+#include "state/views.h"
+
+namespace dkron::leader {
+
+using model::set_time;
+using state::OnDone;
+using state::OnJob;
+
+namespace {
+
+// What an edit must not lose: the state machine records it, should the edit move activations.
+store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedule>& schedule,
+                            Instant now) {
+  store::Overdue overdue;
+  overdue.set_schedule_revision(stored.schedule_revision);
+  Instant first = stored.next;
+  if (!schedule || first.is_zero()) return overdue;
+  if (first <= stored.last_instant) {
+    first = scheduler::following(*schedule,
+                                 scheduler::newest_due(*schedule, first, stored.last_instant));
+  }
+  if (first.is_zero() || first > now) return overdue;
+  const auto range =
+      scheduler::missed_range(*schedule, first, scheduler::newest_due(*schedule, first, now),
+                              scheduler::MissReason::Superseded);
+  set_time(overdue.mutable_first(), range.first);
+  set_time(overdue.mutable_last(), range.last);
+  overdue.set_count(range.count);
+  overdue.set_count_is_minimum(range.count_is_minimum);
+  return overdue;
+}
+
+bool has_unusable_webhook(const model::Job& job) {
+  if (!job.metadata || !job.metadata->contains(model::kWebhookKey)) return false;
+  const std::string url = ascii_lower(job.metadata->at(model::kWebhookKey));
+  return !url.empty() && !url.starts_with("http://") && !url.starts_with("https://");
+}
+
+}  // namespace
+
+Result<void> LeaderControl::validate(const model::Job& job) const {
+  if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
+  const auto executor = services_.executors.find(job.executor);
+  if (executor == services_.executors.end()) return {};
+  const auto config = executor->second->validate(job.executor_config.value_or(model::StringMap()));
+  if (!config || job.inputs.empty()) return config;
+  model::RunInputs inputs;
+  for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");
+  return executor->second->check_inputs(inputs);
+}
+
+std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
+  std::vector<std::string> warnings;
+  const auto executor = services_.executors.find(job.executor);
+  if (executor != services_.executors.end()) {
+    const auto plan =
+        executor->second->check_plan(job.executor_config.value_or(model::StringMap()));
+    if (!plan) warnings.push_back("its runs will fail: " + plan.error().message);
+  } else if (!job.executor.empty()) {
+    warnings.push_back("no node has the executor " + job.executor + ": its runs will fail");
+  } else {
+    warnings.emplace_back("it has no executor: its runs will fail");
+  }
+  if (job.next.is_zero()) {
+    const auto schedule = model::parse_schedule(job, services_.runner.server_zone);
+    const bool is_once = schedule && (schedule->kind() == cron::Schedule::Kind::At ||
+                                      schedule->kind() == cron::Schedule::Kind::After);
+    const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
+    if (has_calendars && !job.disabled && !job.is_child() && schedule && !schedule->never_fires())
+      warnings.emplace_back("its calendars leave no day of its schedule");
+    if (schedule && schedule->never_fires()) warnings.emplace_back("its schedule never comes due");
+    if (is_once && schedule->instant() < services_.runner.clock.wall())
+      warnings.emplace_back("the time of its schedule has passed");
+  }
+  if (!job.expires_at.is_zero() && job.expires_at < services_.runner.clock.wall())
+    warnings.emplace_back("its expires_at has passed");
+  if (has_unusable_webhook(job))
+    warnings.emplace_back("its notify_webhook is no http or https URL: nobody will be told");
+  for (const auto& [name, settings] : job.processors) {
+    if (const auto checked = services_.check_processor(name, settings); !checked)
+      warnings.push_back(checked.error().message);
+  }
+  return warnings;
+}
+
+void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
+  if (auto valid = validate(job); !valid) return done(fail(valid.error()));
+  OnCommands propose = [this, name = job.name, write = options.write,
+                        done = std::move(done)](Result<Commands> commands) mutable {
+    if (!commands) return done(fail(commands.error()));
+    propose_for_job(state::with_options(std::move(commands->front()), name, write), name,
+                    std::move(done));
+  };
+  std::vector<model::Job> jobs;
+  jobs.push_back(std::move(job));
+  make_set_commands(std::move(jobs), options.is_restore, options.write.by, std::move(propose));
+}
+
+void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+                                 OnDone done) {
+  for (const model::Job& job : jobs) {
+    if (auto valid = validate(job); !valid) return done(fail(valid.error()));
+  }
+  make_set_commands(std::move(jobs), true, "the restore of a backup",
+                    [this, repeatable, done = std::move(done)](const Result<Commands>& commands) {
+                      if (!commands) return done(fail(commands.error()));
+                      store::TransactionCommand all;
+                      for (const raft::Command& command : *commands) state::add_step(command, &all);
+                      all.set_fingerprint(repeatable.fingerprint);
+                      propose_void(
+                          state::make_command(state::Kind::Transaction, all, repeatable.request_id),
+                          done);
+                    });
+}
+
+// What is stored of the jobs decides about their activations; new ones cost no look at the store.
+void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_restore,
+                                      const std::string& by, OnCommands callback) {
+  const auto make = [this, is_restore, by](std::vector<model::Job> all,
+                                           const StoredJobs& stored) -> Result<Commands> {
+    Commands commands;
+    for (model::Job& job : all) {
+      const auto known = stored.find(job.name);
+      auto command = make_set_command(
+          std::move(job), known == stored.end() ? nullptr : &known->second, is_restore, by);
+      if (!command) return fail(command.error());
+      commands.push_back(std::move(*command));
+    }
+    return commands;
+  };
+  std::vector<std::string> known;
+  state::JobRef ref;
+  bool has_calendars = false;
+  for (const model::Job& job : jobs) {
+    if (services_.runner.index.find(job.name, &ref)) known.push_back(job.name);
+    has_calendars = has_calendars || !job.only_on.empty() || !job.not_on.empty();
+  }
+  if (known.empty() && !has_calendars) return callback(make(std::move(jobs), {}));
+  struct Found {
+    std::vector<model::Job> jobs;
+    StoredJobs stored;
+  };
+  look_up<Found>(
+      [jobs = std::move(jobs), known](const store::Reader& reader) -> Result<Found> {
+        Found found{jobs, {}};
+        for (model::Job& job : found.jobs) {
+          if (auto read = state::read_days(reader, &job); !read) return fail(read.error());
+        }
+        auto stored = find_jobs(reader, known);
+        if (!stored) return fail(stored.error());
+        found.stored = std::move(*stored);
+        return found;
+      },
+      [make, callback = std::move(callback)](Result<Found> found) {
+        if (!found) return callback(fail(found.error()));
+        callback(make(std::move(found->jobs), found->stored));
+      });
+}
+
+Result<raft::Command> LeaderControl::make_set_command(model::Job job, const model::Job* stored,
+                                                      bool is_restore,
+                                                      const std::string& by) const {
+  const Instant now = services_.runner.clock.wall();
+  store::SetJobCommand command;
+  const TimeZone& zone = services_.runner.server_zone;
+  Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
+  if (stored != nullptr) {
+    before = model::parse_schedule(*stored, zone);
+    *command.mutable_overdue() = find_overdue(*stored, before, now);
+    // The phase of an @every job hangs on its last activation.
+    if (stored->schedule == job.schedule) job.last_instant = stored->last_instant;
+  }
+  *command.mutable_definition() = model::to_definition(job);
+  if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {
+    return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
+  }
+  if (const auto schedule = model::parse_schedule(job, zone)) {
+    const Instant next = before ? model::next_after_edit(*stored, *before, job, *schedule, now)
+                                : model::next_activation(job, *schedule, now);
+    if (!next.is_zero()) set_time(command.mutable_next(), next);
+  }
+  command.set_calendars_revision(job.calendars_revision);
+  set_time(command.mutable_now(), now);
+  set_time(command.mutable_definition()->mutable_changed_at(), now);
+  command.mutable_definition()->set_changed_by(state::caller_text(by));
+  command.set_is_restore(is_restore);
+  if (is_restore) *command.mutable_restored() = model::to_restored(job);
+  return state::make_command(state::Kind::SetJob, command);
+}
+
+void LeaderControl::change_calendar(state::CalendarChange change, OnDone done) {
+  if (auto valid = model::validate_name(change.name); !valid) return done(std::move(valid));
+  change.by = state::caller_text(change.by);
+  if (change.days) return change_calendar(change, kOvertakenTries, std::move(done));
+  store::DeleteCalendarCommand command;
+  command.set_name(change.name);
+  propose_void(state::make_command(state::Kind::DeleteCalendar, command), std::move(done));
+}
+
+// The state machine refuses activations that were not computed for the jobs as they are.
+void LeaderControl::change_calendar(const state::CalendarChange& change, int tries, OnDone done) {
+  using Command = store::SetCalendarCommand;
+  look_up<Command>(
+      [change, zone = services_.runner.server_zone, now = services_.runner.clock.wall()](
+          const store::Reader& reader) { return state::plan_change(reader, change, zone, now); },
+      [this, change, tries, done = std::move(done)](const Result<Command>& command) {
+        if (!command) return done(fail(command.error()));
+        propose_void(state::make_command(state::Kind::SetCalendar, *command),
+                     [this, change, tries, done](Result<void> result) {
+                       const bool overtaken = !result && result.error().code == ErrorCode::Conflict;
+                       if (!overtaken || tries <= 1) return done(std::move(result));
+                       change_calendar(change, tries - 1, done);
+                     });
+      });
+}
+
+void LeaderControl::delete_job(std::string name, state::WriteOptions options, OnDone done) {
+  store::DeleteJobCommand command;
+  command.set_name(name);
+  propose_void(
+      state::with_options(state::make_command(state::Kind::DeleteJob, command), name, options),
+      std::move(done));
+}
+
+void LeaderControl::toggle_job(std::string name, state::ToggleWish wish,
+                               state::WriteOptions options, OnJob done) {
+  toggle_job(name, wish, options, kOvertakenTries, std::move(done));
+}
+
+// The activation is computed from the schedule as it was read; the state machine refuses it for
+// another.
+void LeaderControl::toggle_job(const std::string& name, state::ToggleWish wish,
+                               const state::WriteOptions& options, int tries, OnJob done) {
+  read_job(name, [this, name, wish, options, tries,
+                  done = std::move(done)](Result<std::optional<model::Job>> job) mutable {
+    if (!job || !*job) {
+      done(job ? fail(ErrorCode::NotFound, "job " + name + " not found") : fail(job.error()));
+      return;
+    }
+    store::ToggleJobCommand command;
+    command.set_name(name);
+    command.set_wish(wish == state::ToggleWish::Flip     ? store::ToggleJobCommand::FLIP
+                     : wish == state::ToggleWish::Enable ? store::ToggleJobCommand::ENABLE
+                                                         : store::ToggleJobCommand::DISABLE);
+    command.set_by(state::caller_text(options.by));
+    const Instant now = services_.runner.clock.wall();
+    set_time(command.mutable_now(), now);
+    const auto schedule = model::parse_schedule(**job, services_.runner.server_zone);
+    *command.mutable_overdue() = find_overdue(**job, schedule, now);
+    model::Job enabled = std::move(**job);
+    enabled.disabled = false;
+    if (schedule) {
+      const Instant next = model::next_activation(enabled, *schedule, now);
+      if (!next.is_zero()) set_time(command.mutable_next_if_enabled(), next);
+    }
+    propose_for_job(
+        state::with_options(state::make_command(state::Kind::ToggleJob, command), name, options),
+        name,
+        [this, name, wish, options, tries, done = std::move(done)](Result<model::Job> answer) {
+          const bool overtaken = !answer && answer.error().code == ErrorCode::Conflict &&
+                                 !state::is_failed_condition(answer.error());
+          if (overtaken && tries > 1) {
+            toggle_job(name, wish, options, tries - 1, done);
+          } else {
+            done(std::move(answer));
+          }
+        });
+  });
+}
+
+void LeaderControl::delete_executions(std::string name, state::WriteOptions options, OnDone done) {
+  store::DeleteExecutionsCommand command;
+  command.set_name(name);
+  propose_void(state::with_options(state::make_command(state::Kind::DeleteExecutions, command),
+                                   name, options),
+               std::move(done));
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,161 @@
+// RemoteRuns: the attempts that other nodes execute, as the leader follows them to their end.
+//
+// An attempt stands here from its opening until its end is committed. While its node is alive there
+// is one AgentRun stream to it, opened again when it breaks: a node with a run journal answers a
+// second order with what it has. The result comes from the node by itself (take_result of the
+// cluster's service); a node of the original sends it with the stream's last message. What cannot
+// end that way ends as lost: the node was gone, or could not be reached, for `lost_after`. A result
+// that comes still later replaces it. What a node that is gone never got moves to another one. The
+// leader only; everything here is rebuilt from the replicated state. An order that its living node
+// does not begin in that time (its disk hangs) is taken back. Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/task_loop.h"
+#include "cluster/peer_table.h"
+#include "config/config.h"
+#include "node/node_runs.h"
+#include "raft/node.h"
+#include "rpc/client.h"
+#include "runner/services.h"
+#include "state/changes.h"
+
+namespace dkron::leader {
+
+class RemoteRuns {
+ public:
+  static constexpr Duration kLookEvery = seconds(1);
+  // Orders that are sent in one turn of the loop; a job may run on a thousand nodes, and the first
+  // order to a node opens a connection.
+  static constexpr std::size_t kOrdersPerTurn = 16;
+  // Between two attempts to open a stream, whatever is configured.
+  static constexpr Duration kShortestPause = milliseconds(10);
+  // Of what a run has written so far; shown by `/v1/busy`, and the last that is known of a lost
+  // one.
+  static constexpr std::size_t kTailBytes = 4096;
+  // A run that lasts longer is recorded as started.
+  static constexpr Duration kAnnounceAfter = milliseconds(200);
+  // A node that was sent orders and has begun none for so long is unresponsive.
+  static constexpr Duration kUnresponsiveAfter = seconds(10);
+  // Runs that count as over and may go on at one node: those that it is told of, and in how many
+  // calls at a time. Of further ones it learns when it asks (run_check.h).
+  static constexpr std::size_t kOrphansOfNode = 1'024;
+  static constexpr std::size_t kOrphansAtOnce = 16;
+
+  struct Services {
+    TaskLoop& loop;
+    const Clock& clock;
+    const cluster::PeerTable& peers;
+    rpc::RunClient& client;
+    std::function<raft::Identity()> identity;  // Of this server's group.
+    Duration lost_after{0};
+    std::function<void(std::uint64_t uid, const model::Execution&)> on_began;
+    // A run that lasts longer than kAnnounceAfter has begun.
+    std::function<void(std::uint64_t uid, const model::Execution&)> on_started;
+    // An end that no node delivers: proposed by the leader. Called again when it was `answered` and
+    // is not committed.
+    std::function<void(std::uint64_t uid, model::Execution, std::function<void()> answered)>
+        on_result;
+    // Its node is gone and never got it: for another one. `stays` is called when it is certain
+    // that it was not moved; only then is it offered again, or ordered.
+    std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
+    config::RunOffers offers{};
+  };
+  explicit RemoteRuns(Services services);
+  ~RemoteRuns();
+
+  // Idempotent. A new attempt for an unresponsive node that has no room (runner/admission.h) is
+  // not sent, and fails at once.
+  void dispatch(const state::AttemptOpened& attempt);
+  // Tells the node to end it, again and again until it ends.
+  void cancel(const std::string& node, const node::RunKey& key, const std::string& why);
+  void on_change(const state::AttemptFinished& change);
+  void on_change(const state::AttemptMoved& change);
+  void on_change(const state::JobDeleted& change);
+  // What the nodes of these names run is looked at anew: one came, went or changed.
+  void on_peer_change(const std::string& name);
+  // From the next pause on.
+  void set_offers(const config::RunOffers& offers) { services_.offers = offers; }
+  // Leadership is over: the streams are closed, the runs go on.
+  void stop();
+
+  // Ordered, and not yet answered for by their node; those of nodes that are gone do not count.
+  std::size_t waiting() const;
+  runner::Backlog backlog(const std::string& node) const;
+  std::size_t size() const { return size_; }
+  // Nodes that have not told yet what became of a run.
+  std::vector<std::string> unanswered() const;
+  // Of which nodes have told that they run; outputs left out.
+  std::vector<model::Execution> running() const;
+
+ private:
+  struct Attempt;
+  using Attempts = std::map<node::RunKey, std::unique_ptr<Attempt>>;
+
+  void order_next();
+  void order(Attempt& attempt);
+  bool may_order_original(Attempt& attempt);
+  void on_message(const std::string& node, const node::RunKey& key, model::Execution execution);
+  void on_end(const std::string& node, const node::RunKey& key, const Result<void>& end);
+  void order_later(Attempt& attempt);
+  bool may_offer_again(const Attempt& attempt) const;
+  void offer_elsewhere(Attempt& attempt);
+  void answered(Attempt& attempt);
+  void waits_no_more(const std::string& node);
+  void add_orphan(const state::AttemptOpened& opened, std::string why);
+  void stop_orphans();
+  void stop_orphans_of(const std::string& node);
+  void on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard);
+  void tell_to_stop(Attempt& attempt);
+  void on_stopped(Attempt& attempt, const Result<bool>& never_begins);
+  void announce_long_runs();
+  void look();
+  void look(const cluster::Peer* peer, Attempt& attempt);
+  void give_up(Attempt& attempt, const std::string& why);
+  void fail_unbegun(Attempt& attempt, std::string why);
+  void report(Attempt& attempt, model::Execution execution);
+  void propose_end(Attempt& attempt);
+  Attempt* find(const std::string& node, const node::RunKey& key);
+  void erase(const std::string& node, const node::RunKey& key);
+
+  Services services_;
+  std::map<std::string, Attempts> nodes_;  // By the node's name.
+  std::size_t size_ = 0;
+  struct Waiting {
+    std::size_t count = 0;
+    std::optional<Duration> silent_since;  // The first order, or the last that it began.
+  };
+  std::map<std::string, Waiting> waiting_;  // By the node's name.
+  // Their sum over the nodes that are alive; it holds for this revision of the peers only.
+  mutable std::size_t waiting_sum_ = 0;
+  mutable std::optional<std::uint64_t> summed_at_;
+  // Ended here though its node was gone and may run it yet: to be ended there, too.
+  struct Orphan {
+    std::string why;
+    std::uint64_t journal = 0;
+    bool is_being_told = false;
+  };
+  std::map<std::string, std::map<node::RunKey, Orphan>> to_stop_;  // By the node's name.
+  std::deque<std::pair<std::string, node::RunKey>> to_order_;
+  std::size_t ordered_ = 0;  // In this turn.
+  std::unique_ptr<Timer> turn_timer_;
+  struct Announcement {
+    Duration due{0};
+    std::string node;
+    node::RunKey key;
+  };
+  std::deque<Announcement> to_announce_;
+  std::unique_ptr<Timer> announce_timer_;
+  std::unique_ptr<Timer> look_timer_;
+};
+
+}  // namespace dkron::leader

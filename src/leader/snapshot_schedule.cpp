@@ -1,0 +1,109 @@
+#include "leader/snapshot_schedule.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "archive/snapshot_files.h"
+#include "base/log.h"
+#include "process/capture.h"
+
+namespace dkron::leader {
+namespace {
+
+// The command is a text for the shell, the path its last argument.
+Result<void> hand_over(const std::string& command, const Path& file, Duration limit) {
+  if (command.empty()) return {};
+  process::CaptureLimits limits;
+  limits.timeout = limit;
+  const auto ended =
+      process::run_captured({"/bin/sh", "-c", command + " \"$1\"", "dkron", file.string()}, limits);
+  if (!ended) return fail(ended.error());
+  if (ended->status.success()) return {};
+  return fail(ErrorCode::Internal, process::describe(ended->status) + " " + ended->errors);
+}
+
+}  // namespace
+
+SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings)
+    : services_(std::move(services)),
+      settings_(std::move(settings)),
+      timer_(services_.loop.make_timer()),
+      age_(services_.metrics.gauge("dkron.snapshot_age_seconds",
+                                   "Age of the newest scheduled snapshot on this server; -1: "
+                                   "there is none.")),
+      size_(services_.metrics.gauge("dkron.snapshot_size_bytes", "Size of that snapshot.")),
+      is_good_(services_.metrics.gauge(
+          "dkron.snapshot_good", "1 when the last attempt gave a snapshot that was verified.")),
+      failures_(services_.metrics.counter("dkron.snapshot_failures_total",
+                                          "Scheduled snapshots that failed.")) {}
+
+void SnapshotSchedule::start() {
+  stop();
+  if (settings_.interval > Duration(0)) look_at_files();
+}
+
+void SnapshotSchedule::stop() {
+  ++term_;
+  timer_->cancel();
+}
+
+// The server may have led before, or share its directory with others.
+void SnapshotSchedule::look_at_files() {
+  const bool accepted = services_.workers.try_post(
+      [this, term = term_, directory = settings_.directory, post = services_.loop.poster()] {
+        post([this, term, newest = archive::newest_snapshot(directory)] {
+          if (term != term_) return;
+          if (!newest) return save_in(Duration(0));
+          newest_at_ = newest->written_at;
+          size_.set(static_cast<double>(newest->size_bytes));
+          save_in(settings_.interval - (services_.clock.wall() - newest_at_));
+        });
+      });
+  if (!accepted) save_in(settings_.interval);
+}
+
+void SnapshotSchedule::save_in(Duration pause) {
+  timer_->start(std::clamp(pause, Duration(0), settings_.interval), [this] { save(); });
+}
+
+void SnapshotSchedule::save() {
+  const bool accepted = services_.workers.try_post(
+      [this, term = term_, settings = settings_, meta = services_.describe_state(),
+       store = &services_.store, post = services_.loop.poster()] {
+        const auto file = archive::write_snapshot(*store, meta, settings.directory);
+        Result<Saved> saved = file ? Result<Saved>(Saved{meta.time, file->size_bytes})
+                                   : Result<Saved>(fail(file.error()));
+        if (file) {
+          archive::remove_old_snapshots(settings.directory, settings.keep, file->path);
+          const auto handed = hand_over(settings.command, file->path, kCommandLimit);
+          if (!handed) {
+            log::warning("agent: the command for snapshots failed",
+                         {{"file", file->path.string()}, {"error", handed.error()}});
+          }
+        }
+        post([this, term, saved] {
+          if (term == term_) on_saved(saved);
+        });
+      });
+  if (!accepted) save_in(kAgain);
+}
+
+void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
+  is_good_.set(saved ? 1 : 0);
+  if (!saved) {
+    failures_.add();
+    log::warning("agent: no snapshot was saved", {{"error", saved.error()}});
+    return save_in(kAgain);
+  }
+  newest_at_ = saved->at;
+  size_.set(static_cast<double>(saved->size_bytes));
+  log::info("agent: a snapshot was saved and verified", {{"size_bytes", saved->size_bytes}});
+  save_in(settings_.interval - (services_.clock.wall() - saved->at));
+}
+
+void SnapshotSchedule::refresh_metrics() const {
+  const Duration age = services_.clock.wall() - newest_at_;
+  age_.set(newest_at_.is_zero() ? -1 : to_seconds(age));
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,64 @@
+// SnapshotSchedule: the leader saves the state to files, at an interval, and keeps the newest ones.
+//
+// Each file is read again and checked as a whole before it gets its name, and then handed to a
+// command of the operator, who takes it to another machine. A failure is a warning; the next
+// attempt follows. Writes on a worker's thread, one file at a time; all else is the main loop's
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "archive/archive.h"
+#include "base/clock.h"
+#include "base/task_loop.h"
+#include "config/config.h"
+#include "store/store.h"
+#include "telemetry/metrics.h"
+
+namespace dkron::leader {
+
+class SnapshotSchedule {
+ public:
+  static constexpr Duration kAgain = minutes(5);  // At most, after a failure.
+  static constexpr Duration kCommandLimit = minutes(30);
+
+  struct Services {
+    TaskLoop& loop;
+    const Clock& clock;
+    Workers& workers;
+    const store::Store& store;
+    telemetry::Metrics& metrics;
+    std::function<archive::Meta()> describe_state;
+  };
+  SnapshotSchedule(Services services, config::Snapshots settings);
+
+  // This server leads from now on, or no longer. Goes on with the files that are in the directory.
+  void start();
+  void stop();
+  void refresh_metrics() const;
+
+ private:
+  struct Saved {
+    Instant at;
+    std::uint64_t size_bytes = 0;
+  };
+  void look_at_files();
+  void save_in(Duration pause);
+  void save();
+  void on_saved(const Result<Saved>& saved);
+
+  Services services_;
+  const config::Snapshots settings_;
+  std::unique_ptr<Timer> timer_;
+  std::uint64_t term_ = 0;  // Tells callbacks of an earlier leadership.
+  Instant newest_at_;       // Zero: none is known here.
+  telemetry::Gauge age_;
+  telemetry::Gauge size_;
+  telemetry::Gauge is_good_;
+  telemetry::Counter failures_;
+};
+
+}  // namespace dkron::leader

@@ -1,0 +1,26 @@
+#include "recover/online/waiting_calls.h"
+
+#include <algorithm>
+
+namespace dkron::recover {
+
+rpc::RaftConfiguration WaitingCalls::raft_configuration() {
+  rpc::RaftConfiguration configuration;
+  configuration.answered_by = survivors_.own().node_name;
+  configuration.why_no_leader = refusal().error().message;
+  for (const raft::Server& peer : peers_) {
+    rpc::RaftServer server;
+    server.id = peer.node_name;
+    const bool is_known = std::any_of(known_.begin(), known_.end(), [&peer](const raft::Server& s) {
+      return s.node_name == peer.node_name;
+    });
+    server.node_name = is_known ? peer.node_name : "(unknown)";
+    server.address = peer.address;
+    server.is_voter = peer.is_voter;
+    server.protocol = "unknown";
+    configuration.servers.push_back(std::move(server));
+  }
+  return configuration;
+}
+
+}  // namespace dkron::recover

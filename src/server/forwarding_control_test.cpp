@@ -1,0 +1,82 @@
+#include "server/forwarding_control.h"
+
+#include "cluster/test_support.h"
+#include "rpc/test_support.h"
+
+namespace dkron::server {
+namespace {
+
+using namespace cluster::testing_support;
+
+class ForwardingTest : public testing::Test {
+ protected:
+  ForwardingTest() { local_.leads = false; }
+  auto note() {
+    return [this](const auto& result) { answer_ = result ? ErrorCode::Ok : result.error().code; };
+  }
+  void stay_without_leader() {
+    leader_.clear();
+    loop_.pass(ForwardingControl::kFailOverLimit);
+  }
+
+  ManualClock clock_;
+  ManualLoop loop_{clock_};
+  rpc::test::FakeControl local_;
+  FakeClient client_;
+  AppliedLog log_{loop_, clock_, [] { return 0; }};
+  std::string leader_ = "a";
+  std::optional<ErrorCode> answer_;
+  ForwardingControl control_{{loop_, clock_, local_, client_, [this] { return leader_; },
+                              [] { return true; }, [] { return "no leader"; }, log_}};
+};
+
+TEST_F(ForwardingTest, asks_the_next_leader_when_the_first_one_hangs) {
+  control_.delete_job("job", {}, note());
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  EXPECT_EQ(client_.deletions.at(1).first, "b");
+  client_.deletions[0].second(fail(ErrorCode::Internal, "too late"));
+  client_.deletions[1].second({});
+  loop_.pass(AppliedLog::kLookEvery);
+  EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+TEST_F(ForwardingTest, says_that_nothing_was_done_only_when_that_is_certain) {
+  for (const ErrorCode first : {ErrorCode::Unavailable, ErrorCode::OutcomeUnknown}) {
+    leader_ = "a";
+    control_.delete_job("job", {}, note());
+    client_.deletions.back().second(fail(first, "the connection ended"));
+    stay_without_leader();
+    EXPECT_EQ(answer_, first);
+  }
+}
+
+TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_leader) {
+  control_.cancel_runs({}, note());
+  client_.leader_index = 1;
+  client_.cancels.at(0)(1U);
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  loop_.pass(ForwardingControl::kCatchUpLimit);
+  EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+// The second time would say that there is no such calendar.
+TEST_F(ForwardingTest, does_not_delete_a_calendar_twice) {
+  control_.change_calendar({}, note());
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  EXPECT_EQ(client_.calendar_changes.size(), 1U);
+  EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown);
+}
+
+TEST_F(ForwardingTest, does_not_cancel_twice) {
+  control_.cancel_runs({}, note());
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  EXPECT_EQ(client_.cancels.size(), 1U);
+  EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown);
+}
+
+}  // namespace
+}  // namespace dkron::server

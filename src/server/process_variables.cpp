@@ -1,0 +1,85 @@
+#include "server/process_variables.h"
+
+#include <algorithm>
+
+#include "base/heap.h"
+#include "base/log.h"
+#include "model/job_json.h"
+#include "state/views.h"
+
+namespace dkron::server {
+namespace {
+
+constexpr std::size_t kMostEntries = 10'000;
+// The endpoints of most services that take notifications are as good as a password.
+constexpr std::string_view kSecrets[] = {
+    "--encrypt",          "--mail-password",        "--password",
+    "--webhook-secret",   "--webhook-headers",      "--pre-webhook-headers",
+    "--webhook-endpoint", "--pre-webhook-endpoint", "--cronitor-endpoint"};
+
+bool is_secret(std::string_view flag) {
+  return std::find(std::begin(kSecrets), std::end(kSecrets), flag) != std::end(kSecrets);
+}
+
+std::string masked(const std::vector<std::string>& arguments) {
+  std::string json = "[\"dkron\"";
+  bool hide_next = false;
+  for (const std::string& argument : arguments) {
+    const std::string flag = argument.substr(0, argument.find('='));
+    json += ',';
+    model::append_json_string(&json, hide_next                             ? "***"
+                                     : is_secret(flag) && flag != argument ? flag + "=***"
+                                                                           : argument);
+    hide_next = !hide_next && is_secret(flag) && flag == argument;
+  }
+  return json + "]";
+}
+
+// "Job: a, scheduled at: @every 1s, tags:map[k:v]"
+std::string describe_job(const model::Job& job) {
+  std::string text = "Job: " + job.name + ", scheduled at: " + job.schedule + ", tags:map[";
+  if (job.tags) {
+    for (const auto& [key, value] : *job.tags)
+      text += (text.ends_with('[') ? "" : " ") + key + ":" + value;
+  }
+  return text + "]";
+}
+
+std::string list_entries(const store::Reader& reader) {
+  std::string json = "{";
+  std::size_t count = 0;
+  const auto visited = state::visit_jobs(reader, [&](const model::Job& job) {
+    if (job.disabled) return true;
+    if (count > 0) json += ", ";
+    model::append_json_string(&json, job.name);
+    json += ": ";
+    model::append_json_string(&json, describe_job(job));
+    return ++count < kMostEntries;
+  });
+  if (!visited) log::error("agent: the jobs cannot be shown", {{"error", visited.error()}});
+  return json + "}";
+}
+
+// Those of the reference's memory statistics that mean something here.
+std::string describe_memory() {
+  const auto [allocated, resident] = read_heap_use();
+  const auto member = [](const char* name, std::size_t value) {
+    return "\"" + std::string(name) + "\":" + std::to_string(value);
+  };
+  return "{" + member("Alloc", allocated) + "," + member("Sys", resident) + "," +
+         member("HeapAlloc", allocated) + "," + member("HeapSys", resident) + "," +
+         member("HeapIdle", resident - std::min(resident, allocated)) + "," +
+         member("HeapInuse", allocated) + "}";
+}
+
+}  // namespace
+
+std::string variables_text(const ProcessVariables& variables, const store::Reader& reader) {
+  std::string text = "{\n\"cmdline\": " + masked(variables.command_line) + ",\n\"cron_entries\": " +
+                     (variables.is_scheduling ? list_entries(reader) : "{}") +
+                     ",\n\"memstats\": " + describe_memory() + ",\n\"node\": ";
+  model::append_json_string(&text, variables.node_name);
+  return text + ",\n\"scheduler_started\": " + (variables.is_scheduling ? "1" : "0") + "\n}\n";
+}
+
+}  // namespace dkron::server
