@@ -1,0 +1,35 @@
+// The cluster version, and the version that each feature needs.
+//
+// Every node advertises the highest cluster version that it supports. The leader commits the
+// minimum over all Raft members, and the committed version never decreases. Three rules keep a
+// cluster of mixed builds consistent:
+//
+//   1. A command is proposed only from the version listed for it in command_table.cpp.
+//   2. A job field is accepted only from the version listed for it in features.cpp.
+//   3. An apply rule that changes branches on the committed version, never on the build.
+//
+//   version  adds
+//   1        everything in release 0.1.0, which advertises no version
+//   2        the cluster version itself, and the Submit RPC
+//
+// Pure functions, thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "store.pb.h"
+
+namespace dkron::state {
+
+using ClusterVersion = std::uint64_t;
+
+inline constexpr ClusterVersion kFirstClusterVersion = 1;
+// The highest version that this build supports.
+inline constexpr ClusterVersion kMaxClusterVersion = 2;
+
+inline ClusterVersion cluster_version_of(const store::ClusterState& cluster) {
+  return std::max(cluster.cluster_version(), kFirstClusterVersion);
+}
+
+}  // namespace dkron::state
