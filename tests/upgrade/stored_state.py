@@ -1,0 +1,72 @@
+"""Reads a server's stored state through the API, and compares it with what an earlier release returned."""
+
+import json
+import pathlib
+import tarfile
+
+from harness import eventually
+
+FIXTURES = pathlib.Path(__file__).resolve().parent / "fixtures"
+NODE_NAME = "server1"
+# Jobs whose run was open when the fixture's server was killed.
+EXITED_JOB = "exited-while-down"
+LOST_JOB = "lost-while-down"
+OPENED_AT = "<when the data was opened>"
+
+
+def unpack(fixture, directory):
+    """Extracts the fixture's data directory to `directory`/data and returns that path."""
+    with tarfile.open(fixture / "data.tar.gz") as archive:
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Not in Python 3.11.2.
+        archive.extractall(directory)
+    return pathlib.Path(directory) / "data"
+
+
+def load(path):
+    return json.loads(path.read_text())
+
+
+def read_state(server):
+    """Every job with its executions, ledger and history, every calendar and every recovery."""
+    jobs = {}
+    for job in server.get("/v1/jobs"):
+        name = job["name"]
+        jobs[name] = {"job": job, "executions": server.executions(name), "ledger": server.ledger(name),
+                      "history": server.get(f"/v1/jobs/{name}/history")}
+    return {"jobs": jobs, "calendars": server.get("/v1/calendars"), "recoveries": server.get("/v1/recoveries")}
+
+
+def read_settled_state(server):
+    """The state once the open runs have ended. A lost run ends when the data is opened, so that time is masked."""
+    for name in (EXITED_JOB, LOST_JOB):
+        server.wait_finished(name)
+    state = read_state(server)
+    for entry in state["jobs"].values():
+        for execution in entry["executions"]:
+            if execution.get("lost"):
+                execution["finished_at"] = entry["job"]["last_error"] = OPENED_AT
+    return state
+
+
+def read_restored_state(server):
+    """The settled state after a restore, which renumbers revisions by positions in the new Raft log."""
+    state = read_settled_state(server)
+    for entry in state["jobs"].values():
+        for version in entry["history"]:
+            del version["revision"]
+    return state
+
+
+def differences(expected, actual, path=""):
+    """Where `actual` differs from `expected`. A later release may add fields to an object."""
+    if isinstance(expected, dict) and isinstance(actual, dict):
+        for key, value in expected.items():
+            if key in actual:
+                yield from differences(value, actual[key], f"{path}/{key}")
+            else:
+                yield f"{path}/{key} is missing"
+    elif isinstance(expected, list) and isinstance(actual, list) and len(expected) == len(actual):
+        for index, pair in enumerate(zip(expected, actual)):
+            yield from differences(*pair, f"{path}/{index}")
+    elif expected != actual or isinstance(expected, bool) != isinstance(actual, bool):
+        yield f"{path} is {actual!r}, expected {expected!r}"
