@@ -1,0 +1,9 @@
+# Tests of the manual. The outage guide is followed by integration.guide.
+function(dkron_docs_test name script)
+  add_test(NAME docs.${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${script})
+  set_tests_properties(docs.${name} PROPERTIES
+    TIMEOUT 300 LABELS docs ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=300")
+endfunction()
+
+dkron_docs_test(reference reference.py)
+dkron_docs_test(examples test_examples.py)

@@ -1,0 +1,46 @@
+"""Checks the links, anchors and repository paths in the README, the changelog and docs/."""
+
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
+LINK = re.compile(r'\]\(([^)\s]+)\)|\bsrc(?:set)?="([^"]+)"')
+PATH = re.compile(r"(?<![\w/.<>-])(?:src|tests|docs|ui|proto|packaging|cmake)/[\w./*-]*(?![\w./*<{-])")
+BUILD_PRODUCTS = ("ui/node_modules", "ui/dist")
+
+
+def anchors(page):
+    headings = re.findall(r"^#+ (.*)$", FENCED.sub("", page.read_text()), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def problems_of(page):
+    text = page.read_text()
+    for link in LINK.finditer(FENCED.sub("", text)):
+        target = link[1] or link[2]
+        if re.match(r"\w+:", target):
+            continue
+        name, _, anchor = target.partition("#")
+        file = page.parent / name if name else page
+        if not file.exists():
+            yield f"broken link: {target}"
+        elif anchor and anchor not in anchors(file):
+            yield f"no such heading: {target}"
+    for path in PATH.findall(LINK.sub("", text)):
+        path = path.rstrip("./")
+        is_placeholder = re.search(r"\b(?:[A-Z]{4,}|.*_[A-Z]{4,})\b", path) and not (ROOT / path).exists()
+        if not is_placeholder and not path.startswith(BUILD_PRODUCTS) and not any(ROOT.glob(path)):
+            yield f"no such path: {path}"
+
+
+def main():
+    pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
+    problems = [f"{page.relative_to(ROOT)}: {problem}" for page in pages for problem in problems_of(page)]
+    print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
