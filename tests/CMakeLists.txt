@@ -142,4 +142,5 @@ set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS soak)
 
 add_subdirectory(sim)
 add_subdirectory(gossip_sim)
+add_subdirectory(docs)
 add_subdirectory(upgrade)
