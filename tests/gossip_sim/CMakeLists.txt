@@ -1,4 +1,4 @@
-# The simulation of gossip: large clusters under virtual time, with troubles (docs/hacking.md).
+# The simulation of gossip: large clusters under virtual time, with troubles (docs/internals/testing.md).
 add_executable(dkron_gossip_sim fleet.cpp invariants.cpp main.cpp report.cpp scenarios_growth.cpp
   scenarios_slow.cpp scenarios_trouble.cpp)
 target_link_libraries(dkron_gossip_sim PRIVATE dkron_gossip_cluster dkron_warnings)

@@ -1,4 +1,4 @@
-# The simulator: consensus and the leader's code under virtual time, with troubles (docs/hacking.md).
+# The simulator: consensus and the leader's code under virtual time, with troubles (docs/internals/testing.md).
 add_executable(dkron_sim client.cpp fleet.cpp main.cpp operator.cpp report.cpp scenario.cpp sim_disk.cpp
   sim_io.cpp sim_machine.cpp sim_network.cpp sim_nodes.cpp sim_raft.cpp sim_run_client.cpp sim_server.cpp sim_time.cpp simulation.cpp
   summary.cpp trace.cpp troubles.cpp watched_machine.cpp witness.cpp witness_raft.cpp)
