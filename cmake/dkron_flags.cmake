@@ -31,6 +31,10 @@ if(DKRON_SANITIZE OR DKRON_FUZZ)
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 endif()
 
+# For test code: optimising it takes much longer than running it. The libraries under test stay optimised.
+add_library(dkron_unoptimised INTERFACE)
+target_compile_options(dkron_unoptimised INTERFACE -O0)
+
 add_library(dkron_warnings INTERFACE)
 target_compile_options(dkron_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Werror)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

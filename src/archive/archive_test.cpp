@@ -8,6 +8,7 @@
 #include "archive/verify.h"
 #include "base/random.h"
 #include "base/test_directory.h"
+#include "base/test_seed.h"
 #include "model/rows.h"
 #include "store/keys.h"
 #include "store/memory_store.h"
@@ -107,9 +108,7 @@ TEST_F(ArchiveTest, gives_back_the_rows_of_the_state_and_nothing_of_the_group) {
 
 TEST_F(ArchiveTest, every_cut_and_every_flipped_bit_of_the_content_is_refused) {
   const std::string bytes = save();
-  const std::uint64_t seed = system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  SeededRandom random(seed);
+  SeededRandom random(test_seed());
   for (int round = 0; round < 200; ++round) {
     std::string damaged = bytes;
     const std::size_t at = random.below(bytes.size() - 8);

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <random>
 
+#include "base/test_seed.h"
 #include "codec/test_golden.h"
 
 namespace dkron::codec {
@@ -40,10 +41,7 @@ std::string random_text(std::mt19937_64& random) {
 }
 
 TEST(Lzw, brings_back_what_it_packed) {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed = given ? std::strtoull(given, nullptr, 10) : std::random_device{}();
-  SCOPED_TRACE("SEED=" + std::to_string(seed));
-  std::mt19937_64 random(seed);
+  std::mt19937_64 random(test_seed());
   for (int round = 0; round < 100; ++round) {
     const std::string text = random_text(random);
     const auto back = lzw_decompress(lzw_compress(text), text.size());

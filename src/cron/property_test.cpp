@@ -7,19 +7,12 @@
 #include <cstdlib>
 
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "cron/fields.h"
 #include "cron/schedule.h"
 
 namespace dkron::cron {
 namespace {
-
-std::uint64_t test_seed() {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  return seed;
-}
 
 struct ZoneCase {
   const char* name;

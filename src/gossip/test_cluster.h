@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "gossip/serf/serf.h"
 #include "gossip/test_network.h"
 

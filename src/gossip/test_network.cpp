@@ -35,11 +35,6 @@ Result<StreamMessage> read_stream(std::string_view bytes, StreamRole sender,
 
 }  // namespace
 
-std::uint64_t test_seed(std::uint64_t otherwise) {
-  const char* seed = std::getenv("SEED");
-  return seed == nullptr ? otherwise : std::strtoull(seed, nullptr, 10);
-}
-
 Endpoint test_endpoint(int number, std::uint16_t port) {
   const std::string text =
       "10.0." + std::to_string(number / 256) + "." + std::to_string(number % 256);

@@ -23,8 +23,6 @@
 
 namespace dkron::gossip {
 
-// SEED of the environment, or `otherwise`.
-std::uint64_t test_seed(std::uint64_t otherwise = 1);
 Endpoint test_endpoint(int number, std::uint16_t port = 8946);  // 10.0.<n / 256>.<n % 256>.
 // A plain packet with one message of memberlist, or of Serf inside of a user message.
 std::string test_packet(const std::string& message);

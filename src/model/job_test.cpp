@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "model/job_json.h"
 #include "model/rows.h"
 #include "model/test_support.h"
@@ -396,11 +397,7 @@ Job random_job(Random& random) {
 }
 
 TEST(RoundTrip, rows_and_json_give_the_same_job_back) {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  SeededRandom random(seed);
+  SeededRandom random(test_seed());
   for (int i = 0; i < 2'000; ++i) {
     const Job job = random_job(random);
     store::JobDefinition row;

@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "raft/test_support.h"
 
 namespace dkron::raft {
@@ -75,7 +76,7 @@ TEST(Entry, refuses_every_truncation_and_an_extension) {
 }
 
 TEST(Entry, survives_random_bytes) {
-  SeededRandom random(testing::test_seed());
+  SeededRandom random(test_seed());
   for (int round = 0; round < 20000; ++round) {
     std::string bytes(random.below(128), '\0');
     for (char& byte : bytes) byte = static_cast<char>(random.next());

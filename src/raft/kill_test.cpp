@@ -13,6 +13,7 @@
 #include <map>
 
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "raft/test_support.h"
 
 extern char** environ;

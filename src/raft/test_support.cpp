@@ -344,11 +344,4 @@ std::vector<Path> files_with_prefix(const Path& directory, std::string_view pref
   return files;
 }
 
-std::uint64_t test_seed() {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed = given != nullptr ? std::stoull(given) : system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  return seed;
-}
-
 }  // namespace dkron::raft::testing

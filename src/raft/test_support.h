@@ -121,6 +121,4 @@ void flip_byte(const Path& file, std::uint64_t offset);
 // The files of the directory whose names start with `prefix`, in order.
 std::vector<Path> files_with_prefix(const Path& directory, std::string_view prefix);
 
-std::uint64_t test_seed();  // SEED from the environment, or a random one; printed.
-
 }  // namespace dkron::raft::testing

@@ -2,6 +2,7 @@
 // the counters in a job's state row agree with the rows that they count.
 #include <map>
 
+#include "base/test_seed.h"
 #include "state/test_support.h"
 
 namespace dkron::state {
@@ -209,7 +210,7 @@ void check_counters(const Bench& bench) {
 }
 
 TEST(Determinism, two_machines_and_one_that_restarts_write_the_same_rows) {
-  const std::uint64_t seed = testing_support::test_seed();
+  const std::uint64_t seed = test_seed();
   for (std::uint64_t round = 0; round < 30; ++round) {
     CommandSource source(seed + round);
     SeededRandom chance(seed + round);
@@ -237,7 +238,7 @@ TEST(Determinism, two_machines_and_one_that_restarts_write_the_same_rows) {
 }
 
 TEST(Determinism, what_a_kill_leaves_and_the_log_behind_it_give_the_same_rows) {
-  const std::uint64_t seed = testing_support::test_seed();
+  const std::uint64_t seed = test_seed();
   CommandSource source(seed);
   SeededRandom chance(seed);
   Bench whole, killed;

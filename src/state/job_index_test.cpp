@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/test_seed.h"
 #include "state/test_support.h"
 
 namespace dkron::state {
@@ -94,7 +95,7 @@ JobSummary random_summary(Random& random, std::uint64_t uid, const std::string& 
 }
 
 TEST(JobIndex, lists_as_a_naive_reference_does) {
-  SeededRandom random(testing_support::test_seed());
+  SeededRandom random(test_seed());
   for (int round = 0; round < 20; ++round) {
     JobIndex index;
     std::map<std::uint64_t, JobSummary> jobs;
@@ -177,7 +178,7 @@ TEST(JobIndex, finds_by_name_and_by_uid_and_forgets_the_deleted) {
 }
 
 TEST(NameOrder, keeps_ranks_over_many_inserts_and_erasures) {
-  SeededRandom random(testing_support::test_seed());
+  SeededRandom random(test_seed());
   std::map<std::string, std::unique_ptr<JobSummary>> reference;
   NameOrder order;
   for (int step = 0; step < 12'000; ++step) {

@@ -31,14 +31,6 @@ inline Instant at(std::int64_t unix_seconds) {
 // Somewhere in 2026.
 inline constexpr std::int64_t kStart = 1'780'000'000;
 
-inline std::uint64_t test_seed() {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  return seed;
-}
-
 class Bench {
  public:
   Bench() { restart(); }

@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "base/random.h"
+#include "base/test_seed.h"
 #include "store/generations.h"
 #include "store/keys.h"
 #include "store/memory_store.h"
@@ -227,11 +228,7 @@ TEST(DiskStore, keeps_no_log_of_its_own) {
 }
 
 TEST_P(StoreTest, behaves_as_a_map_does) {
-  const char* given = std::getenv("SEED");
-  const std::uint64_t seed =
-      given != nullptr ? std::strtoull(given, nullptr, 10) : system_random().next();
-  std::printf("SEED=%llu\n", static_cast<unsigned long long>(seed));
-  SeededRandom random(seed);
+  SeededRandom random(test_seed());
   std::map<std::string, std::string> committed, working, saved;
   bool has_save_point = false;
   const auto key = [&] {

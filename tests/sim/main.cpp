@@ -1,8 +1,8 @@
 // dkron_sim: runs simulations by seed. A failure prints the seed that shows it again.
 //
-//   --seeds=N     the seeds 1..N, then a random one
+//   --seeds=N     the seeds 1..N
 //   --seed=S      that one only (or SEED=S in the environment)
-//   --seconds=T   random seeds for so long
+//   --seconds=T   random seeds for so long; without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
@@ -97,10 +97,9 @@ int run_all(const Wish& wish) {
   std::uint64_t done = 0;
   for (; done < wish.seeds; ++done) run(done + 1, wish, &total);
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(wish.seconds);
-  do {
+  for (; done == 0 || std::chrono::steady_clock::now() < until; ++done) {
     run(any_seed(), wish, &total);
-    ++done;
-  } while (std::chrono::steady_clock::now() < until);
+  }
   std::printf("%llu seeds, %s of virtual time: %s\n", static_cast<unsigned long long>(done),
               format_duration(total.simulated).c_str(), describe(total).c_str());
   return 0;

@@ -8,16 +8,13 @@
 #include <limits>
 #include <random>
 
+#include "base/test_seed.h"
+
 namespace dkron::gossip {
 namespace {
 
 constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
 constexpr double kInfinity = std::numeric_limits<double>::infinity();
-
-std::uint64_t seed_of_this_run() {
-  const char* given = std::getenv("SEED");
-  return given ? std::strtoull(given, nullptr, 10) : std::random_device{}();
-}
 
 // Nodes in a plane, some milliseconds across; round trips are distances, with some noise.
 class SimulatedNetwork {
@@ -67,7 +64,7 @@ class SimulatedNetwork {
 };
 
 TEST(CoordinateClient, comes_to_tell_the_distances_of_a_plane) {
-  const std::uint64_t seed = seed_of_this_run();
+  const std::uint64_t seed = test_seed();
   for (std::uint64_t run = 0; run < 5; ++run) {
     SCOPED_TRACE("SEED=" + std::to_string(seed) + ", run " + std::to_string(run));
     SimulatedNetwork network(25, seed + run);

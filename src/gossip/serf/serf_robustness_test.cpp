@@ -181,9 +181,7 @@ TEST(SerfRobustness, a_stopped_one_is_deaf_and_dumb) {
 }
 
 TEST(SerfRobustness, a_cluster_stays_whole_in_spite_of_losses) {
-  const std::uint64_t seed = test_seed(std::random_device{}());
-  SCOPED_TRACE("SEED=" + std::to_string(seed));
-  TestCluster cluster(seed);
+  TestCluster cluster;
   cluster.form({"a", "b", "c", "d", "e", "f"});
   cluster.network().set_loss(0.1);
   cluster.run(minutes(10));
