@@ -4,31 +4,14 @@ Each Cluster takes a network of its own, so that tests run side by side, and a n
 directory over restarts unless it is told otherwise.
 """
 
-import fcntl
 import itertools
-import os
 import pathlib
 import re
 import tempfile
 import unittest
 
+from addresses import take_network
 from harness import BINARY, DEADLINE_S, Server, eventually, http, remove_with_jobs, run_dkron
-
-NETWORKS = 250 * 254
-# A byte for each network; whoever has it locked uses the network. Open as long as the process lives.
-TAKEN = open(pathlib.Path(tempfile.gettempdir()) / "dkron-test-networks", "ab")
-NEXT_NETWORK = itertools.count(os.getpid())
-
-
-def take_network():
-    """The number of a network that no other test has, on this machine."""
-    while True:
-        network = next(NEXT_NETWORK) % NETWORKS
-        try:
-            fcntl.lockf(TAKEN, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, network)
-            return network
-        except OSError:
-            continue
 
 
 def start_together(nodes):
@@ -44,10 +27,9 @@ class Node(Server):
     """One `dkron agent`, server or not, of a cluster."""
 
     def __init__(self, cluster, name, ip, is_server, expect, arguments):
-        super().__init__(directory=cluster.directory / name, name=name, arguments=arguments)
+        super().__init__(directory=cluster.directory / name, name=name, arguments=arguments, ip=ip)
         self.directory.mkdir(parents=True, exist_ok=True)
         self.cluster = cluster
-        self.ip = ip
         self.api_address = ip
         self.prefix = []  # Of every command that is to run where this node is.
         self.is_server = is_server
@@ -131,8 +113,7 @@ class Cluster:
             self.add(f"agent{i + 1}", False)
 
     def take_prefix(self):
-        network = take_network()
-        return f"127.{1 + network // 254}.{1 + network % 254}."
+        return take_network()
 
     def add(self, name, is_server, expect=0, arguments=()):
         ip = self.prefix + str(next(self.addresses))

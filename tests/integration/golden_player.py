@@ -87,10 +87,10 @@ class Stage:
 
     def hide_addresses(self, answer):
         """The recorded cluster had one address for all nodes."""
-        if answer is None or self.cluster is None:
+        if answer is None:
             return answer
-        addresses = re.compile(re.escape(self.cluster.prefix) + r"\d+")
-        return Answer(answer.status, answer.headers, addresses.sub("127.0.0.1", answer.text).encode())
+        addresses = re.compile(re.escape(self.nodes[0].ip.rpartition(".")[0]).encode() + rb"\.\d+")
+        return Answer(answer.status, answer.headers, addresses.sub(b"127.0.0.1", answer.body))
 
     def empty(self):
         """Deletes all jobs, children first, and waits until nothing runs and all servers know of it."""

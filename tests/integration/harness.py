@@ -1,19 +1,16 @@
 """Real dkron processes for the integration tests: start, ask, kill, look at the log.
 
-Each Server has a directory of its own and ports chosen by the kernel, so tests run side by side. Waiting
+Each Server has its own directory and its own loopback address, so tests can run concurrently. Waiting
 is for a log line, an exit, or a condition over HTTP, always with a deadline; nothing sleeps blindly.
 """
 
 import datetime
-import fcntl
-import itertools
 import json
 import os
 import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import threading
@@ -23,10 +20,13 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+from addresses import take_address
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = os.environ.get("DKRON_BINARY", str(ROOT / "build/release/dkron"))
 ZERO_TIME = "0001-01-01T00:00:00Z"
 DEADLINE_S = 60  # Far above what is needed, also on a machine that does much else.
+SEED = int(os.environ.get("SEED") or 1)  # Of every random choice in a test. `./dev soak` sets a new one.
 
 
 def say_where_it_hangs(limit_s):
@@ -46,7 +46,8 @@ if "TEST_TIMEOUT_S" in os.environ:
 def eventually(condition, what, deadline_s=DEADLINE_S):
     """Asks `condition` until it gives something true; that value is returned."""
     pause = threading.Event()
-    end = time.monotonic() + deadline_s
+    began = time.monotonic()
+    end = began + deadline_s
     while True:
         value = condition()
         if value:
@@ -54,30 +55,8 @@ def eventually(condition, what, deadline_s=DEADLINE_S):
         if time.monotonic() > end:
             logs = "".join(f"\n\nThe log of {server.name}:\n{server.log()}" for server in Server.launched)
             raise AssertionError(f"timed out after {deadline_s} s: {what}{logs}")
-        pause.wait(0.02)
-
-
-# Ports below those that the kernel gives to anybody; a byte of the file for each, locked by who uses it.
-FIRST_PORT, PORTS = 10000, 20000
-TAKEN_PORTS = open(pathlib.Path(tempfile.gettempdir()) / "dkron-test-ports", "ab")
-NEXT_PORT = itertools.count(os.getpid() * 61)
-PORT_LOCK = threading.Lock()
-
-
-def take_ports(count):
-    """Ports of 127.0.0.1 that no other test uses as long as this process lives."""
-    taken = []
-    with PORT_LOCK:
-        while len(taken) < count:
-            number = next(NEXT_PORT) % PORTS
-            try:
-                fcntl.lockf(TAKEN_PORTS, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, number)
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", FIRST_PORT + number))
-                taken.append(FIRST_PORT + number)
-            except OSError:
-                continue
-    return taken
+        # Long waits poll less often, which leaves the CPU to the servers.
+        pause.wait(min(max(0.02, (time.monotonic() - began) / 10), 0.2))
 
 
 def parse_time(text):
@@ -145,7 +124,8 @@ class Server:
 
     launched = []  # All that were not closed since.
 
-    def __init__(self, directory=None, name="node1", environment=None, arguments=()):
+    def __init__(self, directory=None, name="node1", environment=None, arguments=(), ip=None):
+        self.ip = ip or take_address()
         self.owns_directory = directory is None
         self.directory = pathlib.Path(directory or tempfile.mkdtemp(prefix="dkron-test-"))
         self.name = name
@@ -161,8 +141,8 @@ class Server:
 
     def command(self):
         return [BINARY, "agent", "--server", "--bootstrap-expect=1", f"--node-name={self.name}",
-                f"--data-dir={self.directory / 'data'}", "--bind-addr=127.0.0.1:0",
-                "--advertise-addr=127.0.0.1:0", "--http-addr=127.0.0.1:0", "--rpc-port=0", *self.arguments]
+                f"--data-dir={self.directory / 'data'}", f"--bind-addr={self.ip}:0",
+                f"--advertise-addr={self.ip}:0", f"--http-addr={self.ip}:0", "--rpc-port=0", *self.arguments]
 
     def launch(self):
         """Starts the process and returns at once."""

@@ -5,6 +5,7 @@ its bridges, and to split the network is to move links to other bridges, so that
 dead switch. A second link, which no partition touches, leads from each node's API to the test.
 """
 
+import ctypes
 import os
 import subprocess
 import sys
@@ -14,6 +15,7 @@ from harness import DEADLINE_S
 
 CANNOT = 77  # The exit status that ctest shows as skipped.
 SIDES = 4
+CLONE_NEWNET = 0x40000000
 
 
 def ip(*arguments):
@@ -31,6 +33,12 @@ def own_namespace():
             os.execvp("unshare", ["unshare", *flags, sys.executable, "-B", *sys.argv])
     print("network namespaces cannot be made here")
     sys.exit(CANNOT)
+
+
+def enter_new_network():
+    """Moves this process to an empty network namespace, so that concurrent cases have separate switches."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a network namespace")
 
 
 class Switch:

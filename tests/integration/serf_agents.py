@@ -3,8 +3,9 @@
 import concurrent.futures
 import signal
 
+from cases import takes
 from harness import eventually, run_dkron
-from serf_cluster import KEY, OTHER_KEY, ClusterTest, address, alive, free_port, sets_keys, takes
+from serf_cluster import KEY, OTHER_KEY, ClusterTest, alive, new_address, sets_keys
 
 ALIVE, LEFT, FAILED = 1, 3, 4
 
@@ -33,11 +34,11 @@ class Agents(ClusterTest):
         self.assertEqual(shown["addr"], node.gossip)
         self.assertEqual(shown["protocol"], {"min": 2, "max": 5, "version": 4})
         expected = {"role": "dkron", "dc": "here", "region": "global", "server": "true", "rack": "7", "expect": "1",
-                    "rpc_addr": "127.0.0.1:" + shown["tags"]["port"]}
+                    "rpc_addr": f"{node.ip}:{shown['tags']['port']}"}
         self.assertEqual({key: shown["tags"].get(key) for key in expected}, expected)
         self.assertGreater(int(shown["tags"]["run_journal"]), 0)
         row = wait_status(node, "s1", ALIVE)
-        self.assertEqual((row["Addr"], row["Port"], row["Tags"]), ("127.0.0.1", s1.port, {"role": "db"}))
+        self.assertEqual((row["Addr"], row["Port"], row["Tags"]), (s1.ip, s1.port, {"role": "db"}))
         self.assertEqual((row["DelegateCur"], row["statusText"]), (5, "alive"))
 
     def test_02_agent_is_joined(self):
@@ -117,7 +118,7 @@ class Agents(ClusterTest):
         wait_status(node, "s1", ALIVE)
         self.assertEqual(node.stop(), 0)
         mark = s1.wait_event("Leave", "node1")
-        elsewhere = address(free_port())
+        elsewhere = new_address()
         node.arguments += [f"--bind-addr={elsewhere}", f"--advertise-addr={elsewhere}"]
         node.start()
         s1.wait_event("Join", "node1", mark)
@@ -130,7 +131,7 @@ class Agents(ClusterTest):
         node = self.server("node1", f"--join={s1.address}").start()
         wait_status(node, "s1", ALIVE)
         node.kill()
-        elsewhere = address(free_port())
+        elsewhere = new_address()
         node.arguments += [f"--bind-addr={elsewhere}", f"--advertise-addr={elsewhere}"]
         node.launch()
         node.wait_log(r"gossip: nobody answers to our name there: this node is a member again when")

@@ -2,11 +2,10 @@
 
 SerfAgent is one real `serf agent`, Peer one dkron_gossip_peer; a ClusterTest makes them, ends them by id,
 and reads the agents' logs behind each test. Waiting is for a log line, an event, or a condition that is
-asked again when something happened, always with a deadline. Each agent has a port of its own, so clusters
-run side by side.
+asked again when something happened, always with a deadline. Each member has its own loopback address,
+so clusters can run concurrently.
 """
 
-import concurrent.futures
 import contextlib
 import itertools
 import json
@@ -16,47 +15,31 @@ import random
 import re
 import shutil
 import signal
-import socket
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 import unittest
 
-from harness import BINARY, DEADLINE_S, ROOT, Server
+from addresses import take_address
+from harness import DEADLINE_S, ROOT, SEED, Server
 
 SERF = shutil.which("serf") or "/usr/bin/serf"
 PEER = os.environ.get("DKRON_GOSSIP_PEER", str(ROOT / "build/release/tests/serf_peer/dkron_gossip_peer"))
 IS_SOAK = os.environ.get("DKRON_SOAK") == "1"
-SEED = int(os.environ.get("SEED") or random.SystemRandom().randrange(1 << 32))
 
 KEY = "cGVlci10ZXN0cy1rZXktb2YtMzItYnl0ZXMtbG9uZyE="
 OTHER_KEY = "YW5vdGhlci10ZXN0LWtleS1vZi0zMi1ieXRlcy1oZXI="
 
 # What an agent logs when it cannot read what another node sent.
 UNREADABLE = re.compile(r"\[ERR\] memberlist: Failed to decode|msg type|not supported")
-# Below what the kernel hands out, so that nobody is given one of these ports in between.
-PORTS = itertools.cycle(random.sample(range(10_000, 16_000), 4_000))
-PORTS_LOCK = threading.Lock()
+# Not Serf's default ports, on which a service of this machine may listen.
+GOSSIP_PORT, RPC_PORT = 17946, 17373
 
 
-def free_port():
-    """A port of 127.0.0.1 that is free for TCP and UDP."""
-    with PORTS_LOCK:
-        for port in PORTS:
-            with contextlib.ExitStack() as stack:
-                try:
-                    for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
-                        s = stack.enter_context(socket.socket(socket.AF_INET, kind))
-                        s.bind(("127.0.0.1", port))
-                    return port
-                except OSError:
-                    continue
-
-
-def address(port):
-    return f"127.0.0.1:{port}"
+def new_address():
+    """A gossip address that no other member has."""
+    return f"{take_address()}:{GOSSIP_PORT}"
 
 
 class Program:
@@ -98,9 +81,13 @@ class Program:
         while True:
             with self.changed:
                 seen = len(self.lines)
+            began = time.monotonic()
             value = condition()
             if value:
                 return value
+            # A condition that calls `serf` makes the agent log a line. Without a backoff this loop would start
+            # processes nonstop, and the starved members of all clusters would suspect each other.
+            threading.Event().wait(min(10 * (time.monotonic() - began), at_least_every_s))
             left = end - time.monotonic()
             if left <= 0:
                 raise AssertionError(f"{self.name}: timed out after {deadline_s} s: {what}\n{self.log()}")
@@ -171,10 +158,12 @@ class Program:
 class SerfAgent(Program):
     """One `serf agent` with its log at debug level."""
 
-    def __init__(self, name, directory, arguments=(), config=None, join=None, port=None):
+    def __init__(self, name, directory, arguments=(), config=None, join=None):
         super().__init__(name)
-        self.port = port or free_port()
-        self.rpc = address(free_port())
+        self.ip = take_address()
+        self.port = GOSSIP_PORT
+        self.address = f"{self.ip}:{self.port}"
+        self.rpc = f"{self.ip}:{RPC_PORT}"
         # It dies with the thread that made it: nothing outlives a test run that is killed.
         command = ["setpriv", "--pdeathsig", "KILL", "--", SERF, "agent", f"-node={name}",
                    f"-bind={self.address}", f"-rpc-addr={self.rpc}", "-log-level=debug", *arguments]
@@ -186,10 +175,6 @@ class SerfAgent(Program):
             command.append(f"-config-file={path}")
         self.launch(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.follow(self.process.stdout, self.take_line)
-
-    @property
-    def address(self):
-        return address(self.port)
 
     def wait_running(self):
         self.until(lambda: self.find(r"Serf agent running!") or not self.is_running(), "the agent runs")
@@ -233,11 +218,11 @@ class Peer(Program):
 
     ids = itertools.count(1)
 
-    def __init__(self, name, *arguments, port=0):
+    def __init__(self, name, *arguments, address=None):
         super().__init__(name)
         self.events = []
         self.answers = {}
-        self.launch([PEER, f"--name={name}", f"--bind={address(port)}", "--no-coalescing", *arguments],
+        self.launch([PEER, f"--name={name}", f"--bind={address or new_address()}", "--no-coalescing", *arguments],
                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.follow(self.process.stdout, self.take_answer)
         self.follow(self.process.stderr, self.take_line)
@@ -253,10 +238,6 @@ class Peer(Program):
             value["at"] = time.monotonic()
             self.events.append(value)
             self.take_line(line)
-
-    @property
-    def port(self):
-        return int(self.address.rsplit(":", 1)[1])
 
     def begin(self, command, **arguments):
         """Sends a command; the id for finish()."""
@@ -364,8 +345,8 @@ class ClusterTest(unittest.TestCase):
         self.programs.append(agent)
         return agent.wait_running()
 
-    def peer(self, name="c", *arguments, port=0, join=()):
-        peer = Peer(name, *self.with_key("--encrypt", arguments), port=port)
+    def peer(self, name="c", *arguments, address=None, join=()):
+        peer = Peer(name, *self.with_key("--encrypt", arguments), address=address)
         self.addCleanup(peer.close)
         self.programs.append(peer)
         if join:
@@ -374,10 +355,10 @@ class ClusterTest(unittest.TestCase):
 
     def server(self, name="node1", *arguments):
         """A whole `dkron agent` with a gossip address that outlives it; not started."""
-        gossip = address(free_port())
-        server = Server(name=name, arguments=[f"--bind-addr={gossip}", f"--advertise-addr={gossip}",
-                                              *self.with_key("--encrypt", arguments)])
-        server.gossip = gossip
+        server = Server(name=name)
+        server.gossip = f"{server.ip}:{GOSSIP_PORT}"
+        server.arguments = [f"--bind-addr={server.gossip}", f"--advertise-addr={server.gossip}",
+                            *self.with_key("--encrypt", arguments)]
         self.addCleanup(server.close)
         return server
 
@@ -403,78 +384,3 @@ class ClusterTest(unittest.TestCase):
 
 def alive(*names):
     return {name: "alive" for name in names}
-
-
-class OneResult(unittest.TestResult):
-    """Keeps what a test said, with its time."""
-
-    def __init__(self, test):
-        super().__init__()
-        self.test = test
-        self.seconds = 0.0
-
-    def run(self):
-        self.begin = time.monotonic()
-        self.test.run(self)
-        self.seconds = time.monotonic() - self.begin
-        return self
-
-    def report(self):
-        is_good = self.wasSuccessful() and not self.skipped
-        framing = "encrypted" if self.test.is_encrypted else "         "
-        sys.stdout.write(f"{'ok    ' if is_good else 'FAILED'} {self.seconds:6.1f} s  {framing}  {self.test.id()}\n")
-        for _, text in self.errors + self.failures + self.skipped:
-            sys.stdout.write(text + "\n")
-        sys.stdout.flush()
-        return is_good
-
-
-class Stalls:
-    """Notes when the machine stood still: the others then take whoever it was for dead, and rightly so."""
-
-    LOOK_S, STALL_S = 0.02, 0.25
-
-    def __init__(self):
-        self.seen = []
-        self.ended = threading.Event()
-        threading.Thread(target=self.watch, daemon=True).start()
-
-    def watch(self):
-        last = time.monotonic()
-        while not self.ended.wait(self.LOOK_S):
-            now = time.monotonic()
-            if now - last > self.STALL_S:
-                self.seen.append(now)
-            last = now
-
-    def met(self, result):
-        return any(result.begin <= at <= result.begin + result.seconds for at in self.seen)
-
-
-def run_together(module, workers):
-    """All tests of a module side by side, those with a long wait first; gives the exit status."""
-    stalls = Stalls()
-    suite = unittest.defaultTestLoader.loadTestsFromModule(module)
-    tests = [test for group in suite for test in group]
-    tests.sort(key=lambda test: -getattr(getattr(test, test._testMethodName), "takes_s", 5))
-    begin = time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor(workers) as pool:
-        results = [pool.submit(OneResult(test).run) for test in tests]
-        reports = [(done.result(), done.result().report()) for done in concurrent.futures.as_completed(results)]
-    stalls.ended.set()
-    good = []
-    for result, is_good in reports:
-        if not is_good and stalls.met(result):
-            print("the machine stood still meanwhile; once more, alone:")
-            is_good = OneResult(result.test).run().report()
-        good.append(is_good)
-    print(f"{good.count(True)} of {len(good)} tests passed in {time.monotonic() - begin:.1f} s")
-    return 0 if good and all(good) else 1
-
-
-def takes(seconds):
-    """How long a test waits: the long ones are begun first."""
-    def mark(function):
-        function.takes_s = seconds
-        return function
-    return mark

@@ -88,8 +88,9 @@ class Rubbish:
         return self.TIME_FIELD.sub(b"LTime\x07", self.PORT_FIELD.sub(b"Port\xcd\x00\x09", bytes(data)))
 
     def throw(self, peer, packets, streams):
+        host, port = peer.address.split(":")
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
-            s.connect(("127.0.0.1", peer.port))
+            s.connect((host, int(port)))
             for number in range(packets):
                 try:
                     s.send(self.mutated(self.rng.choice(self.packets))[:60_000])
@@ -98,7 +99,7 @@ class Rubbish:
                 if number % 200 == 199:
                     peer.counters()  # It is as far as we are.
         for _ in range(streams):
-            with socket.create_connection(("127.0.0.1", peer.port), 10) as s:
+            with socket.create_connection((host, int(port)), 10) as s:
                 try:
                     s.sendall(self.mutated(self.rng.choice(self.streams)))
                     s.shutdown(socket.SHUT_WR)

@@ -2,8 +2,8 @@
 
 import datetime
 import json
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import Server, ServerTest, eventually, parse_time, run_dkron
 
@@ -130,4 +130,4 @@ class AcrossTheCluster(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

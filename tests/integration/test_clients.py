@@ -3,9 +3,9 @@
 import concurrent.futures
 import json
 import subprocess
-import unittest
 import urllib.request
 
+import cases
 from cluster import ClusterTest
 from harness import ServerTest, eventually
 
@@ -129,4 +129,4 @@ class Editors(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -1,8 +1,8 @@
 """Servers and agents that find each other through the API of a cloud (clouds.py), and by nothing else."""
 
 import tempfile
-import unittest
 
+import cases
 from clouds import Aws, Azure, Google
 from cluster import ClusterTest
 from harness import eventually
@@ -56,4 +56,4 @@ class CloudJoin(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -7,8 +7,8 @@ import socket
 import subprocess
 import threading
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest, start_together
 from harness import BINARY, DEADLINE_S, ZERO_TIME, eventually, once, run_dkron, soon
 
@@ -409,4 +409,4 @@ class Losses(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

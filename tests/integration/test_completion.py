@@ -6,6 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
+import cases
 from harness import BINARY, run_dkron
 
 ASK = """
@@ -47,4 +48,4 @@ class Completion(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -6,8 +6,8 @@ import os
 import re
 import shutil
 import threading
-import unittest
 
+import cases
 from cluster import ClusterTest, start_together
 from harness import ServerTest, eventually, run_dkron
 
@@ -360,4 +360,4 @@ class Copies(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

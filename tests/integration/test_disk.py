@@ -11,8 +11,8 @@ import subprocess
 import sys
 import tempfile
 import time
-import unittest
 
+import cases
 import disks
 from cluster import ClusterTest
 from harness import ServerTest, eventually, run_dkron
@@ -198,4 +198,4 @@ if __name__ == "__main__":
         os.environ["DKRON_TEST_NAMESPACE"] = "1"
         inner = subprocess.run(["unshare", "-Urm", sys.executable, "-B", *sys.argv])
         sys.exit(inner.returncode if inner.returncode in (0, CANNOT_MOUNT) else 1)
-    unittest.main()
+    cases.main()

@@ -4,8 +4,8 @@ import fcntl
 import pathlib
 import shutil
 import tempfile
-import unittest
 
+import cases
 import dkron4_data as old
 from harness import ServerTest, run_dkron
 
@@ -105,4 +105,4 @@ class OldData(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

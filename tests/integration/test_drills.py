@@ -8,8 +8,8 @@ DIFFERENCES says why.
 import json
 import re
 import shutil
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import ROOT, eventually
 
@@ -241,4 +241,4 @@ for name in ("one_of_three", "peers_json_accepted", "peers_json_empty_directory"
     setattr(Drills, f"test_{name}", lambda self, name=name: self.replay(name))
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -1,23 +1,21 @@
 """Fail-overs under load: what the ledger says is compared with what the jobs themselves wrote."""
 
 import argparse
-import os
 import random
-import unittest
 
+import cases
 from cluster import ClusterTest
+from harness import SEED
 from ticking import Ticking, Writers, check_writes
 
 ROUNDS = 20
-SEED = 0
 JOBS = 5
 
 
 class FailOver(ClusterTest):
     def test_no_instant_is_lost_or_doubled_when_leaders_die(self):
-        seed = SEED or random.SystemRandom().randrange(1 << 32)
-        print(f"SEED={seed}, {ROUNDS} rounds")
-        chance = random.Random(seed)
+        print(f"SEED={SEED}, {ROUNDS} rounds")
+        chance = random.Random(SEED)
         cluster = self.cluster_with_worker(servers=3)
         ticking = Ticking(self, cluster, JOBS)
         writers = Writers(cluster)
@@ -40,5 +38,4 @@ if __name__ == "__main__":
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     arguments, rest = parser.parse_known_args()
     ROUNDS = arguments.rounds
-    SEED = int(os.environ.get("SEED", "0"))
-    unittest.main(argv=["test_failover.py", *rest], verbosity=2)
+    cases.main(rest)

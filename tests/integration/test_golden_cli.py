@@ -11,9 +11,10 @@ import time
 
 import golden
 import golden_cli
+from addresses import take_ports
 from cluster import Cluster
 from golden_cli_differences import DIFFERENCES
-from harness import BINARY, DEADLINE_S, Server, eventually, http, take_ports
+from harness import BINARY, DEADLINE_S, Server, eventually, http
 
 PORT_NAMES = ("gossip-port-1", "rpc-port-1", "http-port-1")
 QUIET_S = 0.3  # For so long nothing more may come from an agent that is to stay as it is.

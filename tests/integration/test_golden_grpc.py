@@ -7,9 +7,10 @@ import time
 
 import golden
 import golden_grpc
+from addresses import take_ports
 from cluster import Cluster
 from golden_grpc_differences import ANYTHING, DIFFERENCES
-from harness import Server, eventually, take_ports
+from harness import Server, eventually
 
 PAUSE_S = 10.0
 RECORDED_GROUP = bytes.fromhex("8980a8b1e39fe7cb17")  # 1700000000000000009 as a varint.

@@ -2,8 +2,8 @@
 
 import gzip
 import re
-import unittest
 
+import cases
 from harness import ServerTest, eventually
 
 
@@ -198,4 +198,4 @@ class Jobs(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -3,8 +3,8 @@
 import base64
 import json
 import re
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import eventually, run_dkron
 from ticking import Ticking, Writers, check_writes
@@ -98,4 +98,4 @@ class Keys(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -10,14 +10,12 @@ data. Behind each round every acknowledged write is there, in its last acknowled
 """
 
 import datetime
-import os
 import random
 import sys
 import threading
-import time
 import urllib.error
 
-from harness import Server, eventually, mark_once, parse_time
+from harness import SEED, Server, eventually, mark_once, parse_time
 
 TICKING_JOBS = 8
 WRITERS = 2
@@ -124,9 +122,8 @@ def check_runs(server, marks, name, launched):
 
 def main():
     rounds = int(sys.argv[sys.argv.index("--rounds") + 1]) if "--rounds" in sys.argv else 100
-    seed = int(os.environ.get("SEED", time.time_ns() % 1_000_000))
-    print(f"seed {seed}, {rounds} rounds", flush=True)
-    chance = random.Random(seed)
+    print(f"SEED={SEED}, {rounds} rounds", flush=True)
+    chance = random.Random(SEED)
     server = Server()
     marks = server.directory / "marks"
     marks.mkdir()

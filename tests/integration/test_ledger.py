@@ -3,8 +3,8 @@
 import datetime
 import threading
 import time
-import unittest
 
+import cases
 from harness import ServerTest, eventually, parse_time
 
 
@@ -166,4 +166,4 @@ class Ledger(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

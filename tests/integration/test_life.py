@@ -5,8 +5,8 @@ import errno
 import os
 import signal
 import socket
-import unittest
 
+import cases
 from harness import BINARY, Server, ServerTest, eventually, run_dkron
 
 
@@ -147,8 +147,7 @@ class Life(ServerTest):
 
     def test_an_http_port_in_use_is_fatal(self):
         s = self.server().start()
-        port = s.address.rsplit(":", 1)[1]
-        other = self.server(arguments=[f"--http-addr=127.0.0.1:{port}"]).launch()
+        other = self.server(arguments=["--http-addr=" + s.address.removeprefix("http://")]).launch()
         self.assertEqual(other.wait_exit(), 1)
         self.assertIn("address already in use", "\n".join(other.lines))
 
@@ -316,4 +315,4 @@ class Commands(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

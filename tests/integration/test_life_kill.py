@@ -6,14 +6,13 @@ left outside of the cluster (`life_jobs`, `life_checks`, `life_effects`). `--rou
 
 import argparse
 import json
-import os
 import random
 import threading
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest, start_together
-from harness import eventually
+from harness import SEED, eventually
 from life_checks import Checks
 from life_clients import promised_runs, start_clients
 from life_effects import (check_canceled, check_events, check_followed, check_given, check_lines, check_news,
@@ -22,15 +21,13 @@ from life_jobs import Life
 from receivers import open_sink, open_web
 
 ROUNDS = 25
-SEED = 0
 LONGEST_S = 1.2  # Without the killed ones, and between two kills.
 
 
 class KilledLife(ClusterTest):
     def setUp(self):
-        seed = SEED or random.SystemRandom().randrange(1 << 32)
-        print(f"SEED={seed}, {ROUNDS} rounds", flush=True)
-        self.chance = random.Random(seed)
+        print(f"SEED={SEED}, {ROUNDS} rounds", flush=True)
+        self.chance = random.Random(SEED)
         self.answers, self.hook = open_web(self), open_web(self)
         self.sinks = {name: open_sink(self) for name in ("fluent", "syslog")}
 
@@ -114,5 +111,4 @@ if __name__ == "__main__":
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     arguments, rest = parser.parse_known_args()
     ROUNDS = arguments.rounds
-    SEED = int(os.environ.get("SEED", "0"))
-    unittest.main(argv=["test_life_kill.py", *rest], verbosity=2)
+    cases.main(rest)

@@ -5,8 +5,8 @@ import http.server
 import os
 import subprocess
 import threading
-import unittest
 
+import cases
 from cluster import ClusterTest
 from events import EventStream
 from harness import BINARY, DEADLINE_S, Server, ServerTest, eventually, parse_time, run_dkron
@@ -458,4 +458,4 @@ class AcrossTheCluster(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

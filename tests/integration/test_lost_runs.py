@@ -1,8 +1,8 @@
 """Runs that only lost servers knew: the nodes that have them tell the new group."""
 
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import eventually
 from test_recovery import recover_alone
@@ -45,4 +45,4 @@ class RunsOfLostServers(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

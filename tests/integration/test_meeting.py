@@ -5,15 +5,14 @@ import json
 import os
 import random
 import threading
-import unittest
 
+import cases
 from cluster import ClusterTest
-from harness import eventually
-from network import SwitchedCluster, own_namespace
+from harness import SEED, eventually
+from network import SwitchedCluster, enter_new_network, own_namespace
 from test_recovery import peers_file, recover_alone
 
 ROUNDS = 1
-SEED = 0
 MUCH = 60  # Changes; see src/agent/meeting.h.
 
 
@@ -51,9 +50,8 @@ class Meetings(ClusterTest):
         eventually(lambda: lone.call("GET", "/v1/jobs/acknowledged").status == 200, "it has joined again")
 
     def test_one_history_goes_on(self):
-        seed = SEED or random.SystemRandom().randrange(1 << 32)
-        print(f"SEED={seed}, {ROUNDS} rounds")
-        chance = random.Random(seed)
+        print(f"SEED={SEED}, {ROUNDS} rounds")
+        chance = random.Random(SEED)
         for _ in range(ROUNDS):
             self.meet(chance)
 
@@ -102,5 +100,4 @@ if __name__ == "__main__":
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     arguments, rest = parser.parse_known_args()
     ROUNDS = arguments.rounds
-    SEED = int(os.environ.get("SEED", "0"))
-    unittest.main(argv=["test_meeting.py", *rest], verbosity=2)
+    cases.main(rest, prepare=enter_new_network)

@@ -9,6 +9,7 @@ import socket
 import subprocess
 import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import BINARY, Server, eventually
 
@@ -236,4 +237,4 @@ class Homes(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -1,7 +1,6 @@
 """The original's metrics of Raft, gossip and shell runs move when the thing happens of which they tell."""
 
-import unittest
-
+import cases
 from cluster import ClusterTest
 from harness import ServerTest, eventually, run_dkron
 from test_golden_metrics import parse_prometheus
@@ -177,4 +176,4 @@ class Jobs(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -1,8 +1,8 @@
 """Recoveries that should not be made, and damage that nobody asked for: what is acknowledged stays, or is missed aloud."""
 
 import json
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import ServerTest, eventually, run_dkron
 from test_recovery import peers_file, recover_alone
@@ -96,4 +96,4 @@ class NotLost(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

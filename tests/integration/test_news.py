@@ -8,8 +8,8 @@ import os
 import socket
 import socketserver
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import DEADLINE_S, ServerTest
 from receivers import Receiver, open_web
@@ -296,4 +296,4 @@ class AcrossTheCluster(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -5,8 +5,8 @@ import resource
 import statistics
 import threading
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import eventually
 
@@ -96,4 +96,4 @@ class OpenRuns(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

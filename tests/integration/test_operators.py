@@ -3,8 +3,8 @@
 import json
 import signal
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest, start_together
 from harness import eventually
 
@@ -262,4 +262,4 @@ class Operators(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

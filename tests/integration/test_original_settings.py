@@ -6,9 +6,10 @@ versions, lists where one value is meant, lists as one text.
 
 import shutil
 import signal
-import unittest
 
-from harness import BINARY, Server, ServerTest, eventually, run_dkron, take_ports
+import cases
+from addresses import take_ports
+from harness import BINARY, Server, ServerTest, eventually, run_dkron
 
 PACKAGE = """\
 # /etc/dkron/dkron.yml of the packages, with its examples in use.
@@ -156,4 +157,4 @@ class Settings(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

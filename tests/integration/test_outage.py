@@ -10,14 +10,13 @@ import os
 import random
 import re
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest
-from harness import eventually, run_dkron
+from harness import SEED, eventually, run_dkron
 from ticking import Ticking, Writers
 
 ROUNDS = 3
-SEED = 0
 LEADS_WITHIN_S = 5
 
 
@@ -124,11 +123,10 @@ class Outage(ClusterTest):
         return duration
 
     def test_a_majority_is_lost_for_good_again_and_again(self):
-        seed = SEED or random.SystemRandom().randrange(1, 1 << 32)
         durations = []
         for number in range(ROUNDS):
-            print(f"SEED={seed + number} --rounds 1")
-            durations.append(self.one_round(random.Random(seed + number)))
+            print(f"SEED={SEED + number} --rounds 1")
+            durations.append(self.one_round(random.Random(SEED + number)))
         durations.sort()
         print(f"{ROUNDS} outages; from the start to a leader: median {durations[len(durations) // 2]:.2f} s, "
               f"worst {durations[-1]:.2f} s")
@@ -140,5 +138,4 @@ if __name__ == "__main__":
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     options, rest = parser.parse_known_args()
     ROUNDS = options.rounds
-    SEED = int(os.environ.get("SEED", 0))
-    unittest.main(verbosity=2, argv=[__file__, *rest])
+    cases.main(rest)

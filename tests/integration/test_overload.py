@@ -11,8 +11,8 @@ import os
 import pathlib
 import signal
 import time
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import eventually, parse_time
 
@@ -132,4 +132,4 @@ class Overload(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

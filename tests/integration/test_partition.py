@@ -9,16 +9,15 @@ import itertools
 import os
 import random
 import signal
-import unittest
 
+import cases
 import disks
 from cluster import ClusterTest, start_together
-from harness import eventually, parse_time
-from network import SwitchedCluster, own_namespace
+from harness import SEED, eventually, parse_time
+from network import SwitchedCluster, enter_new_network, own_namespace
 from ticking import Ticking, Writers, check_writes
 
 ROUNDS = 5
-SEED = 0
 JOBS = 3
 
 
@@ -277,9 +276,8 @@ class Chance(TroubleTest):
     """Troubles in a row, drawn from a seed."""
 
     def test_whatever_happens_no_instant_is_lost_or_doubled(self):
-        seed = SEED or random.SystemRandom().randrange(1 << 32)
-        print(f"SEED={seed}, {ROUNDS} rounds")
-        chance = random.Random(seed)
+        print(f"SEED={SEED}, {ROUNDS} rounds")
+        chance = random.Random(SEED)
         cluster, ticking = self.ticking_cluster()
         self.writers = writers = Writers(cluster)
         writers.start()
@@ -331,5 +329,4 @@ if __name__ == "__main__":
     parser.add_argument("--rounds", type=int, default=ROUNDS)
     arguments, rest = parser.parse_known_args()
     ROUNDS = arguments.rounds
-    SEED = int(os.environ.get("SEED", "0"))
-    unittest.main(argv=["test_partition.py", *rest], verbosity=2)
+    cases.main(rest, prepare=enter_new_network)

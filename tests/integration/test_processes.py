@@ -7,8 +7,8 @@ import pathlib
 import re
 import signal
 import subprocess
-import unittest
 
+import cases
 from cluster import ClusterTest
 from harness import Server, ServerTest, eventually, parse_time
 
@@ -154,4 +154,4 @@ class ComingBack(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

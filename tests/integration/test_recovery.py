@@ -2,8 +2,8 @@
 
 import json
 import os
-import unittest
 
+import cases
 from cluster import ClusterTest, start_together
 from harness import ROOT, ServerTest, eventually, run_dkron
 from terminal import Terminal
@@ -574,4 +574,4 @@ class Backup(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -14,8 +14,9 @@ import subprocess
 import tempfile
 import unittest
 
+import cases
 from cluster import Cluster
-from harness import BINARY, eventually, run_dkron
+from harness import BINARY, SEED, eventually, run_dkron
 
 ROUNDS = 6
 ALL = False
@@ -54,8 +55,7 @@ class Killed(unittest.TestCase):
         for node in cls.survivors:
             os.rename(node.directory / "data", node.directory / "left")
         cls.survivor = cls.survivors[0]
-        cls.seed = int(os.environ.get("SEED", random.SystemRandom().randrange(1 << 32)))
-        print(f"SEED={cls.seed}")
+        print(f"SEED={SEED}")
 
     def places(self, run):
         """The numbers of system calls at which `run` is killed, up to its end."""
@@ -70,7 +70,7 @@ class Killed(unittest.TestCase):
             middle = (low + last) // 2
             low, last = (middle, last) if run(middle) else (low, middle)
         print(f"{last} changes of the disk")
-        chance = random.Random(self.seed)
+        chance = random.Random(SEED)
         yield from (chance.randrange(1, last) for _ in range(ROUNDS))
         yield last
 
@@ -95,7 +95,7 @@ class Killed(unittest.TestCase):
 
     def kill_starts(self, node, done, then):
         """Starts it with a kill at one change after the other until it is `done`, or at some by chance, and `then`."""
-        chance = random.Random(self.seed + 1)
+        chance = random.Random(SEED + 1)
         for call in range(1, 100_000) if ALL else [chance.randrange(1, 200) for _ in range(ROUNDS // 2)]:
             with self.subTest(call=call):
                 was_killed = self.started_until(node, call, done)
@@ -185,4 +185,4 @@ if __name__ == "__main__":
     parser.add_argument("--all", action="store_true")
     options, rest = parser.parse_known_args()
     ROUNDS, ALL = options.rounds, options.all
-    unittest.main(verbosity=2, argv=[__file__, *rest])
+    cases.main(rest)

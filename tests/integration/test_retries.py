@@ -1,7 +1,6 @@
 """Failed runs: behind which ends they are tried again, where, and by whom when the leader is gone."""
 
-import unittest
-
+import cases
 from cluster import ClusterTest
 from harness import Server, ServerTest, eventually
 
@@ -63,4 +62,4 @@ class AcrossTheCluster(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -5,13 +5,11 @@ Jobs are drawn by a seed, which is printed; SEED=n draws the same ones again.
 
 import datetime
 import json
-import os
 import random
 import sys
-import time
 import urllib.parse
 
-from harness import Server
+from harness import SEED, Server
 
 JOBS = 200
 COMPUTED = {"id", "success_count", "error_count", "last_success", "last_error", "last_missed",
@@ -91,9 +89,8 @@ def check(server, jobs, when):
 
 
 def main():
-    seed = int(os.environ.get("SEED", time.time_ns() % 1_000_000))
-    print(f"seed {seed}", flush=True)
-    draw = Draw(seed)
+    print(f"SEED={SEED}", flush=True)
+    draw = Draw(SEED)
     first, second = Server(), Server(name="node2")
     try:
         first.start()

@@ -7,8 +7,8 @@ import pathlib
 import signal
 import threading
 import time
-import unittest
 
+import cases
 from harness import ZERO_TIME, Server, ServerTest, eventually, once, parse_time, run_dkron, soon
 
 
@@ -423,4 +423,4 @@ class Crash(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

@@ -10,17 +10,15 @@ import json
 import os
 import random
 import re
-import sys
 import time
-import unittest
 
+import cases
+from cases import takes
+from harness import SEED
 from serf_agents import AgentKeys, Agents
-from serf_cluster import (IS_SOAK, KEY, OTHER_KEY, SEED, ClusterTest, Refused, alive, run_together, sets_keys,
-                          takes)
+from serf_cluster import IS_SOAK, KEY, OTHER_KEY, ClusterTest, Refused, alive, sets_keys
 from serf_trouble import Rubbish, Traffic, resident_kib
 
-# All at once: they wait nearly all the time.
-WORKERS = 24
 # An agent hands the payload to the command with a line's end.
 ECHO = "-event-handler=query:echo=tr -d '\\n'"
 # Behind a freeze: 4 s of suspicion, and what probing and gossip take until then.
@@ -223,7 +221,7 @@ class Steps(ClusterTest):
         c.kill()
         mark = s1.wait_event("Failed", "c", deadline_s=FAILURE_S)
         self.assertEqual(s1.statuses()["c"], "failed")
-        again = self.peer("c", port=c.port, join=[s1])
+        again = self.peer("c", address=c.address, join=[s1])
         s1.wait_event("Join", "c", mark)
         s2.wait_members(alive("s1", "s2", "c"))
         again.wait_members(alive("s1", "s2", "c"))
@@ -233,7 +231,7 @@ class Steps(ClusterTest):
     def test_11_c_is_killed_and_comes_back_before_it_is_missed(self):
         s1, s2, c = self.trio("--tag=life=1")
         c.kill()
-        again = self.peer("c", "--tag=life=2", port=c.port, join=[s1])
+        again = self.peer("c", "--tag=life=2", address=c.address, join=[s1])
         s1.until(lambda: s1.members()["c"]["tags"] == {"life": "2"}, "S1 sees the new life")
         s1.stays_without(r"EventMemberFailed", 8)
         self.wait_all(alive("s1", "s2", "c"), s1, s2, again)
@@ -396,7 +394,7 @@ class Steps(ClusterTest):
         for action, key in (("install", OTHER_KEY), ("use", OTHER_KEY), ("remove", KEY)):
             self.assertEqual(d.ask("keys", action=action, key=key)["errors"], 0)
         c.kill()
-        again = self.peer("c", f"--encrypt={KEY}", f"--keyring-file={file}", port=c.port, join=[s1])
+        again = self.peer("c", f"--encrypt={KEY}", f"--keyring-file={file}", address=c.address, join=[s1])
         again.wait_members(alive("s1", "s2", "c", "d"))
 
     def write_keyring(self, name, *keys):
@@ -567,6 +565,4 @@ assert Agents and AgentKeys  # Their tests are of this group.
 
 if __name__ == "__main__":
     print(f"SEED={SEED}", flush=True)
-    if len(sys.argv) > 1:
-        unittest.main()
-    sys.exit(run_together(sys.modules[__name__], WORKERS))
+    cases.main()

@@ -4,10 +4,11 @@ import contextlib
 import pathlib
 import resource
 import socket
+import sys
 import threading
 import time
-import unittest
 
+import cases
 from harness import ServerTest, eventually, parse_time
 
 JOBS = 2000
@@ -33,9 +34,10 @@ def percentile(values, percent):
 def queued_mb(server):
     """What the kernel holds of the server's answers."""
     port = int(server.address.rpartition(":")[2])
+    ip = int.from_bytes(socket.inet_aton(server.ip), sys.byteorder)
     sockets = [line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:]]
     return sum(int(queues.split(":")[0], 16) for _, local, _, _, queues, *_ in sockets
-               if local.endswith(f":{port:04X}")) / 2**20
+               if local == f"{ip:08X}:{port:04X}") / 2**20
 
 
 class SlowClients(ServerTest):
@@ -91,4 +93,4 @@ class SlowClients(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -8,10 +8,10 @@ import random
 import subprocess
 import tarfile
 import threading
-import unittest
 
+import cases
 from cluster import ClusterTest
-from harness import BINARY, ServerTest, eventually, run_dkron
+from harness import BINARY, SEED, ServerTest, eventually, run_dkron
 from ticking import Ticking
 
 
@@ -293,9 +293,8 @@ class ThreeServers(ClusterTest):
         self.assertEqual(stale.returncode, 0, stale.stderr)
 
     def test_a_leader_killed_during_a_restore_leaves_the_old_or_the_new_state_everywhere(self):
-        seed = int(os.environ.get("SEED", random.randrange(2 ** 32)))
-        print(f"SEED={seed}")
-        chance = random.Random(seed)
+        print(f"SEED={SEED}")
+        chance = random.Random(SEED)
         cluster = self.cluster(servers=3).start()
         leader = cluster.wait_leader()
         for i in range(60):
@@ -340,4 +339,4 @@ class ThreeServers(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -7,9 +7,9 @@ import signal
 import ssl
 import subprocess
 import threading
-import unittest
 import urllib.request
 
+import cases
 from cluster import ClusterTest, start_together
 from harness import ServerTest, eventually, run_dkron
 
@@ -187,4 +187,4 @@ class Tls(ClusterTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -1,8 +1,8 @@
 """Runs and requests as traces of OpenTelemetry, and what the log and the metrics tell of them."""
 
 import re
-import unittest
 
+import cases
 from collector import Collector
 from harness import ServerTest, eventually
 
@@ -106,4 +106,4 @@ class Told(ServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    cases.main()

@@ -1,0 +1,124 @@
+"""Runs the unittest cases of a file concurrently, each in its own process.
+
+A case spends most of its time waiting for the timers of real servers. Because it has a process to itself, it also has
+its own loopback addresses, resource limits and class fixtures. TEST_WORKERS sets how many cases run at a time.
+"""
+
+import collections
+import os
+import signal
+import sys
+import tempfile
+import threading
+import time
+import traceback
+import unittest
+
+DEFAULT_WORKERS = 4
+# Starting servers is the expensive part of a case, so cases do not start at the same moment.
+START_INTERVAL_S = 0.2
+
+Running = collections.namedtuple("Running", "case output started_at")
+
+
+def takes(seconds):
+    """Marks a slow case with its approximate duration. The slowest cases start first."""
+    def mark(function):
+        function.takes_s = seconds
+        return function
+    return mark
+
+
+def main(names=None, prepare=None):
+    """Runs the named classes or cases (default: the command line, or all) and exits.
+
+    `prepare` is called in the process of each case before the case starts.
+    """
+    names = sys.argv[1:] if names is None else names
+    loader, module = unittest.defaultTestLoader, sys.modules["__main__"]
+    suite = loader.loadTestsFromNames(names, module) if names else loader.loadTestsFromModule(module)
+    cases = sorted(_flatten(suite), key=_expected_s, reverse=True)
+    passed = _run_all(cases, prepare)
+    print(f"{passed} of {len(cases)} cases passed")
+    sys.exit(0 if cases and passed == len(cases) else 1)
+
+
+def _flatten(suite):
+    for item in suite:
+        yield from _flatten(item) if isinstance(item, unittest.TestSuite) else [item]
+
+
+def _expected_s(case):
+    return getattr(getattr(case, case._testMethodName), "takes_s", 0)
+
+
+def _run_all(cases, prepare):
+    """Returns the number of cases that passed."""
+    workers = int(os.environ.get("TEST_WORKERS", DEFAULT_WORKERS))
+    # The harness sets an alarm for the file's time limit. Each case inherits what is left of it.
+    alarm_s = signal.alarm(0)
+    deadline = time.monotonic() + alarm_s if alarm_s else None
+    waiting, running, passed = collections.deque(cases), {}, 0
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda *_: waiting.clear())
+    while waiting or running:
+        can_start = waiting and len(running) < workers
+        if can_start:
+            case, output = waiting.popleft(), tempfile.TemporaryFile() if len(cases) > 1 else None
+            running[_start(case, output, prepare, deadline)] = Running(case, output, time.monotonic())
+            threading.Event().wait(START_INTERVAL_S)
+        pid, status, usage = os.wait4(-1, os.WNOHANG if can_start else 0)
+        if pid in running:
+            _report(running.pop(pid), status, usage)
+            passed += status == 0
+    return passed
+
+
+def _start(case, output, prepare, deadline):
+    sys.stdout.flush()
+    pid = os.fork()
+    if pid:
+        return pid
+    status = 1
+    try:
+        if output:
+            os.dup2(output.fileno(), sys.stdout.fileno())
+            os.dup2(output.fileno(), sys.stderr.fileno())
+        sys.stdout.reconfigure(line_buffering=True)
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGALRM):
+            signal.signal(number, _fail_case)
+        if deadline:
+            signal.alarm(max(1, round(deadline - time.monotonic())))
+        if prepare:
+            prepare()
+        status = 0 if _run(case) else 1
+    except BaseException:
+        traceback.print_exc()
+    finally:
+        sys.stdout.flush()
+        os._exit(status)
+
+
+def _fail_case(number, _frame):
+    """Fails the case instead of ending the process, so that its cleanups stop the servers."""
+    raise AssertionError("the file's time limit has passed" if number == signal.SIGALRM else "interrupted")
+
+
+def _run(case):
+    result = unittest.TestResult()
+    unittest.TestSuite([case]).run(result)
+    for test, text in result.errors + result.failures:
+        print(f"{test}\n{text}")
+    for test, reason in result.skipped:
+        print(f"skipped {test}: {reason}")
+    return result.wasSuccessful()
+
+
+def _report(finished, status, usage):
+    wall_s, cpu_s = time.monotonic() - finished.started_at, usage.ru_utime + usage.ru_stime
+    name = finished.case.id().removeprefix("__main__.")
+    print(f"{'FAILED' if status else 'ok':6} {wall_s:6.1f} s {cpu_s:6.1f} s CPU  {name}", flush=True)
+    if finished.output:
+        with finished.output as output:
+            output.seek(0)
+            print(output.read().decode(errors="replace"), end="", flush=True)
