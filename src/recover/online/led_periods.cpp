@@ -19,6 +19,18 @@ bool was_at_work(const std::vector<rpc::LedPeriod>& periods, Instant time) {
   });
 }
 
+bool was_interrupted(const std::vector<rpc::LedPeriod>& periods, Instant time, Instant now) {
+  return std::ranges::any_of(periods, [&](const rpc::LedPeriod& period) {
+    if (period.from > time.unix_seconds() || period.until <= time.unix_seconds()) return false;
+    const auto resumes = [&](const rpc::LedPeriod& next) {
+      return next.from >= period.until &&
+             (Instant::from_unix(next.from) - kShortOutage).unix_seconds() <= period.until;
+    };
+    return (now - kShortOutage).unix_seconds() <= period.until ||
+           std::ranges::any_of(periods, resumes);
+  });
+}
+
 void LedPeriods::open(const Path& raft_directory, Instant last_news) {
   file_ = raft_directory / "led-periods";
   std::istringstream lines(read_file(file_, kFileLimitBytes).value_or(""));

@@ -19,6 +19,13 @@ inline constexpr Duration kClocksApart = seconds(10);
 // Whether one of them began before `time`, and went on behind it.
 bool was_at_work(const std::vector<rpc::LedPeriod>& periods, Instant time);
 
+// A group that has a leader again within this time was interrupted rather than lost.
+inline constexpr Duration kShortOutage = seconds(30);
+
+// Whether the group had a leader at `time` and then an outage that was short, or still may be.
+// was_at_work() misses such a group when the outage begins within kClocksApart of `time`.
+bool was_interrupted(const std::vector<rpc::LedPeriod>& periods, Instant time, Instant now);
+
 class LedPeriods {
  public:
   static constexpr std::size_t kMaxKept = 16;  // The newest.

@@ -33,6 +33,15 @@ TEST(LedPeriods, a_later_start_knows_when_there_was_a_leader) {
   EXPECT_FALSE(was_at_work(second.list(), unix_time(390)));
 }
 
+TEST(LedPeriods, a_short_outage_just_after_the_time_does_not_hide_a_working_group) {
+  const Instant recovery = unix_time(1000);
+  EXPECT_TRUE(was_interrupted({{500, 1008}}, recovery, unix_time(1014)));
+  EXPECT_TRUE(was_interrupted({{500, 1008}, {1014, 0}}, recovery, unix_time(9000)));
+  EXPECT_FALSE(was_interrupted({{500, 1008}}, recovery, unix_time(1100)));
+  EXPECT_FALSE(was_interrupted({{500, 1008}, {1100, 0}}, recovery, unix_time(1101)));
+  EXPECT_FALSE(was_interrupted({{500, 990}, {1005, 0}}, recovery, unix_time(1006)));
+}
+
 TEST(LedPeriods, keeps_the_newest) {
   const dkron::testing_support::TemporaryDirectory directory;
   LedPeriods periods;

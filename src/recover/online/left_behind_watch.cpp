@@ -48,7 +48,8 @@ void LeftBehindWatch::look() {
 
 void LeftBehindWatch::take(const std::vector<FoundServer>& found) {
   is_looking_ = false;
-  const RecoveredGroup own = services_.own();
+  RecoveredGroup own = services_.own();
+  own.now = services_.clock.wall();
   // A server that has just joined does not know its past yet.
   if (!own.recoveries.empty()) {
     for (auto& [epoch, group] : sum_up(own, found)) judge(own, std::move(group));
@@ -80,6 +81,8 @@ bool LeftBehindWatch::meet(const rpc::Standing& other) {
   // One that is about to start has no address yet.
   if (known != to_stop_.end() &&
       (other.address.empty() || known->second.addresses.contains(other.address))) {
+    // Nobody stops for a server without a leader. Renewing the verdict would make it hold forever.
+    if (!services_.own().has_leader) return false;
     if (!known->second.told_at) {
       log::warning("agent: a server with another history is there, and is told to stop",
                    {{"server", other.node_name}, {"address", other.address}});

@@ -89,6 +89,23 @@ TEST_F(LeftBehindWatchTest, keeps_its_word_to_those_that_it_has_told_to_stop) {
   EXPECT_TRUE(left_for.empty());
 }
 
+// The answer of a server without a leader stops nobody, so it must not renew the verdict.
+TEST_F(LeftBehindWatchTest, gives_way_after_losing_its_leader_although_the_others_keep_asking) {
+  auto returned = other("a", 100);
+  returned.led = {{5000, 0}};
+  come(returned);
+  all_answer();
+  EXPECT_FALSE(watch.meet(returned));
+  own.has_leader = false;
+  for (Duration waited{}; waited <= LeftBehindWatch::kWordHolds; waited += seconds(1)) {
+    clock.advance(seconds(1));
+    watch.meet(other("x", 0));  // The request of an unknown server starts a search.
+    watch.meet(returned);
+    all_answer();
+  }
+  EXPECT_EQ(left_for.size(), 1U);
+}
+
 TEST_F(LeftBehindWatchTest, lets_a_server_be_that_waits_to_take_part_in_the_recovery) {
   auto survivor = other("a", 100, false);
   survivor.is_waiting = true;

@@ -39,7 +39,8 @@ bool gives_way(const RecoveredGroup& own, const rpc::Standing& other) {
   if (ours > theirs + about) return false;
   if (!own.has_leader) return true;
   // Of two that were recovered apart the one that took over more has the larger epoch.
-  return their_count < own_count && was_at_work(other.led, parting.at);
+  return their_count < own_count &&
+         (was_at_work(other.led, parting.at) || was_interrupted(other.led, parting.at, own.now));
 }
 
 }  // namespace dkron::recover

@@ -34,6 +34,7 @@ struct RecoveredGroup {
   std::vector<Parting> recoveries;   // Oldest first; none: the server does not know its state yet.
   std::uint64_t last_index = 0;
   bool has_leader = false;
+  Instant now{};  // When the verdict is made.
 };
 
 // Whether the two hold different histories, and `own` is the side to judge: its epoch is larger.
