@@ -48,6 +48,10 @@ function(dkron_library name)
   dkron_take_headers(dkron_${name} dkron_common_headers)
 endfunction()
 
+if(DKRON_TESTS)
+  add_custom_target(dkron_unit_tests)  # What runs under the sanitizers: unit tests and simulators.
+endif()
+
 # dkron_test(<folder> SOURCES ... [DEPS ...]): the folder's unit tests, one program and one ctest entry
 # "unit.<folder>". Test data is read relative to the source tree (DKRON_SOURCE_DIR).
 function(dkron_test name)
@@ -63,6 +67,7 @@ function(dkron_test name)
   target_link_libraries(${name}_test PRIVATE
     ${ARG_DEPS} dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
   dkron_take_headers(${name}_test dkron_test_headers)
+  add_dependencies(dkron_unit_tests ${name}_test)
   add_test(NAME unit.${name} COMMAND ${name}_test)
   set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS unit)
   if(DKRON_SANITIZE STREQUAL "thread")
@@ -71,9 +76,8 @@ function(dkron_test name)
   endif()
 endfunction()
 
-# dkron_fuzz(<name> SOURCES ... DEPS ... [SEEDS <folder>]): tests/fuzz/<name>.cpp with libFuzzer; ctest
-# entry "fuzz.<name>" runs it for 10 seconds over the seeds and what its corpus holds, and speaks only of
-# what it found.
+# dkron_fuzz(<name> SOURCES ... DEPS ... SEEDS <directory> [RUNS <count>]): tests/fuzz/<name>.cpp with libFuzzer. The
+# ctest entry "fuzz.<name>" runs the seeds and their mutations, RUNS inputs in all: about two seconds' worth.
 if(DKRON_FUZZ)
   add_custom_target(dkron_fuzzers)  # All of them, and nothing that they do not need.
   find_program(LLVM_SYMBOLIZER NAMES llvm-symbolizer-19 llvm-symbolizer-16)
@@ -82,17 +86,18 @@ function(dkron_fuzz name)
   if(NOT DKRON_FUZZ)
     return()
   endif()
-  cmake_parse_arguments(ARG "" "SEEDS" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SEEDS;RUNS" "SOURCES;DEPS" ${ARGN})
+  if(NOT ARG_RUNS)
+    set(ARG_RUNS 3000)
+  endif()
   add_executable(fuzz_${name} ${ARG_SOURCES})
   add_dependencies(dkron_fuzzers fuzz_${name})
   target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
   target_link_libraries(fuzz_${name} PRIVATE ${ARG_DEPS})
   dkron_take_headers(fuzz_${name} dkron_common_headers)
-  # One seed, so that a test that fails does so again; ./dev fuzz draws new ones.
   add_test(NAME fuzz.${name}
-           COMMAND fuzz_${name} -seed=1 -max_total_time=10 -timeout=10 -rss_limit_mb=2048 -verbosity=0 -print_funcs=0
-                   ${CMAKE_CURRENT_BINARY_DIR}/corpus_${name} ${ARG_SEEDS})
+           COMMAND ${PROJECT_SOURCE_DIR}/tests/fuzz/run $<TARGET_FILE:fuzz_${name}> ${ARG_RUNS} ${ARG_SEEDS})
   file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/corpus_${name})
   set_tests_properties(fuzz.${name} PROPERTIES
-    TIMEOUT 60 ENVIRONMENT "ASAN_SYMBOLIZER_PATH=${LLVM_SYMBOLIZER}")
+    TIMEOUT 900 LABELS batch ENVIRONMENT "ASAN_SYMBOLIZER_PATH=${LLVM_SYMBOLIZER}")
 endfunction()

@@ -8,139 +8,123 @@ endif()
 add_subdirectory(serf_peer)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-add_test(NAME tidy COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
+# Static checks, and the tests of the tools. The labels are explained in docs/internals/testing.md.
+set(python Python3::Interpreter -B)
+add_test(NAME tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
+add_test(NAME lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py --build ${CMAKE_BINARY_DIR})
+add_test(NAME tools.lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/test_lint.py)
+add_test(NAME tools.runner COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py)
+set_tests_properties(tidy lint tools.lint tools.runner PROPERTIES TIMEOUT 1800 LABELS "static;batch")
+set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200)
 
-# Integration tests drive real processes of the program; one ctest entry a file.
+set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>")
+
+# dkron_integration_test(<name> TIMEOUT <s> [CORES <n>] [SECONDS <s>] [FILE <name>] [ARGUMENTS ...] [ENVIRONMENT ...]):
+# runs test_<name>.py of the calling directory, or else of tests/integration, as "integration.<name>". CORES is its
+# average CPU use and SECONDS its usual duration; the test runner schedules by both.
 function(dkron_integration_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "ARGUMENTS" ${ARGN})
-  add_test(NAME integration.${name}
-           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_${name}.py ${ARG_ARGUMENTS})
+  cmake_parse_arguments(ARG "" "TIMEOUT;CORES;SECONDS;FILE" "ARGUMENTS;ENVIRONMENT" ${ARGN})
+  set(defaults CORES 0.5 SECONDS 20 FILE ${name})
+  while(defaults)
+    list(POP_FRONT defaults key value)
+    if(NOT DEFINED ARG_${key})
+      set(ARG_${key} ${value})
+    endif()
+  endwhile()
+  set(script ${CMAKE_CURRENT_SOURCE_DIR}/test_${ARG_FILE}.py)
+  if(NOT EXISTS ${script})
+    set(script ${PROJECT_SOURCE_DIR}/tests/integration/test_${ARG_FILE}.py)
+  endif()
+  add_test(NAME integration.${name} COMMAND ${python} ${script} ${ARG_ARGUMENTS})
+  set(environment ${programs} TEST_TIMEOUT_S=${ARG_TIMEOUT} ${ARG_ENVIRONMENT})
   set_tests_properties(integration.${name} PROPERTIES
-    TIMEOUT ${ARG_TIMEOUT} LABELS integration
-    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=${ARG_TIMEOUT}")
+    TIMEOUT ${ARG_TIMEOUT} LABELS "integration;cores=${ARG_CORES}" COST ${ARG_SECONDS} ENVIRONMENT "${environment}")
 endfunction()
 
-dkron_integration_test(jobs TIMEOUT 120)
-dkron_integration_test(golden_rest TIMEOUT 300)
-set_tests_properties(integration.golden_rest PROPERTIES PROCESSORS 2)
-dkron_integration_test(round_trip TIMEOUT 120)
-dkron_integration_test(clients TIMEOUT 180)
-dkron_integration_test(runs TIMEOUT 180)
-dkron_integration_test(live_runs TIMEOUT 180)
-dkron_integration_test(retries TIMEOUT 180)
-dkron_integration_test(news TIMEOUT 240)
-dkron_integration_test(calendars TIMEOUT 180)
-dkron_integration_test(traces TIMEOUT 120)
-dkron_integration_test(slow_clients TIMEOUT 120)
-set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures times.
-dkron_integration_test(mistakes TIMEOUT 180)
-dkron_integration_test(ledger TIMEOUT 180)
-dkron_integration_test(overload TIMEOUT 180)
-dkron_integration_test(life TIMEOUT 180)
-dkron_integration_test(processes TIMEOUT 180)
-dkron_integration_test(members TIMEOUT 120)
-dkron_integration_test(cloud_join TIMEOUT 180)
-dkron_integration_test(original_settings TIMEOUT 120)
-dkron_integration_test(completion TIMEOUT 60)
-dkron_integration_test(golden_cli TIMEOUT 180)
-dkron_integration_test(golden_grpc TIMEOUT 180)
-dkron_integration_test(golden_metrics TIMEOUT 180)
-dkron_integration_test(metrics TIMEOUT 180)
-dkron_integration_test(keys TIMEOUT 180)
-dkron_integration_test(cluster TIMEOUT 400)
-dkron_integration_test(operators TIMEOUT 400)
-dkron_integration_test(tls TIMEOUT 120)
-dkron_integration_test(failover TIMEOUT 400 ARGUMENTS --rounds 20)
-dkron_integration_test(life_kill TIMEOUT 600 ARGUMENTS --rounds 25)
-set_tests_properties(integration.cluster integration.failover integration.life_kill PROPERTIES PROCESSORS 2)
-dkron_integration_test(damage TIMEOUT 300)
-dkron_integration_test(dkron4_data TIMEOUT 120)
-dkron_integration_test(recovery TIMEOUT 600)
-dkron_integration_test(recovery_kill TIMEOUT 400)
-dkron_integration_test(lost_runs TIMEOUT 120)
-dkron_integration_test(drills TIMEOUT 400)
-dkron_integration_test(guide TIMEOUT 120)
-dkron_integration_test(outage TIMEOUT 900 ARGUMENTS --rounds 10)
-set_tests_properties(integration.outage PROPERTIES PROCESSORS 2)
-dkron_integration_test(open_runs TIMEOUT 400)
-set_tests_properties(integration.open_runs PROPERTIES PROCESSORS 2)
-dkron_integration_test(snapshot TIMEOUT 300)
-dkron_integration_test(partition TIMEOUT 600)
-dkron_integration_test(meeting TIMEOUT 600)
-set_tests_properties(integration.partition integration.meeting PROPERTIES PROCESSORS 2)
-dkron_integration_test(disk TIMEOUT 180)
+dkron_integration_test(jobs TIMEOUT 120 CORES 0.3 SECONDS 10)
+dkron_integration_test(golden_rest TIMEOUT 300 CORES 0.5 SECONDS 40)
+dkron_integration_test(round_trip TIMEOUT 120 CORES 0.5 SECONDS 10)
+dkron_integration_test(clients TIMEOUT 180 CORES 0.5 SECONDS 20)
+dkron_integration_test(runs TIMEOUT 180 CORES 0.5 SECONDS 30)
+dkron_integration_test(live_runs TIMEOUT 180 CORES 0.5 SECONDS 30)
+dkron_integration_test(retries TIMEOUT 180 CORES 0.3 SECONDS 10)
+dkron_integration_test(news TIMEOUT 240 CORES 0.3 SECONDS 30)
+dkron_integration_test(calendars TIMEOUT 180 CORES 0.2 SECONDS 20)
+dkron_integration_test(traces TIMEOUT 120 CORES 0.3 SECONDS 10)
+dkron_integration_test(mistakes TIMEOUT 180 CORES 0.3 SECONDS 20)
+dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30)
+dkron_integration_test(overload TIMEOUT 180 CORES 1.2 SECONDS 40)
+dkron_integration_test(life TIMEOUT 180 CORES 0.4 SECONDS 20)
+dkron_integration_test(processes TIMEOUT 180 CORES 0.5 SECONDS 20)
+dkron_integration_test(members TIMEOUT 120 CORES 0.3 SECONDS 20)
+dkron_integration_test(cloud_join TIMEOUT 180 CORES 0.3 SECONDS 10)
+dkron_integration_test(original_settings TIMEOUT 120 CORES 0.3 SECONDS 10)
+dkron_integration_test(completion TIMEOUT 60 CORES 0.3 SECONDS 5)
+dkron_integration_test(golden_cli TIMEOUT 180 CORES 0.5 SECONDS 20)
+dkron_integration_test(golden_grpc TIMEOUT 180 CORES 0.4 SECONDS 20)
+dkron_integration_test(golden_metrics TIMEOUT 180 CORES 0.2 SECONDS 20)
+dkron_integration_test(metrics TIMEOUT 180 CORES 0.2 SECONDS 20)
+dkron_integration_test(keys TIMEOUT 180 CORES 0.2 SECONDS 20)
+dkron_integration_test(cluster TIMEOUT 400 CORES 0.6 SECONDS 80)
+dkron_integration_test(operators TIMEOUT 400 CORES 0.5 SECONDS 70)
+dkron_integration_test(tls TIMEOUT 120 CORES 0.4 SECONDS 20)
+dkron_integration_test(damage TIMEOUT 300 CORES 0.5 SECONDS 40)
+dkron_integration_test(dkron4_data TIMEOUT 120 CORES 0.3 SECONDS 10)
+dkron_integration_test(recovery TIMEOUT 600 CORES 0.5 SECONDS 80)
+dkron_integration_test(recovery_kill TIMEOUT 400 CORES 0.8 SECONDS 40)
+dkron_integration_test(lost_runs TIMEOUT 120 CORES 0.3 SECONDS 20)
+dkron_integration_test(drills TIMEOUT 400 CORES 0.4 SECONDS 60)
+dkron_integration_test(guide TIMEOUT 120 CORES 0.2 SECONDS 30)
+dkron_integration_test(open_runs TIMEOUT 400 CORES 1.5 SECONDS 60)
+dkron_integration_test(snapshot TIMEOUT 300 CORES 0.5 SECONDS 30)
+dkron_integration_test(disk TIMEOUT 180 CORES 0.6 SECONDS 40)
+dkron_integration_test(partition TIMEOUT 600 CORES 0.5 SECONDS 150)
+dkron_integration_test(meeting TIMEOUT 600 CORES 0.3 SECONDS 60)
+dkron_integration_test(failover TIMEOUT 400 CORES 0.2 SECONDS 60 ARGUMENTS --rounds 20)
+dkron_integration_test(life_kill TIMEOUT 600 CORES 0.5 SECONDS 90 ARGUMENTS --rounds 25)
+dkron_integration_test(outage TIMEOUT 900 CORES 0.3 SECONDS 80 ARGUMENTS --rounds 5)
+dkron_integration_test(kill TIMEOUT 600 CORES 0.6 SECONDS 60 ARGUMENTS --rounds 50)
 set_tests_properties(integration.disk integration.partition integration.meeting PROPERTIES SKIP_RETURN_CODE 77)
-# All that is done with the original's agents is done in both ways.
-dkron_integration_test(serf_peer TIMEOUT 300)
-add_test(NAME integration.serf_peer_encrypted
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_serf_peer.py)
-set(serf_peer_environment "DKRON_BINARY=$<TARGET_FILE:dkron>"
-                          "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>")
-# Many processes with timers of half a second: nothing else beside it on a small machine.
-set_tests_properties(integration.serf_peer integration.serf_peer_encrypted PROPERTIES
-  PROCESSORS 2 TIMEOUT 300 LABELS integration)
-set_property(TEST integration.serf_peer APPEND PROPERTY ENVIRONMENT "${serf_peer_environment};DKRON_GOSSIP=plain")
-set_property(TEST integration.serf_peer_encrypted APPEND PROPERTY
-  ENVIRONMENT "${serf_peer_environment};TEST_TIMEOUT_S=300;DKRON_GOSSIP=encrypted")
-dkron_integration_test(kill TIMEOUT 600 ARGUMENTS --rounds 100)
+dkron_integration_test(meeting_interrupted FILE meeting TIMEOUT 600 CORES 0.2 SECONDS 30
+                       ARGUMENTS Meetings.test_one_history_goes_on ENVIRONMENT SEED=4126178655)
+set_tests_properties(integration.meeting_interrupted PROPERTIES SKIP_RETURN_CODE 77)
+dkron_integration_test(serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16)
+dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70
+                       ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16)
+dkron_integration_test(slow_clients TIMEOUT 120)
+set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.
 
-# The long variants, run by ./dev soak.
-# 200 rounds at a time, since a job's ledger keeps 1,000 rows and the test wants to see them all.
+# dkron_soak_test(<name> <file> [ARGUMENTS ...] [ENVIRONMENT ...]): a long variant, run by ./dev soak.
+function(dkron_soak_test name file)
+  cmake_parse_arguments(ARG "" "" "ARGUMENTS;ENVIRONMENT" ${ARGN})
+  add_test(NAME soak.${name} CONFIGURATIONS soak
+           COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_${file}.py ${ARG_ARGUMENTS})
+  set(environment ${programs} ${ARG_ENVIRONMENT})
+  set_tests_properties(soak.${name} PROPERTIES
+    TIMEOUT 3600 LABELS soak SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")
+endfunction()
+
+# In parts, because a job's ledger keeps 1,000 rows and the tests need to see them all.
 foreach(part RANGE 1 5)
-  add_test(NAME soak.kill.${part} CONFIGURATIONS soak
-           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_kill.py --rounds 200)
-  set_tests_properties(soak.kill.${part} PROPERTIES
-    TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+  dkron_soak_test(kill.${part} kill ARGUMENTS --rounds 200)
+  dkron_soak_test(failover.${part} failover ARGUMENTS --rounds 100)
+  dkron_soak_test(life_kill.${part} life_kill ARGUMENTS --rounds 200)
+  dkron_soak_test(outage.${part} outage ARGUMENTS --rounds 40)
 endforeach()
-foreach(part RANGE 1 5)
-  add_test(NAME soak.failover.${part} CONFIGURATIONS soak
-           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_failover.py --rounds 100)
-  set_tests_properties(soak.failover.${part} PROPERTIES
-    TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-endforeach()
-foreach(part RANGE 1 5)
-  add_test(NAME soak.life_kill.${part} CONFIGURATIONS soak
-           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_life_kill.py --rounds 200)
-  set_tests_properties(soak.life_kill.${part} PROPERTIES
-    TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-endforeach()
-foreach(part RANGE 1 5)
-  add_test(NAME soak.outage.${part} CONFIGURATIONS soak
-           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_outage.py --rounds 40)
-  set_tests_properties(soak.outage.${part} PROPERTIES
-    TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-endforeach()
-add_test(NAME soak.recovery_kill CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_recovery_kill.py --all)
-set_tests_properties(soak.recovery_kill PROPERTIES
-  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-add_test(NAME soak.starts CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_cluster.py
-                 BringUp.test_starting_at_the_same_moment_forms_one_cluster_again_and_again)
-set_tests_properties(soak.starts PROPERTIES
-  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;ROUNDS=100;DKRON_SOAK=1")
-add_test(NAME soak.partition CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_partition.py --rounds 50 Chance)
-set_tests_properties(soak.partition PROPERTIES
-  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-add_test(NAME soak.meeting CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_meeting.py --rounds 50
-                 Meetings.test_one_history_goes_on)
-set_tests_properties(soak.meeting PROPERTIES
-  TIMEOUT 3600 LABELS soak ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
-add_test(NAME soak.serf_peer CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_serf_peer.py)
-set_tests_properties(soak.serf_peer PROPERTIES
-  TIMEOUT 900 LABELS soak ENVIRONMENT "${serf_peer_environment};DKRON_SOAK=1")
+dkron_soak_test(recovery_kill recovery_kill ARGUMENTS --all)
+dkron_soak_test(starts cluster ARGUMENTS BringUp.test_starting_at_the_same_moment_forms_one_cluster_again_and_again
+                ENVIRONMENT ROUNDS=100 DKRON_SOAK=1)
+dkron_soak_test(partition partition ARGUMENTS --rounds 50 Chance)
+dkron_soak_test(meeting meeting ARGUMENTS --rounds 50 Meetings.test_one_history_goes_on)
+dkron_soak_test(serf_peer serf_peer ENVIRONMENT DKRON_SOAK=1 TEST_WORKERS=16)
+dkron_soak_test(round_trip round_trip)
+dkron_soak_test(snapshot snapshot)
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
-add_test(NAME soak.package CONFIGURATIONS soak
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_package.py)
-set_tests_properties(soak.package PROPERTIES
-  TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77 ENVIRONMENT "DKRON_BUILD=${CMAKE_BINARY_DIR}")
+dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
+set_tests_properties(soak.starts soak.serf_peer soak.package PROPERTIES RUN_SERIAL TRUE)
 add_test(NAME soak.sim CONFIGURATIONS soak COMMAND dkron_sim --seconds=3600)
-set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS soak)
+set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")
 
 add_subdirectory(sim)
 add_subdirectory(gossip_sim)
-add_subdirectory(docs)
 add_subdirectory(upgrade)

@@ -28,8 +28,8 @@ add_dependencies(ui ui_packages)
 if(DKRON_TESTS)
   add_test(NAME ui.unit COMMAND ${DKRON_NPM} test --silent WORKING_DIRECTORY ${source})
   add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser WORKING_DIRECTORY ${source})
-  set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui)
+  set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
   set_tests_properties(ui.browser PROPERTIES
-    TIMEOUT 900 LABELS ui PROCESSORS 2
+    TIMEOUT 900 LABELS "ui;cores=1.2" COST 200
     ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;DKRON_SCREENSHOTS=${CMAKE_CURRENT_BINARY_DIR}/screenshots")
 endif()

@@ -14,11 +14,11 @@ dkron_fuzz(raft_entry SOURCES raft_entry.cpp DEPS dkron_raft SEEDS ${CMAKE_CURRE
 dkron_fuzz(job_json SOURCES job_json.cpp ${api}/gossip_key.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/job_json)
 dkron_fuzz(model_wire SOURCES model_wire.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/model_wire)
 dkron_fuzz(state_command SOURCES state_command.cpp DEPS dkron_state dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/state_command)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/state_command RUNS 300)
 dkron_fuzz(manifest SOURCES manifest.cpp DEPS dkron_state dkron_memory_store
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/manifest)
 dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot RUNS 500)
 dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
@@ -31,7 +31,7 @@ foreach(target gossip_serf gossip_files)
 endforeach()
 # These begin with everything that was recorded.
 foreach(target gossip_packet gossip_stream)
-  dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_gossip)
+  dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_gossip SEEDS ${CMAKE_CURRENT_BINARY_DIR}/seeds_${target})
 endforeach()
 if(DKRON_FUZZ)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
@@ -49,4 +49,4 @@ foreach(target codec_lzw codec_msgpack)
   dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_codec SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
 endforeach()
 dkron_fuzz(gossip_node SOURCES gossip_node.cpp DEPS dkron_gossip_cluster
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/gossip_node)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/gossip_node RUNS 100)

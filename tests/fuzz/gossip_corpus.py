@@ -31,8 +31,8 @@ def write(folder, inputs):
 
 def main():
     corpora = pathlib.Path(sys.argv[1])
-    write(corpora / "corpus_gossip_packet", (data for _, data in recorded("udp_packets.json")))
-    write(corpora / "corpus_gossip_stream",
+    write(corpora / "seeds_gossip_packet", (data for _, data in recorded("udp_packets.json")))
+    write(corpora / "seeds_gossip_stream",
           (bytes([PIECES | (0 if name.endswith(".request") else FROM_ACCEPTOR)]) + data
            for name, data in recorded("tcp_streams.json")))
 

@@ -2,7 +2,7 @@
 // scenario that show it again.
 //
 //   --members=N      (default 200)
-//   --seed=S         (or SEED=S in the environment; default: by chance)
+//   --seed=S         (SEED=S in the environment overrides it; default: random)
 //   --scenario=NAME  one of them, or several separated by commas (default all); most go through the
 //                    same cluster, one after the other
 //   --minutes=M      virtual minutes of what lasts: steady state, each loss, churn (default 2)
@@ -60,7 +60,6 @@ bool read_number(const char* argument, const char* name, std::uint64_t* value) {
 }
 
 bool read_arguments(int argc, char** argv, Arguments* arguments) {
-  if (const char* seed = std::getenv("SEED")) arguments->seed = std::strtoull(seed, nullptr, 10);
   for (int i = 1; i < argc; ++i) {
     if (std::strcmp(argv[i], "--profile") == 0) {
       arguments->is_profiled = true;
@@ -75,6 +74,7 @@ bool read_arguments(int argc, char** argv, Arguments* arguments) {
       return false;
     }
   }
+  if (const char* seed = std::getenv("SEED")) arguments->seed = std::strtoull(seed, nullptr, 10);
   return arguments->members >= 4 && arguments->members <= 10'000 &&
          (arguments->minutes > 0 || arguments->seconds > 0);
 }

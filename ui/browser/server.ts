@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createInterface } from 'node:readline';
+import { takeAddress } from './address';
 
 const BINARY =
   process.env.DKRON_BINARY ?? fileURLToPath(new URL('../../build/release/dkron', import.meta.url));
@@ -15,6 +16,7 @@ export class Server {
   address = '';
   private process?: ChildProcess;
   private readonly directory = mkdtempSync(join(tmpdir(), 'dkron-ui-'));
+  private ip = '';
   private port = 0;
 
   constructor(
@@ -24,6 +26,7 @@ export class Server {
 
   /** Resolves when the server answers; without `join` it waits for the others. */
   async start(peer?: Server): Promise<this> {
+    this.ip ||= await takeAddress();
     const process = spawn(
       BINARY,
       [
@@ -32,13 +35,13 @@ export class Server {
         `--bootstrap-expect=${this.servers}`,
         `--node-name=${this.name}`,
         `--data-dir=${join(this.directory, 'data')}`,
-        '--bind-addr=127.0.0.1:0',
-        '--advertise-addr=127.0.0.1:0',
-        `--http-addr=127.0.0.1:${this.port}`,
+        `--bind-addr=${this.ip}:0`,
+        `--advertise-addr=${this.ip}:0`,
+        `--http-addr=${this.ip}:${this.port}`,
         '--rpc-port=0',
         '--enable-prometheus',
         '--profile=local',
-        ...(peer ? [`--retry-join=127.0.0.1:${await peer.gossipPort()}`] : []),
+        ...(peer ? [`--retry-join=${peer.ip}:${await peer.gossipPort()}`] : []),
       ],
       { cwd: this.directory, stdio: ['ignore', 'ignore', 'pipe'] },
     );
@@ -59,7 +62,7 @@ export class Server {
       });
       process.on('error', reject);
     });
-    this.address = `http://127.0.0.1:${this.port}`;
+    this.address = `http://${this.ip}:${this.port}`;
     if (this.servers === 1) await this.leader();
     return this;
   }

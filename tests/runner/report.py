@@ -1,0 +1,37 @@
+"""What the test runner prints: a line per job, then the output of failures and a summary."""
+
+import collections
+
+from process import Result
+
+MAX_LINES_PER_FAILURE = 400
+
+
+def print_result(result: Result) -> None:
+    print(f"{result.verdict:8}{result.job.name:36}{result.wall_s:7.1f} s{result.cpu_s:7.1f} s CPU", flush=True)
+
+
+def print_summary(results: list[Result], wall_s: float) -> None:
+    """Builds are listed with their CPU time, but only count in the last line when they fail."""
+    failed = [result for result in results if result.has_failed]
+    for result in failed:
+        print_failure(result)
+    cpu_s: dict[str, float] = collections.defaultdict(float)
+    for result in results:
+        cpu_s[result.job.name.partition(".")[0]] += result.cpu_s
+    print(f"\nFinished in {wall_s:.0f} s. CPU: " + ", ".join(f"{kind} {s:.0f} s" for kind, s in sorted(cpu_s.items())))
+    skipped = [result for result in results if result.verdict == "skipped"]
+    for result in skipped + failed:
+        print(f"{result.verdict:8}{result.job.name}  {result.log}")
+    passed = sum(result.verdict == "passed" and "build" not in result.job.labels for result in results)
+    print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else ""), flush=True)
+
+
+def print_failure(result: Result) -> None:
+    lines = result.log.read_text(errors="replace").splitlines()
+    seed = result.job.environment.get("SEED")
+    print(f"\n==== {result.verdict} {result.job.name}" + (f" with SEED={seed}" if seed else ""))
+    if len(lines) > MAX_LINES_PER_FAILURE:
+        half = MAX_LINES_PER_FAILURE // 2
+        lines[half:-half] = [f"[{len(lines) - 2 * half} more lines are in {result.log}]"]
+    print("\n".join(lines))
