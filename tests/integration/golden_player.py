@@ -160,6 +160,7 @@ class Play:
             self.differences.append(("kill_plugin", Difference("process", step["kill_plugin"], "none")))
 
     def fill_in(self, text):
+        text = text.replace("127.0.0.1:${HTTP_PORT}", self.roles["leader"].ip + ":${HTTP_PORT}")
         return re.sub(r"\$\{(\w+)\}", lambda m: self.variables.get(m[1], m[0]), text)
 
     def exchange(self, step):
