@@ -98,8 +98,7 @@ TEST_F(LeftBehindWatchTest, gives_way_after_losing_its_leader_although_the_other
   EXPECT_FALSE(watch.meet(returned));
   own.has_leader = false;
   for (Duration waited{}; waited <= LeftBehindWatch::kWordHolds; waited += seconds(1)) {
-    clock.advance(seconds(1));
-    watch.meet(other("x", 0));  // The request of an unknown server starts a search.
+    loop.pass(seconds(1));
     watch.meet(returned);
     all_answer();
   }
