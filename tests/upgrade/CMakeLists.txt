@@ -6,3 +6,4 @@ function(dkron_upgrade_test name)
 endfunction()
 
 dkron_upgrade_test(interface)
+dkron_upgrade_test(fixtures)

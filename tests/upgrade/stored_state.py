@@ -4,8 +4,6 @@ import json
 import pathlib
 import tarfile
 
-from harness import eventually
-
 FIXTURES = pathlib.Path(__file__).resolve().parent / "fixtures"
 NODE_NAME = "server1"
 # Jobs whose run was open when the fixture's server was killed.

@@ -1,0 +1,170 @@
+"""Writes a data directory and a snapshot archive with the program in DKRON_BINARY, and records what it reads back.
+
+Run it through `tests/upgrade/record`, which hides the host name and the boot ID of the machine. The fixture must give
+the same answers at any later date, so every job is manual, disabled, or scheduled for the year 2200.
+"""
+
+import json
+import pathlib
+import shutil
+import sys
+import tarfile
+import tempfile
+
+from harness import Server, eventually, remove_with_jobs, run_dkron
+from stored_state import (EXITED_JOB, LOST_JOB, NODE_NAME, differences, read_restored_state, read_settled_state,
+                          read_state, unpack)
+
+EVERY_FIELD = {
+    "displayname": "Résumé ✓", "schedule": "0 30 2 * * *", "timezone": "Europe/Berlin",
+    "starts_at": "2200-01-01T00:00:00Z", "expires_at": "2201-01-01T00:00:00Z", "owner": "Operations",
+    "owner_email": "ops@example.com", "tags": {"role": "dkron:1"}, "metadata": {"team": "data"}, "retries": 3,
+    "retry": {"delay": "10s", "factor": 2, "max_delay": "5m", "jitter": 0.25}, "retry_on": ["timeout", "1-9"],
+    "retry_node": "other", "concurrency": "queue", "concurrency_key": "warehouse", "concurrency_scope": "node",
+    "processors": {"log": {"forward": "true"}}, "missed_runs": {"policy": "all", "window": "2h"},
+    "keep_executions": 7, "max_run_time": "1h", "jitter": "30s", "notify_on": ["late", "too_long"],
+    "late_after": "1m", "too_long_after": "30m", "not_on": ["holidays"], "ephemeral": True,
+    "inputs": {"MODE": {"default": "full", "options": ["full", "quick"]}},
+}
+
+
+def shell(command):
+    return {"command": command, "shell": "true"}
+
+
+def request(server, method, path, body=None):
+    answer = server.call(method, path, body)
+    assert answer.status == 200, f"{method} {path}: {answer.status} {answer.text}"
+
+
+def start(directory):
+    return Server(directory, NODE_NAME).start()
+
+
+def wait_idle(server):
+    eventually(lambda: not server.get("/v1/busy"), "all runs end")
+
+
+def tick(server, name, outcomes, **fields):
+    """Runs a job every second until its ledger has all of `outcomes`, and disables it."""
+    server.set_job(name, schedule="@every 1s", **fields)
+    eventually(lambda: len(rows := server.ledger(name)) > 2 and outcomes <= {r["outcome"] for r in rows},
+               f"ledger rows of {name}")
+    request(server, "POST", f"/v1/jobs/{name}/toggle")
+
+
+def write_before_recovery(server):
+    """What ends up in the Raft snapshot."""
+    request(server, "PUT", "/v1/calendars/holidays", {"dates": ["2200-01-01", "2200-12-24..2200-12-26"]})
+    request(server, "PUT", "/v1/calendars/obsolete", {"dates": ["2030-05-01"]})
+    server.set_job("every-field", **EVERY_FIELD)
+    server.set_job("fetch", executor="http", executor_config={"method": "GET", "url": "https://example.com/"})
+    server.set_job("obsolete")
+    server.set_job("parent", "echo first version")
+    server.set_job("child", "echo child", parent_job="parent")
+    server.run("parent")
+    server.wait_finished("child")
+    server.set_job("failing", executor_config=shell("echo 'no luck: äöü'; exit 3"), retries=1)
+    server.run("failing")
+    server.wait_finished("failing", 2)
+    tick(server, "overlapping", {"launched", "skipped"}, command="sleep 1.5", concurrency="forbid")
+    wait_idle(server)
+
+
+def write_after_recovery(server):
+    """What only the log tail holds, because the server is killed before its store is flushed."""
+    request(server, "PUT", "/v1/calendars/closing", {"dates": ["2200-06-30"]})
+    request(server, "DELETE", "/v1/calendars/obsolete")
+    request(server, "DELETE", "/v1/jobs/obsolete")
+    server.set_job("parent", "echo second version")
+    server.run("parent")
+    server.wait_finished("child", 2)
+    server.set_job("with-inputs", executor_config=shell("echo $TABLE"), inputs={"TABLE": {"required": True}})
+    request(server, "POST", "/v1/jobs/with-inputs/run?wait=true", {"env": {"TABLE": "users"}})
+    server.set_job("once", schedule="@at 2200-01-01T00:00:00Z")
+    tick(server, "ticking", {"launched"}, command="echo tick")
+    wait_idle(server)
+    for name in (EXITED_JOB, LOST_JOB):
+        wait = f"touch {name}.started; until [ -e {name}.end ]; do sleep 0.1; done"
+        server.set_job(name, executor_config=shell(f"echo before the crash; {wait}; echo after the crash"))
+        server.run(name, wait=False)
+        eventually(lambda: (server.directory / f"{name}.started").exists() and server.executions(name),
+                   f"{name} starts")
+
+
+def recover(server):
+    assert server.stop() == 0
+    data = server.directory / "data"
+    (data / "raft/peers.json").write_text(json.dumps([{"id": NODE_NAME, "address": "127.0.0.1:6868"}]))
+    server.start()
+    for backup in data.glob("recovery.backup-*"):
+        shutil.rmtree(backup)
+
+
+def crash(server):
+    """Kills the server, then lets one of the open runs exit."""
+    spool = server.directory / "data/runs/spool"
+    server.kill()
+    eventually(lambda: len(list(spool.glob("*.exit"))) == 2, "the reaper records both processes")
+    (server.directory / f"{EXITED_JOB}.end").touch()
+    # The first field of the file, the time of the exit, is absent until the process has exited.
+    eventually(lambda: any(f.read_bytes().startswith(b"\x08") for f in spool.glob("*.exit")), "the exit is recorded")
+
+
+def pack(data, path):
+    def anonymous(member):
+        member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+        return member
+    with tarfile.open(path, "w:gz") as archive:
+        archive.add(data, "data", filter=anonymous)
+
+
+def dkron(*arguments):
+    result = run_dkron(*arguments)
+    assert result.returncode == 0, result.stderr
+
+
+def record(directory, read, path):
+    server = start(directory)
+    state = read(server)
+    server.close()
+    path.write_text(json.dumps(state, indent=1, ensure_ascii=False) + "\n")
+    return state
+
+
+def make(fixture, scratch):
+    written, reopened, restored = (scratch / name for name in ("written", "reopened", "restored"))
+    written.mkdir()
+    server = start(written)
+    write_before_recovery(server)
+    recover(server)
+    write_after_recovery(server)
+    dkron("snapshot", "save", fixture / "archive.snapshot", "--api-addr", server.address)
+    before_crash = read_state(server)
+    crash(server)
+    pack(written / "data", fixture / "data.tar.gz")
+    remove_with_jobs(written)  # Otherwise the reopened server reattaches to the process that is still running.
+
+    unpack(fixture, reopened)
+    state = record(reopened, read_settled_state, fixture / "data.json")
+    for name in (EXITED_JOB, LOST_JOB):
+        del before_crash["jobs"][name]
+    assert not list(differences(before_crash, state)), "the crash has changed the state"
+
+    dkron("snapshot", "restore", fixture / "archive.snapshot", "--as-new-cluster", "--data-dir", restored / "data",
+          "--node-name", NODE_NAME)
+    record(restored, read_restored_state, fixture / "archive.json")
+
+
+def main():
+    scratch = pathlib.Path(tempfile.mkdtemp(prefix="dkron-fixture-"))
+    try:
+        make(pathlib.Path(sys.argv[1]).resolve(), scratch)
+    finally:
+        for server in list(Server.launched):
+            server.close()
+        remove_with_jobs(scratch)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,88 @@
+"""Whatever a release has stored opens whole: its data directory and its snapshot archive, in fixtures/."""
+
+import json
+import shutil
+import unittest
+
+from harness import ServerTest, run_dkron
+from stored_state import (EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, differences, load, read_restored_state,
+                          read_settled_state, unpack)
+
+
+class Version1(ServerTest):
+    """The tests of a later format version derive from this class and set `fixture`."""
+
+    fixture = FIXTURES / "v1"
+    maxDiff = None
+
+    def setUp(self):
+        self.node = self.server(name=NODE_NAME)
+        self.data = self.node.directory / "data"
+
+    def dkron(self, *arguments):
+        result = run_dkron(*arguments)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return result.stdout
+
+    def assert_state(self, expected, actual):
+        self.assertEqual(sorted(actual["jobs"]), sorted(expected["jobs"]))
+        self.assertEqual(list(differences(expected, actual)), [])
+
+    def test_the_fixture_has_a_snapshot_a_log_tail_open_runs_and_a_recovery(self):
+        unpack(self.fixture, self.node.directory)
+        report = json.loads(self.dkron("recover", "inspect", "--data-dir", self.data, "--format=json"))
+        self.assertEqual([snapshot["problem"] for snapshot in report["snapshots"]], [""])
+        self.assertGreater(report["last_index"], report["applied_index"])
+        state = load(self.fixture / "data.json")
+        self.assertEqual(len(state["recoveries"]), 1)
+        self.assertEqual([(e["success"], e["output"]) for e in state["jobs"][EXITED_JOB]["executions"]],
+                         [(True, "before the crash\nafter the crash\n")])
+        self.assertEqual([e["lost"] for e in state["jobs"][LOST_JOB]["executions"]], [True])
+
+    def test_a_server_opens_the_data_directory_and_keeps_working(self):
+        unpack(self.fixture, self.node.directory)
+        expected = load(self.fixture / "data.json")
+        self.assert_state(expected, read_settled_state(self.node.start()))
+        self.assertEqual(self.node.stop(), 0)
+        self.assert_state(expected, read_settled_state(self.node.start()))
+        self.node.run("parent")
+        self.node.wait_finished("child", len(expected["jobs"]["child"]["executions"]) + 1)
+
+    def test_a_server_rebuilds_its_store_from_the_raft_snapshot_and_the_log(self):
+        unpack(self.fixture, self.node.directory)
+        shutil.rmtree(self.data / "store/db")
+        self.assert_state(load(self.fixture / "data.json"), read_settled_state(self.node.start()))
+
+    def test_the_data_directory_can_be_recovered(self):
+        unpack(self.fixture, self.node.directory)
+        plan = self.node.directory / "plan.json"
+        self.dkron("recover", "plan", self.data, "--force", "--out", plan)
+        self.dkron("recover", "apply", "--plan", plan, "--data-dir", self.data)
+        state = read_settled_state(self.node.start())
+        self.assertEqual(len(state["recoveries"]), 2)
+        del state["recoveries"][-1]
+        self.assert_state(load(self.fixture / "data.json"), state)
+
+    def test_the_data_directory_can_be_saved_as_an_archive(self):
+        source = unpack(self.fixture, self.node.directory / "source")
+        archive = self.node.directory / "saved.snapshot"
+        self.dkron("snapshot", "save", archive, "--data-dir", source)
+        self.check_new_cluster_from(archive)
+
+    def test_the_archive_starts_a_new_cluster(self):
+        self.check_new_cluster_from(self.fixture / "archive.snapshot")
+
+    def test_the_archive_is_restored_into_a_running_cluster(self):
+        archive = shutil.copy(self.fixture / "archive.snapshot", self.node.directory)
+        self.node.start().set_job("replaced")
+        self.dkron("snapshot", "restore", archive, "--yes", "--api-addr", self.node.address)
+        self.assert_state(load(self.fixture / "archive.json"), read_restored_state(self.node))
+
+    def check_new_cluster_from(self, archive):
+        self.dkron("snapshot", "restore", archive, "--as-new-cluster", "--data-dir", self.data,
+                   "--node-name", NODE_NAME)
+        self.assert_state(load(self.fixture / "archive.json"), read_restored_state(self.node.start()))
+
+
+if __name__ == "__main__":
+    unittest.main()
