@@ -1,8 +1,7 @@
 #include "agent/core.h"
 
+#include "agent/executors.h"
 #include "base/log.h"
-#include "executor/builtin.h"
-#include "net/http_fetcher.h"
 #include "recover/outdated_mark.h"
 
 namespace dkron::agent {
@@ -43,11 +42,6 @@ void Core::stop_workers() {
   workers_.reset();
 }
 
-std::map<std::string, executor::Executor*> Core::executors() {
-  return {{std::string(shell_->name()), shell_.get()},
-          {std::string(http_executor_->name()), http_executor_.get()}};
-}
-
 // ---- Start
 
 // A run's result counts as delivered when somebody has committed it.
@@ -84,7 +78,7 @@ Result<void> Core::open_local(RunHooks hooks) {
   if (!disk) return fail(disk.error());
   auto own = node::OwnRuns::open(
       {{loop_, *workers_, system_clock(), system_random(), config().node_name, std::move(*disk),
-        executors()},
+        executors_},
        0,
        std::move(hooks.deliver),
        std::move(hooks.on_began),
@@ -109,9 +103,7 @@ Result<void> Core::open_executors() {
   auto connection = options_.reaper->connect(lock_.get());
   if (!connection) return fail(connection.error());
   spawner_.emplace(loop_, std::move(*connection), options_.on_reaper_lost);
-  shell_ = executor::make_shell_executor(loop_, *spawner_,
-                                         {config().shell.words_of_4_0, config().shell.env_allow});
-  http_executor_ = executor::make_http_executor(loop_, net::make_fetcher());
+  add_builtin_executors(config(), loop_, *spawner_, &executors_);
   return {};
 }
 

@@ -20,7 +20,7 @@
 #include "agent/metrics/metrics_push.h"
 #include "cluster/membership.h"
 #include "cluster/peer_table.h"
-#include "executor/executor.h"
+#include "executor/registry.h"
 #include "net/port.h"
 #include "net/worker_pool.h"
 #include "node/own_runs.h"
@@ -100,7 +100,7 @@ class Core {
   cluster::Membership& membership() { return *membership_; }
   const net::TlsPtr& tls() const { return tls_; }
   rpc::Client::Options::Tls client_tls() const;  // As the certificates are now.
-  std::map<std::string, executor::Executor*> executors();
+  const executor::Registry& executors() const { return executors_; }
   // Connects to the raft side of another server; any thread.
   void dial(const std::string& node_name, const std::string& known_address,
             std::function<void(Result<UniqueFd>)> done);
@@ -132,8 +132,7 @@ class Core {
   JobInstruments job_instruments_;
   std::unique_ptr<rpc::TraceExporter> traces_;
   std::optional<process::Spawner> spawner_;
-  std::unique_ptr<executor::Executor> shell_;
-  std::unique_ptr<executor::Executor> http_executor_;
+  executor::Registry executors_;
   cluster::PeerTable peers_;
   net::TlsPtr tls_;
   std::unique_ptr<rpc::Client> client_;

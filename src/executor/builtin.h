@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "executor/executor.h"
+#include "executor/registry.h"
 #include "net/http_fetcher.h"
 #include "net/loop.h"
 #include "process/process.h"
@@ -33,6 +33,9 @@ inline constexpr Duration kCancelGrace = seconds(10);
 std::unique_ptr<Executor> make_shell_executor(net::Loop& loop, process::Spawner& spawner,
                                               ShellOptions options = {});
 
+Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
+                            const ShellOptions& options = {});
+
 // Threads that prepare requests and write down answers. The requests themselves take none, and as
 // many of them are under way at once as net::Fetcher::kOpenLimit says; further runs fail.
 inline constexpr std::size_t kHttpFileThreads = 4;
@@ -41,5 +44,7 @@ inline constexpr std::size_t kHttpFileThreads = 4;
 // breaks off requests under way.
 std::unique_ptr<Executor> make_http_executor(net::Loop& loop,
                                              std::shared_ptr<net::Fetcher> fetcher);
+
+Descriptor http_descriptor(net::Loop& loop);
 
 }  // namespace dkron::executor

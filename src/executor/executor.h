@@ -55,10 +55,18 @@ struct RunResult {
 inline constexpr std::string_view kLostText =
     "the run ended while the node was down; its exit status is unknown";
 
+// Identifies work that can outlive the node's process, so that adopt() finds it after a restart.
+// The run journal stores it. An empty handle identifies nothing.
+struct Handle {
+  process::ProcessId process{};  // A process on this machine. It is cleared by a reboot.
+  std::string token{};           // Anything else, such as a container id. Opaque to the node.
+
+  bool is_empty() const { return process.pid == 0 && token.empty(); }
+};
+
 struct Events {
-  // The work begins: a process was started (to be journalled), or a thread took the run up (no id).
-  // At most once, before `finished`; never from inside start().
-  std::function<void(std::optional<process::ProcessId>)> started;
+  // The work begins. At most once, before `finished`; never from inside start().
+  std::function<void(const Handle&)> started;
   std::function<void(RunResult)> finished;  // Exactly once, never from inside start().
 };
 
@@ -73,21 +81,13 @@ class Run {
 class Executor {
  public:
   virtual ~Executor() = default;
-  virtual std::string_view name() const = 0;
-  // For POST of a job: the texts of spec rest-api 10, numbers 7 and 8, and ours.
-  virtual Result<void> validate(const Config& config) const = 0;
-  // What Dkron accepts when a job is saved, and what would yet fail each of its runs: for a
-  // warning.
-  virtual Result<void> check_plan(const Config& config) const = 0;
-  // Whether a run may be given that beside the job's settings.
-  virtual Result<void> check_inputs(const model::RunInputs& inputs) const = 0;
   virtual std::unique_ptr<Run> start(RunContext context, Events events) = 0;
 
   // The part of a config that adopt() needs; the node keeps it on its disk.
   virtual Config config_to_keep(const Config&) const { return {}; }
-  // Takes up a run that an earlier life of the agent has begun; `id` is zero when its process is
-  // not known. Calls `finished` only. Null: such a run ended with the agent.
-  virtual std::unique_ptr<Run> adopt(RunContext, process::ProcessId, Events) { return nullptr; }
+  // Reattaches to a run that the node started before it restarted; `handle` is empty when it was
+  // not recorded. Calls `finished` only. Null: such a run ended with the node's process.
+  virtual std::unique_ptr<Run> adopt(RunContext, const Handle&, Events) { return nullptr; }
 };
 
 }  // namespace dkron::executor

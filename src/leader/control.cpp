@@ -220,9 +220,9 @@ void LeaderControl::run_job(std::string name, state::RunOptions options, OnRun d
 Result<void> LeaderControl::check_inputs(const model::Job& job,
                                          const model::RunInputsPtr& inputs) const {
   if (auto taken = model::check_run(job.inputs, inputs); !taken) return taken;
-  const auto executor = services_.executors.find(job.executor);
-  if (inputs == nullptr || executor == services_.executors.end()) return {};
-  return executor->second->check_inputs(*inputs);
+  const executor::Descriptor* executor = services_.executors.find(job.executor);
+  if (inputs == nullptr || executor == nullptr) return {};
+  return executor->check_inputs(*inputs);
 }
 
 void LeaderControl::run_job(model::Job job, const state::RunOptions& options, OnRun done) {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "executor/executor.h"
+#include "executor/registry.h"
 #include "leader/restorer.h"
 #include "leader/run_waiters.h"
 #include "runner/services.h"
@@ -39,7 +39,7 @@ class LeaderControl final : public state::Control {
   struct Services {
     runner::Services runner;
     runner::GroupIds& groups;
-    std::map<std::string, executor::Executor*> executors;
+    const executor::Registry& executors;
     std::function<bool()> is_leader;  // Has taken office.
     std::function<std::string()> leader_name;
     // What of a job's settings for a processor will not work.

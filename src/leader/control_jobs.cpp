@@ -48,21 +48,20 @@ bool has_unusable_webhook(const model::Job& job) {
 
 Result<void> LeaderControl::validate(const model::Job& job) const {
   if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
-  const auto executor = services_.executors.find(job.executor);
-  if (executor == services_.executors.end()) return {};
-  const auto config = executor->second->validate(job.executor_config.value_or(model::StringMap()));
+  const executor::Descriptor* executor = services_.executors.find(job.executor);
+  if (executor == nullptr) return {};
+  const auto config = executor->validate(job.executor_config.value_or(model::StringMap()));
   if (!config || job.inputs.empty()) return config;
   model::RunInputs inputs;
   for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");
-  return executor->second->check_inputs(inputs);
+  return executor->check_inputs(inputs);
 }
 
 std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
   std::vector<std::string> warnings;
-  const auto executor = services_.executors.find(job.executor);
-  if (executor != services_.executors.end()) {
-    const auto plan =
-        executor->second->check_plan(job.executor_config.value_or(model::StringMap()));
+  const executor::Descriptor* executor = services_.executors.find(job.executor);
+  if (executor != nullptr) {
+    const auto plan = executor->check_plan(job.executor_config.value_or(model::StringMap()));
     if (!plan) warnings.push_back("its runs will fail: " + plan.error().message);
   } else if (!job.executor.empty()) {
     warnings.push_back("no node has the executor " + job.executor + ": its runs will fail");

@@ -89,11 +89,11 @@ void NodeRuns::watch_time(const RunKey& key, Run* run) {
 }
 
 journal::Record NodeRuns::describe_start(const Run& run) const {
-  const auto executor = env_.executors.find(run.order.executor);
-  const bool is_known = executor != env_.executors.end();
-  return starting_record(
-      run.order, is_known ? executor->second->config_to_keep(run.order.config) : executor::Config(),
-      run.started_at, boot_);
+  const executor::Executor* executor = env_.executors.get(run.order.executor);
+  const bool is_known = executor != nullptr;
+  return starting_record(run.order,
+                         is_known ? executor->config_to_keep(run.order.config) : executor::Config(),
+                         run.started_at, boot_);
 }
 
 void NodeRuns::on_journalled(const RunKey& key) {
@@ -105,7 +105,7 @@ void NodeRuns::on_journalled(const RunKey& key) {
 
 NodeRuns::Lane& NodeRuns::lane_of(const Run& run) {
   const std::string& executor = run.order.executor;
-  return lanes_[env_.executors.count(executor) != 0 ? executor : std::string()];
+  return lanes_[env_.executors.find(executor) != nullptr ? executor : std::string()];
 }
 
 void NodeRuns::launch_next() {
@@ -134,18 +134,18 @@ void NodeRuns::launch(const RunKey& key) {
     finish(key, {false, "grpc_agent: No executor defined, nothing to do", {}});
     return;
   }
-  const auto executor = env_.executors.find(run.order.executor);
-  if (executor == env_.executors.end()) {
+  executor::Executor* executor = env_.executors.get(run.order.executor);
+  if (executor == nullptr) {
     log::error("grpc_agent: Specified executor is not present", {{"executor", run.order.executor}});
     finish(key,
            {false, "grpc_agent: Specified executor is not present: " + run.order.executor, {}});
     return;
   }
   executor::Events events;
-  events.started = [this, key](std::optional<process::ProcessId> id) { on_began(key, id); };
+  events.started = [this, key](const executor::Handle& work) { on_began(key, work); };
   events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
   run.spare = env_.disk->take_spare();
-  run.handle = executor->second->start(context_of(run), std::move(events));
+  run.handle = executor->start(context_of(run), std::move(events));
   if (to_announce_.empty()) {
     announce_timer_->start(kAnnounceAfter, [this] { announce_long_runs(); });
   }
@@ -173,15 +173,15 @@ Instant NodeRuns::next_start() {
   return last_started_at_ = std::max(env_.clock.wall(), last_started_at_ + nanoseconds(1));
 }
 
-void NodeRuns::on_began(const RunKey& key, std::optional<process::ProcessId> id) {
+void NodeRuns::on_began(const RunKey& key, const executor::Handle& work) {
   const auto found = runs_.find(key);
   if (found == runs_.end() || found->second.phase != Phase::Starting) return;
   Run& run = found->second;
   leave_start(&run);
   run.phase = Phase::Running;
-  if (id) {
-    run.process = *id;
-    journal_->append(process_record(key, *id, boot_, run.started_at), false, nullptr);
+  if (!work.is_empty()) {
+    run.work = work;
+    journal_->append(process_record(key, work, boot_, run.started_at), false, nullptr);
   }
   if (callbacks_.on_began) callbacks_.on_began(key, describe(key, run));
   launch_next();
@@ -362,8 +362,7 @@ void NodeRuns::compact_journal() {
   std::vector<journal::Record> open;
   for (const auto& [key, run] : runs_) {
     open.push_back(describe_start(run));
-    if (run.process.pid != 0)
-      open.push_back(process_record(key, run.process, boot_, run.started_at));
+    if (!run.work.is_empty()) open.push_back(process_record(key, run.work, boot_, run.started_at));
     if (run.phase != Phase::Collecting && run.phase != Phase::Finished) continue;
     open.push_back(
         finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by));
@@ -445,8 +444,8 @@ std::vector<model::Execution> NodeRuns::running() const {
 std::vector<RunProcess> NodeRuns::processes() const {
   std::vector<RunProcess> processes;
   for (const auto& [key, run] : runs_) {
-    if (run.phase == Phase::Running && run.process.pid != 0)
-      processes.push_back({run.order.job_name, run.process.pid, run.started_at});
+    if (run.phase == Phase::Running && run.work.process.pid != 0)
+      processes.push_back({run.order.job_name, run.work.process.pid, run.started_at});
   }
   return processes;
 }

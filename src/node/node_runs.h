@@ -34,7 +34,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/task_loop.h"
-#include "executor/executor.h"
+#include "executor/registry.h"
 #include "model/execution.h"
 #include "model/known_run.h"
 #include "node/disk.h"
@@ -121,7 +121,7 @@ class NodeRuns {
     Random& random;
     std::string node_name;
     std::shared_ptr<Disk> disk;
-    std::map<std::string, executor::Executor*> executors;
+    executor::Registry& executors;
     // The leader ends a run that is over its max_run_time. One that no leader can end, since its
     // job was deleted or the node is cut off, the node ends itself so much later.
     Duration limit_grace = seconds(5);
@@ -196,7 +196,7 @@ class NodeRuns {
     std::unique_ptr<Timer> limit_timer;  // Null: no limit.
     bool is_closed = false;              // Nobody writes to its spool file any more.
     Path spare;                          // That its spool file may be made of.
-    process::ProcessId process;
+    executor::Handle work;
     executor::RunResult result;
     bool is_taken_up = false;  // It may have left a file with its exit behind.
     bool is_cut = false;       // The record has the end of its output only.
@@ -221,7 +221,7 @@ class NodeRuns {
   journal::Record describe_start(const Run& run) const;
   executor::RunContext context_of(const Run& run) const;
   Instant next_start();
-  void on_began(const RunKey& key, std::optional<process::ProcessId> id);
+  void on_began(const RunKey& key, const executor::Handle& work);
   void leave_start(Run* run);
   void leave_lane(Run* run);
   void finish(const RunKey& key, executor::RunResult result);

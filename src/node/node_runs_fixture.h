@@ -31,16 +31,15 @@ using dkron::testing_support::TemporaryDirectory;
 // One life of a node: what ends with the process. The directory stays.
 class Node {
  public:
-  explicit Node(const Path& directory, executor::Executor* other = nullptr,
+  explicit Node(const Path& directory, const executor::Descriptor* other = nullptr,
                 Duration limit_grace = seconds(5)) {
     EXPECT_TRUE(make_directories(directory));
     auto lock = lock_file(directory / "LOCK");
     EXPECT_TRUE(lock);
     lock_ = std::move(*lock);
     spawner_.emplace(loop, dkron::testing_support::the_reaper.connect(lock_.get()).value());
-    shell_ = executor::make_shell_executor(loop, *spawner_);
-    executors_["shell"] = shell_.get();
-    if (other != nullptr) executors_[std::string(other->name())] = other;
+    executors_.add(executor::shell_descriptor(loop, *spawner_));
+    if (other != nullptr) executors_.add(*other);
     NodeRuns::Callbacks callbacks;
     callbacks.on_started = [this](const RunKey& key, Instant) {
       announced.push_back(key);
@@ -87,8 +86,7 @@ class Node {
  private:
   UniqueFd lock_;
   std::optional<process::Spawner> spawner_;
-  std::unique_ptr<executor::Executor> shell_;
-  std::map<std::string, executor::Executor*> executors_;
+  executor::Registry executors_;
 
  public:
   std::unique_ptr<NodeRuns> runs;

@@ -207,6 +207,51 @@ TEST_F(NodeRunsTest, a_process_that_is_gone_is_lost) {
   EXPECT_TRUE(node.finished[0].second.lost);
 }
 
+// Its work is identified by a token, as a container is.
+class TokenExecutor final : public executor::Executor {
+ public:
+  TokenExecutor(TaskLoop& loop, std::string* found) : loop_(loop), found_(found) {}
+  std::unique_ptr<executor::Run> start(executor::RunContext, executor::Events events) override {
+    struct Endless final : executor::Run {
+      void cancel(std::string_view) override {}
+    };
+    loop_.post([events] { events.started({.token = "container-7"}); });
+    return std::make_unique<Endless>();
+  }
+  std::unique_ptr<executor::Run> adopt(executor::RunContext, const executor::Handle& handle,
+                                       executor::Events) override {
+    *found_ = handle.token;
+    return nullptr;
+  }
+
+ private:
+  TaskLoop& loop_;
+  std::string* found_;
+};
+
+TEST_F(NodeRunsTest, an_executor_gets_its_token_back_after_a_restart) {
+  std::string found;
+  net::Loop unused;
+  TaskLoop* loop = nullptr;
+  const executor::Descriptor tokens{"tokens",
+                                    [&] { return std::make_unique<TokenExecutor>(*loop, &found); }};
+  {
+    Node node(runs_directory(), &tokens);
+    loop = &node.loop;
+    node.runs->resume();
+    RunOrder one = order(1, "");
+    one.executor = "tokens";
+    node.runs->start(one);
+    node.wait([&] { return !node.announced.empty(); });
+    // A finished run has been synced to the journal, and so has every record before it.
+    node.runs->start(order(2, "true"));
+    node.wait_for_results(1);
+  }
+  loop = &unused;
+  const Node node(runs_directory(), &tokens);
+  EXPECT_EQ(found, "container-7");
+}
+
 TEST_F(NodeRunsTest, a_process_that_lives_on_is_watched_to_its_end) {
   pid_t pid = 0;
   {
@@ -370,10 +415,6 @@ TEST_F(NodeRunsTest, fails_an_order_that_names_no_executor_of_ours) {
 // Takes every run and never begins it.
 class StuckExecutor final : public executor::Executor {
  public:
-  std::string_view name() const override { return "stuck"; }
-  Result<void> validate(const executor::Config&) const override { return {}; }
-  Result<void> check_plan(const executor::Config&) const override { return {}; }
-  Result<void> check_inputs(const model::RunInputs&) const override { return {}; }
   std::unique_ptr<executor::Run> start(executor::RunContext, executor::Events) override {
     struct Stuck final : executor::Run {
       void cancel(std::string_view) override {}
@@ -383,7 +424,7 @@ class StuckExecutor final : public executor::Executor {
 };
 
 TEST_F(NodeRunsTest, an_executor_that_begins_nothing_holds_up_its_own_runs_only) {
-  StuckExecutor stuck;
+  const executor::Descriptor stuck{"stuck", [] { return std::make_unique<StuckExecutor>(); }};
   Node node(runs_directory(), &stuck);
   node.runs->resume();
   for (std::uint64_t uid = 1; uid <= 2 * NodeRuns::kStartsAtOnce; ++uid) {

@@ -91,7 +91,8 @@ void OwnRuns::order(const state::AttemptOpened& attempt) {
 node::NodeRuns::Known OwnRuns::start(node::RunOrder order) {
   const node::RunKey key = order.key;
   const std::string job_name = order.job_name;
-  if (options_.has_traces && order.executor == "shell")
+  const executor::Descriptor* descriptor = options_.environment.executors.find(order.executor);
+  if (options_.has_traces && descriptor != nullptr && descriptor->capabilities.passes_environment)
     order.inputs = with_trace(order, options_.environment.node_name);
   const bool is_untold = told_.insert(key).second;
   const auto known = runs_->start(std::move(order));

@@ -14,6 +14,7 @@ using dkron::testing_support::TemporaryDirectory;
 class OwnRunsTest : public testing::Test {
  protected:
   void SetUp() override {
+    executors_.add(executor::shell_descriptor(loop_, spawner_));
     OwnRuns::Options options{
         .environment = {loop_, workers_, system_clock(), system_random(), "node1",
                         node::open_disk(directory_.path(), {}).value(), executors_}};
@@ -44,8 +45,7 @@ class OwnRunsTest : public testing::Test {
   TemporaryDirectory directory_;
   net::Loop loop_;
   process::Spawner spawner_{loop_, dkron::testing_support::the_reaper.connect().value()};
-  std::unique_ptr<executor::Executor> shell_ = executor::make_shell_executor(loop_, spawner_);
-  std::map<std::string, executor::Executor*> executors_{{"shell", shell_.get()}};
+  executor::Registry executors_;
   bool is_led_ = true;
   std::vector<model::Execution> delivered_;
   std::unique_ptr<OwnRuns> runs_;

@@ -64,13 +64,14 @@ journal::Record starting_record(const RunOrder& order, const executor::Config& c
   return record;
 }
 
-journal::Record process_record(const RunKey& key, process::ProcessId id, std::uint64_t boot,
+journal::Record process_record(const RunKey& key, const executor::Handle& work, std::uint64_t boot,
                                Instant started_at) {
   journal::Record record;
   journal::Process* process = record.mutable_process();
   *process->mutable_key() = to_message(key);
-  process->set_pid(id.pid);
-  process->set_start_time_ticks(id.start_time_ticks);
+  process->set_pid(work.process.pid);
+  process->set_start_time_ticks(work.process.start_time_ticks);
+  process->set_token(work.token);
   process->set_boot(boot);
   process->set_started_at_ns(started_at.unix_nanos());
   return record;

@@ -19,7 +19,7 @@ journal::Record header_record(std::uint64_t id);
 // `config` is what the order's executor wants to be kept.
 journal::Record starting_record(const RunOrder& order, const executor::Config& config,
                                 Instant started_at, std::uint64_t boot);
-journal::Record process_record(const RunKey& key, process::ProcessId id, std::uint64_t boot,
+journal::Record process_record(const RunKey& key, const executor::Handle& work, std::uint64_t boot,
                                Instant started_at);
 journal::Record finished_record(const RunKey& key, Instant started_at, Instant finished_at,
                                 const executor::RunResult& result, const std::string& canceled_by);

@@ -60,9 +60,10 @@ void NodeRuns::take_up(const journal::Record& record) {
       if (found == runs_.end()) break;
       found->second.phase = Phase::Running;
       found->second.started_at = Instant::from_unix_nanos(record.process().started_at_ns());
+      found->second.work.token = record.process().token();
       // Of an earlier boot the number says nothing any more.
       if (record.process().boot() == boot_ && boot_ != 0) {
-        found->second.process = {record.process().pid(), record.process().start_time_ticks()};
+        found->second.work.process = {record.process().pid(), record.process().start_time_ticks()};
       }
       break;
     }
@@ -105,8 +106,8 @@ void NodeRuns::settle_uncertain_starts() {
     if (run.phase == Phase::Starting) {
       if (const auto process = env_.disk->find_process(key)) {
         run.phase = Phase::Running;
-        run.process = *process;
-        journal_->append(process_record(key, run.process, boot_, run.started_at), false, nullptr);
+        run.work.process = *process;
+        journal_->append(process_record(key, run.work, boot_, run.started_at), false, nullptr);
       }
     }
     ++entry;
@@ -121,16 +122,15 @@ void NodeRuns::settle_taken_up(const RunKey& key, Run& run) {
     return;
   }
   run.phase = Phase::Running;
-  const auto executor = env_.executors.find(run.order.executor);
-  if (executor != env_.executors.end()) {
+  if (executor::Executor* executor = env_.executors.get(run.order.executor)) {
     executor::Events events;
     events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
-    run.handle = executor->second->adopt(context_of(run), run.process, std::move(events));
+    run.handle = executor->adopt(context_of(run), run.work, std::move(events));
   }
   if (run.handle == nullptr) return settle(key, run, lost_result(executor::kLostText));
   watch_time(key, &run);
   log::info("node: taking up a run that an earlier agent has started",
-            {{"job_name", run.order.job_name}, {"pid", run.process.pid}});
+            {{"job_name", run.order.job_name}, {"pid", run.work.process.pid}});
 }
 
 }  // namespace dkron::node

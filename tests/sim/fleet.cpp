@@ -7,6 +7,27 @@
 
 namespace dkron::sim {
 
+namespace {
+
+// The machine outlives the program, whose registry owns its executors.
+class MachineExecutor final : public executor::Executor {
+ public:
+  explicit MachineExecutor(SimMachine& machine) : machine_(machine) {}
+  std::unique_ptr<executor::Run> start(executor::RunContext context,
+                                       executor::Events events) override {
+    return machine_.start(std::move(context), std::move(events));
+  }
+  std::unique_ptr<executor::Run> adopt(executor::RunContext context, const executor::Handle& handle,
+                                       executor::Events events) override {
+    return machine_.adopt(std::move(context), handle, std::move(events));
+  }
+
+ private:
+  SimMachine& machine_;
+};
+
+}  // namespace
+
 // One life of an agent's process.
 struct Fleet::Program {
   Program(SimTime& time, Random& random, const Faults& faults)
@@ -15,6 +36,7 @@ struct Fleet::Program {
 
   SimLoop loop;
   SimWorkers workers;
+  executor::Registry executors;
   std::unique_ptr<node::OwnRuns> own;
 };
 
@@ -129,13 +151,10 @@ void Fleet::start(std::size_t i) {
   Node& node = *nodes_[i];
   node.program = std::make_unique<Program>(time_, random_, faults_);
   Program& program = *node.program;
-  node::OwnRuns::Options options{.environment = {program.loop,
-                                                 program.workers,
-                                                 clock_,
-                                                 random_,
-                                                 node.name,
-                                                 node.machine,
-                                                 {{"shell", node.machine.get()}}}};
+  program.executors.add(
+      {"shell", [&node] { return std::make_unique<MachineExecutor>(*node.machine); }});
+  node::OwnRuns::Options options{.environment = {program.loop, program.workers, clock_, random_,
+                                                 node.name, node.machine, program.executors}};
   options.deliver = std::bind_front(&Fleet::deliver, this, std::ref(node));
   auto own = node::OwnRuns::open(std::move(options));
   if (!own) fail_simulation(node.name + " does not start: " + own.error().message);

@@ -232,7 +232,7 @@ void SimMachine::start_next() {
     to_start_.pop_front();
     spawn(start);
     step();
-    listeners_.at(start.key).started(processes_.at(start.key).id);
+    listeners_.at(start.key).started({processes_.at(start.key).id});
     start_next();
   });
 }
@@ -246,8 +246,8 @@ void SimMachine::spawn(const Start& start) {
   time_.after(any_run_time(random_), [this, key = start.key] { end(key, happens(random_, 850)); });
 }
 
-std::unique_ptr<executor::Run> SimMachine::adopt(executor::RunContext context, process::ProcessId,
-                                                 executor::Events events) {
+std::unique_ptr<executor::Run> SimMachine::adopt(executor::RunContext context,
+                                                 const executor::Handle&, executor::Events events) {
   const RunKey key = key_of(context);
   listeners_[key] = std::move(events);
   const Process* process = find(key);

@@ -61,13 +61,9 @@ class SimMachine final : public node::Disk, public executor::Executor {
   void remove_all_but(const std::set<RunKey>& keys) override;
 
   // Executor.
-  std::string_view name() const override { return "shell"; }
-  Result<void> validate(const executor::Config&) const override { return {}; }
-  Result<void> check_plan(const executor::Config&) const override { return {}; }
-  Result<void> check_inputs(const model::RunInputs&) const override { return {}; }
   std::unique_ptr<executor::Run> start(executor::RunContext context,
                                        executor::Events events) override;
-  std::unique_ptr<executor::Run> adopt(executor::RunContext context, process::ProcessId,
+  std::unique_ptr<executor::Run> adopt(executor::RunContext context, const executor::Handle&,
                                        executor::Events events) override;
 
  private:

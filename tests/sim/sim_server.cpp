@@ -46,13 +46,10 @@ SimServer::SimServer(Environment environment)
   office_ = std::make_unique<leader::Office>(leader::Office::Services{
       *raft_, services(), *launcher_, *runner_, [] {}, [this] { nodes_->stop(); }});
   load_index();
-  control_ = std::make_unique<leader::LeaderControl>(
-      leader::LeaderControl::Services{services(),
-                                      groups_,
-                                      {},
-                                      [this] { return office_->is_held(); },
-                                      [this] { return raft_->status().leader_name; },
-                                      [](const auto&, const auto&) { return Result<void>(); }});
+  control_ = std::make_unique<leader::LeaderControl>(leader::LeaderControl::Services{
+      services(), groups_, executors_, [this] { return office_->is_held(); },
+      [this] { return raft_->status().leader_name; },
+      [](const auto&, const auto&) { return Result<void>(); }});
   loop_.post([this] { office_->on_role_change(); });
 }
 

@@ -101,6 +101,7 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   std::string traced_state_;
   state::JobIndex index_;
   runner::GroupIds groups_;
+  executor::Registry executors_;
   std::unique_ptr<SimNodes> nodes_;
   std::unique_ptr<state::Machine> machine_;
   std::unique_ptr<WatchedMachine> watched_;

@@ -153,19 +153,6 @@ class HttpExecutor final : public Executor {
       : loop_(loop), post_(loop.poster()), fetcher_(std::move(fetcher)) {}
   ~HttpExecutor() override { fetcher_->stop(); }  // It hands its answers to the pool.
 
-  std::string_view name() const override { return "http"; }
-  Result<void> validate(const Config& config) const override { return validate_http(config); }
-
-  Result<void> check_plan(const Config& config) const override {
-    const auto plan = plan_http(config);
-    return plan ? Result<void>() : fail(plan.error());
-  }
-
-  Result<void> check_inputs(const model::RunInputs& inputs) const override {
-    if (inputs.env.empty() && inputs.args.empty()) return {};
-    return fail(ErrorCode::InvalidArgument, "the http executor takes a payload only");
-  }
-
   std::unique_ptr<Run> start(RunContext context, Events events) override {
     auto waiter = std::make_shared<Waiter>();
     waiter->events = std::move(events);
@@ -196,7 +183,7 @@ class HttpExecutor final : public Executor {
       return;
     }
     post_([exchange] {
-      if (const auto waiter = exchange->waiter.lock()) waiter->events.started(std::nullopt);
+      if (const auto waiter = exchange->waiter.lock()) waiter->events.started({});
     });
     if (auto prepared = prepare(exchange.get()); !prepared) {
       finish(exchange, {false, prepared.error().message, {}});

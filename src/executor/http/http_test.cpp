@@ -72,8 +72,8 @@ class HttpTest : public testing::Test {
     context.spool_path = spool_path();
     result_.reset();
     Events events;
-    events.started = [this](std::optional<process::ProcessId> id) {
-      EXPECT_FALSE(id) << "there is no process";
+    events.started = [this](const Handle& handle) {
+      EXPECT_TRUE(handle.is_empty()) << "there is no process";
       EXPECT_FALSE(result_) << "began behind its end";
     };
     events.finished = [this](RunResult result) {
@@ -106,8 +106,8 @@ class HttpTest : public testing::Test {
   }
   Path spool_path() const { return directory_.path() / "spool"; }
   std::string output() const { return testing_support::content_of(spool_path()); }
-  std::string refused(const Config& config) const {
-    const auto valid = executor_->validate(config);
+  std::string refused(const Config& config) {
+    const auto valid = http_descriptor(loop_).validate(config);
     return valid ? "" : valid.error().message;
   }
 

@@ -138,7 +138,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     if (!started) return finish(failed_start(started.error()));
     timer_.reset();
     child_ = std::move(*started);
-    events_.started(child_->id());
+    events_.started({child_->id()});
     if (ending_ == Ending::Canceled) {
       end_group(plan_.kill_grace.value_or(kCancelGrace));
       return;
@@ -312,39 +312,15 @@ class ShellExecutor final : public Executor {
         options_(std::move(options)),
         inherited_(inherited_environment(environ, options_.env_allow)) {}
 
-  std::string_view name() const override { return "shell"; }
-
-  Result<void> validate(const Config& config) const override {
-    return validate_shell(config, options_);
-  }
-
-  Result<void> check_plan(const Config& config) const override {
-    const auto plan = plan_shell(config, options_);
-    return plan ? Result<void>() : fail(plan.error());
-  }
-
-  Result<void> check_inputs(const model::RunInputs& inputs) const override {
-    for (const auto& [name, value] : inputs.env) {
-      if (value.find('\0') != value.npos)
-        return fail(ErrorCode::InvalidArgument,
-                    "env: the value of " + go::quote(name) + " holds a NUL");
-      const bool is_name =
-          !name.empty() && name.find('=') == name.npos && name.find('\0') == name.npos;
-      if (!is_name || name.starts_with("DKRON_"))
-        return fail(ErrorCode::InvalidArgument,
-                    "env: a variable cannot be called " + go::quote(name));
-    }
-    return {};
-  }
-
   Config config_to_keep(const Config& config) const override { return config_of_begun(config); }
 
-  std::unique_ptr<Run> adopt(RunContext context, process::ProcessId id, Events events) override {
+  std::unique_ptr<Run> adopt(RunContext context, const Handle& handle, Events events) override {
     std::string text(find_value(context.config, "command"));
     auto process = std::make_shared<ShellProcess>(loop_, memory_, options_.kill_patience,
                                                   std::move(text), std::move(events));
     // It was read before, when the run was started.
-    process->adopt(plan_begun(context.config).value_or(ShellPlan()), id, context.spool_path);
+    process->adopt(plan_begun(context.config).value_or(ShellPlan()), handle.process,
+                   context.spool_path);
     return std::make_unique<ShellRun>(std::move(process));
   }
 

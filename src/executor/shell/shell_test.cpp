@@ -29,7 +29,8 @@ class ShellTest : public testing::Test {
   void SetUp() override { make({}); }
 
   void make(ShellOptions options) {
-    executor_ = make_shell_executor(loop_, spawner_, std::move(options));
+    descriptor_ = shell_descriptor(loop_, spawner_, options);
+    executor_ = descriptor_.make();
   }
 
   void start(Config config) {
@@ -43,8 +44,9 @@ class ShellTest : public testing::Test {
     context_.spool_path = spool_path();
     result_.reset();
     Events events;
-    events.started = [this](std::optional<process::ProcessId> id) {
-      process_ = id.value();
+    events.started = [this](const Handle& handle) {
+      EXPECT_NE(handle.process.pid, 0);
+      process_ = handle.process;
       loop_.stop();
     };
     events.finished = [this](RunResult result) {
@@ -72,13 +74,14 @@ class ShellTest : public testing::Test {
   Path spool_path() const { return directory_.path() / "spool"; }
   std::string output() const { return testing_support::output_of(spool_path()); }
   std::string refused(const Config& config) const {
-    const auto valid = executor_->validate(config);
+    const auto valid = descriptor_.validate(config);
     return valid ? "" : valid.error().message;
   }
 
   testing_support::TemporaryDirectory directory_;
   net::Loop loop_;
   process::Spawner spawner_{loop_, testing_support::the_reaper.connect().value()};
+  Descriptor descriptor_;
   std::unique_ptr<Executor> executor_;
   RunContext context_;
   std::unique_ptr<executor::Run> run_;

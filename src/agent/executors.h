@@ -1,0 +1,15 @@
+// The list of the executors that are built into the program.
+#pragma once
+
+#include "config/config.h"
+#include "executor/registry.h"
+#include "net/loop.h"
+#include "process/process.h"
+
+namespace dkron::agent {
+
+// `loop` and `spawner` must outlive the registry.
+void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
+                           executor::Registry* registry);
+
+}  // namespace dkron::agent

@@ -1,0 +1,79 @@
+// Registry: the executors of this node, by name.
+//
+// A Descriptor says everything about an executor that does not need a running instance: its
+// settings, its capabilities and its checks. The instance is created when the first run needs it,
+// so an unused executor costs no threads. Descriptors are added at startup and may then be read
+// from any thread; get() belongs to the main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "executor/executor.h"
+
+namespace dkron::executor {
+
+// One key of a job's `executor_config`. Every value is a string; the type says what it holds.
+struct Setting {
+  enum class Type { Text, MultilineText, Boolean, Integer, Duration };
+
+  std::string_view name;
+  Type type = Type::Text;
+  std::string_view description;
+  std::string_view default_value{};  // Empty: none.
+  bool is_secret = false;
+};
+
+std::string_view to_string(Setting::Type type);
+
+struct Capabilities {
+  // A run's environment variables reach the work, so they can carry the trace context.
+  bool passes_environment = false;
+};
+
+struct Descriptor {
+  template <class Input>
+  using Check = std::function<Result<void>(const Input&)>;
+
+  std::string name;
+  std::function<std::unique_ptr<Executor>()> make;
+  std::vector<Setting> settings{};
+  Capabilities capabilities{};
+  // The cluster version that introduced it. Its runs go only to nodes that support that version.
+  std::uint64_t since = 1;
+
+  // A job that fails this check is rejected.
+  Check<Config> validate = [](const Config&) { return Result<void>(); };
+  // A job that fails this check is saved with a warning: Dkron 4 accepts it, but every run fails.
+  Check<Config> check_plan = [](const Config&) { return Result<void>(); };
+  // Whether a run may be given these inputs in addition to the job's settings.
+  Check<model::RunInputs> check_inputs = [](const model::RunInputs&) { return Result<void>(); };
+};
+
+class Registry {
+ public:
+  // The name must not be registered yet.
+  void add(Descriptor descriptor);
+
+  // Null when this node has no such executor.
+  const Descriptor* find(std::string_view name) const;
+  // Ordered by name.
+  std::vector<const Descriptor*> descriptors() const;
+
+  // The instance, which lives as long as the registry. Null when this node has no such executor.
+  Executor* get(std::string_view name);
+
+ private:
+  struct Entry {
+    Descriptor descriptor;
+    std::unique_ptr<Executor> instance;
+  };
+  std::map<std::string, Entry, std::less<>> entries_;
+};
+
+}  // namespace dkron::executor
