@@ -193,7 +193,10 @@ void ServerDaemon::open_leader() {
       core_.loop(), system_clock(), *timed_control_, core_.client(),
       [this] { return leader_address(); },
       [this] { return !is_stopping_ && leaderless_->is_leader_near(); },
-      [this] { return why_no_leader(); }, *log_});
+      [this] { return why_no_leader(); }, *log_, [this] { return control_->check_may_wait(); },
+      [this](const state::StartedRun& run, auto done) {
+        control_->wait_for_run(run, std::move(done));
+      }});
   founder_ = std::make_unique<cluster::Founder>(cluster::Founder::Services{
       core_.loop(), system_clock(), core_.peers(), core_.client(), config().node_name,
       joins_only_ ? 0 : config().bootstrap_expect, joins_only_,

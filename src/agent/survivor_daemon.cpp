@@ -93,7 +93,7 @@ api::Services SurvivorDaemon::api_services() {
     done({core_.own_runs().runs().running(), "a recovery is not decided yet"});
   };
   services.leave = [this](const auto& done) { calls_->leave(false, done); };
-  services.catch_up = [this](const auto& done) { calls_->set_paused(false, done); };
+  services.catch_up = [this](const auto& done) { calls_->leave(false, done); };
   services.describe_state = [this] { return describe_state(); };
   services.scratch_directory = core_.config().data_dir;
   services.variables = [] { return [] { return std::string("{}"); }; };

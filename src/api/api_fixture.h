@@ -51,13 +51,12 @@ class FakeControl final : public state::Control {
     done(model::Job{});
   }
   void delete_executions(std::string, state::WriteOptions, OnDone done) override { done({}); }
-  void set_paused(bool, OnDone done) override { done({}); }
   void run_job(std::string, state::RunOptions options, OnRun done) override {
     runs.push_back(std::move(options));
     done(fail(ErrorCode::Unavailable, "no leader"));
   }
   void cancel_runs(state::CancelWish, OnCount done) override { done(0U); }
-  void change_calendar(state::CalendarChange, OnDone done) override { done({}); }
+  void submit(state::Write, state::OnWritten done) override { done(std::string()); }
   void restore(state::RestoreStep, OnDone done) override { done({}); }
   bool is_leader() const override { return true; }
   std::string leader_name() const override { return "node1"; }

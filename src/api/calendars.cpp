@@ -1,6 +1,7 @@
 // Calendars: named lists of dates, for the schedules of jobs.
 //
 // Dkron differs: the original has no such thing.
+#include "state/calendars.h"
 #include "api/api.h"
 #include "api/write_options.h"
 #include "model/calendar.h"
@@ -56,19 +57,19 @@ void Api::add_calendar_routes() {
     const net::Request& request = exchange->request();
     auto days = model::parse_calendar(request.body);
     if (!days) return exchange->error(days.error());
-    services_.control.change_calendar(
-        {exchange->parameter(0), std::move(*days), caller_of(request)},
-        [this, exchange](const Result<void>& done) {
+    services_.control.submit(
+        state::to_write({exchange->parameter(0), std::move(*days), caller_of(request)}),
+        [this, exchange](const Result<std::string>& done) {
           if (!done) return exchange->error(done.error());
           answer_calendar(exchange);
         });
   });
   router_.add(Method::Delete, "/v1/calendars/:calendar", [this](const ExchangePtr& exchange) {
-    services_.control.change_calendar({exchange->parameter(0), std::nullopt},
-                                      [exchange](const Result<void>& done) {
-                                        if (!done) return exchange->error(done.error());
-                                        exchange->json(200, "{}");
-                                      });
+    services_.control.submit(state::to_write({exchange->parameter(0), std::nullopt}),
+                             [exchange](const Result<std::string>& done) {
+                               if (!done) return exchange->error(done.error());
+                               exchange->json(200, "{}");
+                             });
   });
 }
 

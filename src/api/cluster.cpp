@@ -176,14 +176,16 @@ void Api::add_cluster_routes() {
   });
   const auto set_paused = [this, answer_pause](bool paused) {
     return [this, answer_pause, paused](const ExchangePtr& exchange) {
-      services_.control.set_paused(paused,
-                                   [exchange, answer_pause, paused](const Result<void>& done) {
-                                     if (done) {
-                                       answer_pause(exchange, paused);
-                                     } else {
-                                       exchange->error(done.error());
-                                     }
-                                   });
+      store::SetPauseCommand command;
+      command.set_paused(paused);
+      services_.control.submit(state::make_write(state::Kind::SetPause, command),
+                               [exchange, answer_pause, paused](const Result<std::string>& done) {
+                                 if (done) {
+                                   answer_pause(exchange, paused);
+                                 } else {
+                                   exchange->error(done.error());
+                                 }
+                               });
     };
   };
   router_.add(net::Method::Post, "/v1/pause", set_paused(true));

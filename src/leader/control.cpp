@@ -167,10 +167,48 @@ void LeaderControl::propose_for_job(raft::Command command, const std::string& na
 
 // ---- The cluster
 
-void LeaderControl::set_paused(bool paused, OnDone done) {
-  store::SetPauseCommand command;
-  command.set_paused(paused);
-  propose_void(state::make_command(state::Kind::SetPause, command), std::move(done));
+void LeaderControl::submit(state::Write write, state::OnWritten done) {
+  if (auto admitted = admit(); !admitted) return done(fail(admitted.error()));
+  const state::CommandInfo* info = state::find_command(write.kind);
+  if (info == nullptr || !info->is_client_write()) {
+    return done(invalid("the leader accepts no write of kind " +
+                        std::to_string(static_cast<unsigned>(write.kind))));
+  }
+  if (write.options.only_if.kind != state::Condition::Kind::None)
+    return done(invalid("only writes of jobs can have a condition"));
+  submit(*info, {std::move(write), std::move(done)});
+}
+
+void LeaderControl::submit(const state::CommandInfo& info, Submission submission) {
+  look_up<std::string>(
+      [&info, write = submission.write, zone = services_.runner.server_zone,
+       now = services_.runner.clock.wall()](const store::Reader& reader) {
+        return info.prepare({reader, now, zone, state::caller_text(write.options.by)},
+                            write.payload);
+      },
+      [this, &info, submission](Result<std::string> payload) mutable {
+        if (!payload) return submission.done(fail(payload.error()));
+        // The same command would meet the same conflict.
+        if (submission.conflict && *payload == submission.prepared)
+          return submission.done(fail(*submission.conflict));
+        submission.prepared = std::move(*payload);
+        propose_submission(info, std::move(submission));
+      });
+}
+
+void LeaderControl::propose_submission(const state::CommandInfo& info, Submission submission) {
+  raft::Command command = state::with_options(
+      {static_cast<std::uint16_t>(info.kind), state::kCommandVersion, 0, submission.prepared}, "",
+      submission.write.options);
+  propose(std::move(command), [this, &info, submission = std::move(submission)](
+                                  const Result<raft::Outcome>& outcome) mutable {
+    if (!outcome) return submission.done(fail(outcome.error()));
+    if (outcome->code == ErrorCode::Ok) return submission.done(outcome->payload);
+    if (outcome->code != ErrorCode::Conflict || --submission.tries == 0)
+      return submission.done(fail(outcome->code, outcome->message));
+    submission.conflict = Error{outcome->code, outcome->message};
+    submit(info, std::move(submission));
+  });
 }
 
 void LeaderControl::restore(state::RestoreStep step, OnDone done) {
@@ -205,16 +243,21 @@ void LeaderControl::run_job(std::string name, state::RunOptions options, OnRun d
                   done = std::move(done)](Result<std::optional<model::Job>> job) mutable {
     if (!job || !*job) {
       done(job ? fail(ErrorCode::NotFound, "job " + name + " not found") : fail(job.error()));
-    } else if (options.wait && waiters_.is_full()) {
-      done(fail(ErrorCode::Overloaded,
-                std::to_string(RunWaiters::kLimit) +
-                    " requests wait for the end of a run already; nothing was started"));
+    } else if (auto may_wait = check_may_wait(); options.wait && !may_wait) {
+      done(fail(may_wait.error()));
     } else if (auto checked = check_inputs(**job, options.inputs); !checked) {
       done(fail(checked.error()));
     } else {
       run_job(std::move(**job), options, std::move(done));
     }
   });
+}
+
+Result<void> LeaderControl::check_may_wait() const {
+  if (!waiters_.is_full()) return {};
+  return fail(ErrorCode::Overloaded,
+              std::to_string(RunWaiters::kLimit) +
+                  " requests wait for the end of a run already; nothing was started");
 }
 
 Result<void> LeaderControl::check_inputs(const model::Job& job,
@@ -282,25 +325,31 @@ void LeaderControl::answer_due() {
 
 // Somebody waits for `awaited`, which was not started because `earlier` was.
 void LeaderControl::answer_repeated(std::int64_t awaited, const state::StartedRun& earlier) {
-  const OnRun done = waiters_.withdraw(awaited);
-  if (!done) return;
-  if (!waiters_.follow(earlier, done)) {
+  if (OnRun done = waiters_.withdraw(awaited)) wait_for_run(earlier, std::move(done));
+}
+
+void LeaderControl::wait_for_run(const state::StartedRun& run, OnRun done) {
+  if (waiters_.is_full() || has_given_up_) {
+    return done(fail(ErrorCode::OutcomeUnknown,
+                     "the run has started, but this server cannot wait for it: it is shutting down "
+                     "or too many requests are waiting. Check the job's executions"));
+  }
+  if (!waiters_.follow(run, done)) {
     return done(fail(ErrorCode::Conflict, "the first request with this key waits for the run yet"));
   }
   // It may have ended before anybody listened.
-  const auto answer = [this, earlier](bool is_open) {
-    const OnRun late = is_open ? nullptr : waiters_.withdraw(earlier.group);
-    if (late) late(earlier);
+  const auto answer = [this, run](bool is_open) {
+    const OnRun late = is_open ? nullptr : waiters_.withdraw(run.group);
+    if (late) late(run);
   };
   const bool accepted = services_.runner.workers.try_post(
-      [answer, key = store::keys::group(earlier.job.uid, earlier.group),
-       &store = services_.runner.store, post = services_.runner.loop.poster()] {
+      [answer, key = store::keys::group(run.job.uid, run.group), &store = services_.runner.store,
+       post = services_.runner.loop.poster()] {
         const auto row = store.reader().get(key);
         post([answer, is_open = row && row->has_value()] { answer(is_open); });
       });
   if (!accepted) {
-    waiters_.refuse(earlier.group,
-                    {ErrorCode::Overloaded, "the workers are busy; the run goes on"});
+    waiters_.refuse(run.group, {ErrorCode::Overloaded, "the workers are busy; the run goes on"});
   }
 }
 

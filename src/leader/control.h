@@ -21,6 +21,7 @@
 #include "leader/restorer.h"
 #include "leader/run_waiters.h"
 #include "runner/services.h"
+#include "state/command_table.h"
 #include "state/control.h"
 #include "store.pb.h"
 
@@ -33,7 +34,7 @@ class LeaderControl final : public state::Control {
   // Who asks for a run and reads its executions next, as scripts for the original do, finds a run
   // that is over within this time.
   static constexpr Duration kShortRun = milliseconds(100);
-  // Of a toggle, or a change of a calendar, that edits of the same jobs overtake.
+  // Of a toggle, or a submitted write, that edits of the same rows overtake.
   static constexpr int kOvertakenTries = 5;
 
   struct Services {
@@ -59,10 +60,9 @@ class LeaderControl final : public state::Control {
                   state::OnJob done) override;
   void delete_executions(std::string name, state::WriteOptions options,
                          state::OnDone done) override;
-  void set_paused(bool paused, state::OnDone done) override;
   void run_job(std::string name, state::RunOptions options, OnRun done) override;
   void cancel_runs(state::CancelWish wish, OnCount done) override;
-  void change_calendar(state::CalendarChange change, state::OnDone done) override;
+  void submit(state::Write write, state::OnWritten done) override;
   void restore(state::RestoreStep step, state::OnDone done) override;
   bool is_leader() const override { return services_.is_leader(); }
   std::string leader_name() const override { return services_.leader_name(); }
@@ -74,13 +74,22 @@ class LeaderControl final : public state::Control {
   // may name an executor or processors that are not there.
   std::vector<std::string> warnings(const model::Job& job) const;
 
+  // Calls back when a run that is committed here has finished. Works on any server.
+  void wait_for_run(const state::StartedRun& run, OnRun done);
+  // Overloaded when no further request may wait for a run.
+  Result<void> check_may_wait() const;
+
   // No more commands are taken: the server is going down. Those under way are answered.
   void refuse_new() { is_stopping_ = true; }
   // Answers those who wait for the end of a run.
-  void give_up_waiting() { waiters_.give_up("the server is shutting down"); }
+  void give_up_waiting() {
+    has_given_up_ = true;
+    waiters_.give_up("the server is shutting down");
+  }
 
   // For those who wait for the end of a run.
   template <class Change>
+    requires requires(RunWaiters waiters, Change change) { waiters.on_change(change); }
   void on_change(const Change& change) {
     waiters_.on_change(change);
     short_waiters_.on_change(change);
@@ -106,7 +115,15 @@ class LeaderControl final : public state::Control {
                                          const std::string& by) const;
   void toggle_job(const std::string& name, state::ToggleWish wish,
                   const state::WriteOptions& options, int tries, state::OnJob done);
-  void change_calendar(const state::CalendarChange& change, int tries, state::OnDone done);
+  struct Submission {
+    state::Write write;
+    state::OnWritten done;
+    int tries = kOvertakenTries;
+    std::string prepared{};           // The payload that was proposed last.
+    std::optional<Error> conflict{};  // Why that was refused.
+  };
+  void submit(const state::CommandInfo& info, Submission submission);
+  void propose_submission(const state::CommandInfo& info, Submission submission);
   // Has a worker look at the store.
   template <class T>
   void look_up(std::function<Result<T>(const store::Reader&)> look,
@@ -131,6 +148,7 @@ class LeaderControl final : public state::Control {
   Services services_;
   Restorer restorer_;
   bool is_stopping_ = false;
+  bool has_given_up_ = false;                     // See give_up_waiting().
   std::deque<std::shared_ptr<Pending>> pending_;  // In the order of giving up; some are answered.
   std::unique_ptr<Timer> give_up_timer_;
   RunWaiters waiters_;

@@ -4,6 +4,7 @@
 #include "model/news.h"
 #include "model/rows.h"
 #include "scheduler/plan.h"
+#include "state/calendars.h"
 #include "state/commands.h"
 #include "state/transaction.h"
 #include "state/views.h"
@@ -193,32 +194,6 @@ Result<raft::Command> LeaderControl::make_set_command(model::Job job, const mode
   command.set_is_restore(is_restore);
   if (is_restore) *command.mutable_restored() = model::to_restored(job);
   return state::make_command(state::Kind::SetJob, command);
-}
-
-void LeaderControl::change_calendar(state::CalendarChange change, OnDone done) {
-  if (auto valid = model::validate_name(change.name); !valid) return done(std::move(valid));
-  change.by = state::caller_text(change.by);
-  if (change.days) return change_calendar(change, kOvertakenTries, std::move(done));
-  store::DeleteCalendarCommand command;
-  command.set_name(change.name);
-  propose_void(state::make_command(state::Kind::DeleteCalendar, command), std::move(done));
-}
-
-// The state machine refuses activations that were not computed for the jobs as they are.
-void LeaderControl::change_calendar(const state::CalendarChange& change, int tries, OnDone done) {
-  using Command = store::SetCalendarCommand;
-  look_up<Command>(
-      [change, zone = services_.runner.server_zone, now = services_.runner.clock.wall()](
-          const store::Reader& reader) { return state::plan_change(reader, change, zone, now); },
-      [this, change, tries, done = std::move(done)](const Result<Command>& command) {
-        if (!command) return done(fail(command.error()));
-        propose_void(state::make_command(state::Kind::SetCalendar, *command),
-                     [this, change, tries, done](Result<void> result) {
-                       const bool overtaken = !result && result.error().code == ErrorCode::Conflict;
-                       if (!overtaken || tries <= 1) return done(std::move(result));
-                       change_calendar(change, tries - 1, done);
-                     });
-      });
 }
 
 void LeaderControl::delete_job(std::string name, state::WriteOptions options, OnDone done) {

@@ -35,17 +35,14 @@ class TimedControl final : public state::Control {
     control_.delete_executions(std::move(name), std::move(options),
                                telemetry::timed(timings_.delete_executions, std::move(done)));
   }
-  void set_paused(bool paused, state::OnDone done) override {
-    control_.set_paused(paused, std::move(done));
-  }
   void run_job(std::string name, state::RunOptions options, OnRun done) override {
     control_.run_job(std::move(name), options, std::move(done));
   }
   void cancel_runs(state::CancelWish wish, OnCount done) override {
     control_.cancel_runs(std::move(wish), std::move(done));
   }
-  void change_calendar(state::CalendarChange change, state::OnDone done) override {
-    control_.change_calendar(std::move(change), std::move(done));
+  void submit(state::Write write, state::OnWritten done) override {
+    control_.submit(std::move(write), std::move(done));
   }
   void restore(state::RestoreStep step, state::OnDone done) override {
     if (step.kind == state::RestoreStep::Kind::Finish) {

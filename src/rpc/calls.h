@@ -158,7 +158,7 @@ class NodeService {
 };
 
 // What servers answer beside that. SetJob, DeleteJob, ToggleJob, RunJob, DeleteExecutions and
-// pausing go to control(). `is_forwarded`: another server passed the call on (it says so in the
+// Submit go to control(). `is_forwarded`: another server passed the call on (it says so in the
 // call's metadata), so it is done here or not at all.
 class ServerService {
  public:

@@ -12,6 +12,7 @@
 #include "rpc/metadata.h"
 #include "rpc/run_messages.h"
 #include "rpc/standing.h"
+#include "rpc/version_1_writes.h"
 #include "rpc/write_options.h"
 #include "types/v1/dkron.pb.h"
 
@@ -128,11 +129,19 @@ class GrpcClient final : public Client {
         metadata_of(options));
   }
 
-  void set_paused(const std::string& address, bool paused, OnDone done) override {
-    cluster::SetPausedRequest message;
-    message.set_paused(paused);
-    call<Empty>(address, {Service::Cluster, "SetPaused"}, std::move(message),
-                without_answer<Empty>(std::move(done)));
+  void submit(const std::string& address, state::Write write, state::OnWritten done) override {
+    cluster::SubmitRequest message;
+    message.set_kind(static_cast<std::uint32_t>(write.kind));
+    message.set_payload(write.payload);
+    call<cluster::SubmitResponse>(
+        address, {Service::Cluster, "Submit"}, std::move(message),
+        [this, address, write, done = std::move(done)](const Result<void>& result,
+                                                       const cluster::SubmitResponse& answer) {
+          if (result) return done(answer.payload());
+          if (result.error().code != ErrorCode::Unsupported) return done(fail(result.error()));
+          submit_as_version_1(address, write, done);
+        },
+        metadata_of(write.options));
   }
 
   void run_job(const std::string& address, std::string name, state::RunOptions options,
@@ -302,21 +311,6 @@ class GrpcClient final : public Client {
         });
   }
 
-  void change_calendar(const std::string& address, state::CalendarChange change,
-                       OnDone done) override {
-    cluster::ChangeCalendarRequest message;
-    message.set_name(std::move(change.name));
-    message.set_by(std::move(change.by));
-    message.set_is_deleted(!change.days);
-    const cron::Days days = change.days.value_or(cron::Days());
-    for (const cron::DayRange& range : days.ranges()) {
-      message.add_days(range.first);
-      message.add_days(range.last);
-    }
-    call<Empty>(address, {Service::Cluster, "ChangeCalendar"}, std::move(message),
-                without_answer<Empty>(std::move(done)));
-  }
-
   void stop_run(const std::string& address, StopOrder order, OnStopped done) override {
     cluster::StopRunRequest message;
     set_run(order.run, message.mutable_run());
@@ -383,6 +377,25 @@ class GrpcClient final : public Client {
   }
 
  private:
+  // The server does not know Submit, so it has done nothing.
+  void submit_as_version_1(const std::string& address, const state::Write& write,
+                           const state::OnWritten& done) {
+    auto request = to_version_1_request(write);
+    if (!request) {
+      return done(fail(ErrorCode::Conflict,
+                       "the leader is too old for this request; upgrade it and try again"));
+    }
+    start_unary(core_,
+                {address,
+                 {Service::Cluster, request->method},
+                 std::move(request->message),
+                 std::make_unique<Empty>(),
+                 forwards_ ? Metadata{{kForwardedKey, "1"}} : Metadata()},
+                [done](const Result<void>& result, const google::protobuf::Message&) {
+                  done(result ? Result<std::string>() : fail(result.error()));
+                });
+  }
+
   static Metadata metadata_of(const state::WriteOptions& options) {
     Metadata metadata;
     add_write_options(options, &metadata);

@@ -82,7 +82,7 @@ class Client : public RunClient {
                           state::WriteOptions options, state::OnJob done) = 0;
   virtual void delete_executions(const std::string& address, std::string name,
                                  state::WriteOptions options, OnDone done) = 0;
-  virtual void set_paused(const std::string& address, bool paused, OnDone done) = 0;
+  virtual void submit(const std::string& address, state::Write write, state::OnWritten done) = 0;
   // With options.wait there is no deadline.
   virtual void run_job(const std::string& address, std::string name, state::RunOptions options,
                        state::Control::OnRun done) = 0;
@@ -111,8 +111,6 @@ class Client : public RunClient {
 
   virtual void cancel_runs(const std::string& address, state::CancelWish wish,
                            state::Control::OnCount done) = 0;
-  virtual void change_calendar(const std::string& address, state::CalendarChange change,
-                               OnDone done) = 0;
   virtual void read_output(const std::string& address, const model::RunKey& run,
                            std::uint64_t offset, std::uint64_t newest_bytes,
                            NodeService::OnOutput done) = 0;

@@ -26,7 +26,8 @@ class FakeClient final : public Client {
   Calls adoptions;
   Calls promises;
   Calls deletions;
-  Calls calendar_changes;
+  std::deque<std::pair<std::string, state::OnWritten>> writes;
+  std::deque<std::pair<state::RunOptions, state::Control::OnRun>> manual_runs;
   std::uint64_t leader_index = 0;  // Told with each answer.
   std::deque<state::Control::OnCount> cancels;
   std::deque<std::pair<std::string, OnConfiguration>> configurations;
@@ -44,8 +45,9 @@ class FakeClient final : public Client {
   void toggle_job(const std::string&, std::string, state::ToggleWish, state::WriteOptions,
                   state::OnJob) override {}
   void delete_executions(const std::string&, std::string, state::WriteOptions, OnDone) override {}
-  void set_paused(const std::string&, bool, OnDone) override {}
-  void run_job(const std::string&, std::string, state::RunOptions, state::Control::OnRun) override {
+  void run_job(const std::string&, std::string, state::RunOptions options,
+               state::Control::OnRun done) override {
+    manual_runs.emplace_back(std::move(options), std::move(done));
   }
   void restore(const std::string&, state::RestoreStep, OnDone) override {}
   void deliver_result(const std::string&, RunResult, ServerService::OnResult) override {}
@@ -68,8 +70,8 @@ class FakeClient final : public Client {
   void promise(const std::string& to, Founding, OnDone done) override {
     promises.emplace_back(to, std::move(done));
   }
-  void change_calendar(const std::string& to, state::CalendarChange, OnDone done) override {
-    calendar_changes.emplace_back(to, std::move(done));
+  void submit(const std::string& to, state::Write, state::OnWritten done) override {
+    writes.emplace_back(to, std::move(done));
   }
   void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount done) override {
     cancels.push_back(std::move(done));

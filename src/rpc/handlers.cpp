@@ -16,6 +16,7 @@
 #include "rpc/metadata.h"
 #include "rpc/run_messages.h"
 #include "rpc/standing.h"
+#include "rpc/version_1_writes.h"
 #include "rpc/write_options.h"
 #include "types/v1/dkron.pb.h"
 
@@ -376,12 +377,38 @@ void Handlers::adopt(const CallPtr& call, const ByteBuffer& bytes) const {
   });
 }
 
+void Handlers::submit(const CallPtr& call, const ByteBuffer& bytes) const {
+  const auto request = parse<cluster::SubmitRequest>(call, bytes);
+  if (!request) return;
+  if (request->kind() > UINT16_MAX) return refuse(call, "the kind of the write is out of range");
+  state::Write write{static_cast<state::Kind>(request->kind()), request->payload(),
+                     options_of(call)};
+  on_loop(call, [call, write = std::move(write)](ServerService& server) {
+    server.control(call->info().is_forwarded).submit(write, [call](Result<std::string> payload) {
+      if (!payload) return call->fail(payload.error());
+      cluster::SubmitResponse response;
+      response.set_payload(std::move(*payload));
+      call->reply(response);
+    });
+  });
+}
+
+void Handlers::submit_version_1(const CallPtr& call, state::Write write) const {
+  on_loop(call, [call, write = std::move(write)](ServerService& server) {
+    server.control(call->info().is_forwarded).submit(write, [call](const auto& payload) {
+      payload ? call->reply(Empty()) : call->fail(payload.error());
+    });
+  });
+}
+
 void Handlers::set_paused(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::SetPausedRequest>(call, bytes);
-  if (!request) return;
-  on_loop(call, [call, paused = request->paused()](ServerService& server) {
-    server.control(call->info().is_forwarded).set_paused(paused, reply_empty(call));
-  });
+  if (request) submit_version_1(call, to_write(*request));
+}
+
+void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) const {
+  const auto request = parse<cluster::ChangeCalendarRequest>(call, bytes);
+  if (request) submit_version_1(call, to_write(*request));
 }
 
 void Handlers::restore(const CallPtr& call, const ByteBuffer& bytes) const {
@@ -493,21 +520,6 @@ void Handlers::cancel_runs(const CallPtr& call, const ByteBuffer& bytes) const {
           response.set_count(*count);
           call->reply(response);
         });
-  });
-}
-
-void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) const {
-  const auto request = parse<cluster::ChangeCalendarRequest>(call, bytes);
-  if (!request) return;
-  state::CalendarChange change{request->name(), std::nullopt, request->by()};
-  if (!request->is_deleted()) {
-    std::vector<cron::DayRange> ranges;
-    for (int i = 0; i + 1 < request->days_size(); i += 2)
-      ranges.push_back({request->days(i), request->days(i + 1)});
-    change.days.emplace(std::move(ranges));
-  }
-  on_loop(call, [call, change = std::move(change)](ServerService& server) {
-    server.control(call->info().is_forwarded).change_calendar(change, reply_empty(call));
   });
 }
 

@@ -34,6 +34,7 @@ class Handlers {
 
   void promise(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void adopt(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void submit(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void set_paused(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void force_leave(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void read_index(const CallPtr& call, const grpc::ByteBuffer& request) const;
@@ -63,6 +64,8 @@ class Handlers {
   void on_loop(const CallPtr& call, Work work) const;
   // The same for what agents answer too.
   void on_node(const CallPtr& call, std::function<void(NodeService&)> work) const;
+  // For the methods of version_1_writes.h, which respond with an empty message.
+  void submit_version_1(const CallPtr& call, state::Write write) const;
 
   Post post_;
   bool is_server_;

@@ -86,7 +86,7 @@ class RpcFailure : public test::RpcTest {
 
 TEST_F(RpcFailure, nobody_there_is_unavailable) {
   far_.run([&] { port_.reset(); });
-  const auto result = ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); });
+  const auto result = ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); });
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, ErrorCode::Unavailable) << result.error().message;
   Answer<Result<void>> end;
@@ -147,7 +147,7 @@ TEST_F(RpcFailure, a_connection_that_breaks_leaves_the_outcome_unknown) {
 TEST_F(RpcFailure, a_deadline_leaves_the_outcome_unknown) {
   // The second call has another channel, since the first told that the node is of ours.
   for (int i = 0; i < 2; ++i)
-    ASSERT_TRUE(ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); }));
+    ASSERT_TRUE(ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); }));
   std::promise<void> go_on;
   far_.loop().post([&] { go_on.get_future().wait(); });
   const auto result = ask<ActiveRuns>(
@@ -224,9 +224,9 @@ TEST_F(RpcFailure, a_server_that_goes_ends_what_is_open) {
 }
 
 TEST_F(RpcFailure, a_stopped_server_takes_no_new_calls) {
-  ASSERT_TRUE(ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); }));
+  ASSERT_TRUE(ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); }));
   far_.run([&] { server_->stop(); });
-  const auto result = ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); });
+  const auto result = ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); });
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, ErrorCode::Unavailable);
 }
@@ -422,7 +422,7 @@ TEST_F(RpcAgent, does_what_an_agent_does_and_no_more) {
   EXPECT_EQ(deleted.error().code, ErrorCode::Unsupported);
   v1::GetJobRequest get;
   EXPECT_EQ(ask_raw("/types.v1.Dkron/GetJob", "").status.error_code(), grpc::UNIMPLEMENTED);
-  const auto paused = ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); });
+  const auto paused = ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); });
   ASSERT_FALSE(paused);
   EXPECT_EQ(paused.error().code, ErrorCode::Unsupported);
 }

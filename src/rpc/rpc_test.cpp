@@ -1,6 +1,8 @@
 // Calls of our client to our server over loopback connections.
 #include "rpc/test_support.h"
 
+#include "state/calendars.h"
+
 namespace dkron::rpc {
 namespace {
 
@@ -58,7 +60,8 @@ TEST_F(Rpc, takes_jobs_that_come_together_in_few_calls) {
 
 TEST_F(Rpc, says_that_a_call_was_passed_on) {
   start_client({"s2", true, {}});
-  EXPECT_TRUE(ask([&](Client& client, OnDone done) { client.set_paused(address_, true, done); }));
+  EXPECT_TRUE(
+      ask([&](Client& client, OnDone done) { test::set_paused(client, address_, true, done); }));
   EXPECT_EQ(services_.local.last, "pause");
   EXPECT_TRUE(services_.was_forwarded);
   services_.was_forwarded = false;
@@ -68,11 +71,11 @@ TEST_F(Rpc, says_that_a_call_was_passed_on) {
   EXPECT_EQ(canceled.value_or(0), 3U);
   EXPECT_EQ(services_.local.last, "cancel a 7 n1 me");
   EXPECT_TRUE(ask([&](Client& c, OnDone d) {
-    c.change_calendar(address_, {"days", cron::Days({{1, 2}, {-5, -4}}), "me"}, d);
+    test::submit(c, address_, state::to_write({"days", cron::Days({{1, 2}, {-5, -4}}), "me"}), d);
   }));
   EXPECT_EQ(services_.local.last, "calendar days 2 me");
   EXPECT_TRUE(ask([&](Client& c, OnDone d) {
-    c.change_calendar(address_, {"days", std::nullopt, "me"}, d);
+    test::submit(c, address_, state::to_write({"days", std::nullopt, "me"}), d);
   }));
   EXPECT_EQ(services_.local.last, "calendar days deleted me");
   EXPECT_TRUE(ask<bool>([&](Client& c, auto d) {
@@ -125,7 +128,7 @@ TEST_F(Rpc, makes_every_call_without_an_answer) {
          c.restore_jobs(address_, {make_job("a"), make_job("b")}, {5, 6}, d);
        },
        "restore 2 jobs 5"},
-      {[&](Client& c, OnDone d) { c.set_paused(address_, false, d); }, "resume"},
+      {[&](Client& c, OnDone d) { test::set_paused(c, address_, false, d); }, "resume"},
       {[&](Client& c, OnDone d) {
          c.restore(address_, {state::RestoreStep::Kind::Rows, 7, 3, "rows"}, d);
        },
@@ -279,7 +282,7 @@ TEST_F(Rpc, tells_of_more_runs_than_fit_into_a_message) {
 
 TEST_F(Rpc, a_name_that_is_no_ascii_is_no_trouble) {
   start_client({"knöten\n", false, {}});
-  EXPECT_TRUE(ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); }));
+  EXPECT_TRUE(ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); }));
 }
 
 // ---- AgentRun

@@ -31,7 +31,7 @@ class RpcTls : public Certificates, public test::RpcTest {
     start_client({"n2", false, {trusted, pair.certificate, pair.key, ""}});
   }
   Result<void> pause() {
-    return ask([&](Client& c, OnDone d) { c.set_paused(address_, true, d); });
+    return ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); });
   }
 };
 

@@ -8,9 +8,12 @@
 #include <grpcpp/resource_quota.h>
 
 #include <algorithm>
+#include <array>
 #include <exception>
+#include <span>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/log.h"
 #include "cluster.grpc.pb.h"
 #include "model/twin_messages.h"
@@ -129,54 +132,70 @@ class Desk {
   std::shared_ptr<OpenSet<ServerRun>> runs_;
 };
 
-// Both families of Dkron; the older one does not know the raw DeleteExecutions, so it is not a
-// method there. The names below hide those of the generated classes on purpose: they override them
-// where there is something to override.
-template <class Base>
-class DkronMethods : public Base {
- public:
-  explicit DkronMethods(Desk& desk) : desk_(desk) {}
-
-#define DKRON_METHOD(name, handler)                                           \
-  grpc::ServerUnaryReactor* name(Context* context, const ByteBuffer* request, \
-                                 ByteBuffer* answer) {                        \
-    return desk_.start(context, request, answer, &Handlers::handler);         \
-  }
-  DKRON_METHOD(GetJob, get_job)
-  DKRON_METHOD(ExecutionDone, execution_done)
-  DKRON_METHOD(Leave, leave)
-  DKRON_METHOD(SetJob, set_job)
-  DKRON_METHOD(DeleteJob, delete_job)
-  DKRON_METHOD(RunJob, run_job)
-  DKRON_METHOD(DeleteExecutions, delete_executions)
-  DKRON_METHOD(ToggleJob, toggle_job)
-  DKRON_METHOD(RaftGetConfiguration, raft_configuration)
-  DKRON_METHOD(RaftRemovePeerByID, remove_peer)
-  DKRON_METHOD(GetActiveExecutions, active_executions)
-  DKRON_METHOD(SetExecution, set_execution)
-
- private:
-  Desk& desk_;
+struct MethodHandler {
+  const char* name;
+  Desk::Handler handler;
 };
 
-template <class Service>
-using RawDkron = typename Service::template WithRawCallbackMethod_GetJob<
-    typename Service::template WithRawCallbackMethod_ExecutionDone<
-        typename Service::template WithRawCallbackMethod_Leave<
-            typename Service::template WithRawCallbackMethod_SetJob<
-                typename Service::template WithRawCallbackMethod_DeleteJob<
-                    typename Service::template WithRawCallbackMethod_RunJob<
-                        typename Service::template WithRawCallbackMethod_ToggleJob<
-                            typename Service::template WithRawCallbackMethod_RaftGetConfiguration<
-                                typename Service::template WithRawCallbackMethod_RaftRemovePeerByID<
-                                    typename Service::
-                                        template WithRawCallbackMethod_GetActiveExecutions<
-                                            typename Service::
-                                                template WithRawCallbackMethod_SetExecution<
-                                                    typename Service::Service>>>>>>>>>>>;
-using Dkron = DkronMethods<
-    types::v1::Dkron::WithRawCallbackMethod_DeleteExecutions<RawDkron<types::v1::Dkron>>>;
-using OldDkron = DkronMethods<RawDkron<old_family::Dkron>>;
+// Both families of the Dkron service. The older one has no DeleteExecutions.
+constexpr std::array kDkronMethods{
+    MethodHandler{"GetJob", &Handlers::get_job},
+    MethodHandler{"ExecutionDone", &Handlers::execution_done},
+    MethodHandler{"Leave", &Handlers::leave},
+    MethodHandler{"SetJob", &Handlers::set_job},
+    MethodHandler{"DeleteJob", &Handlers::delete_job},
+    MethodHandler{"RunJob", &Handlers::run_job},
+    MethodHandler{"DeleteExecutions", &Handlers::delete_executions},
+    MethodHandler{"ToggleJob", &Handlers::toggle_job},
+    MethodHandler{"RaftGetConfiguration", &Handlers::raft_configuration},
+    MethodHandler{"RaftRemovePeerByID", &Handlers::remove_peer},
+    MethodHandler{"GetActiveExecutions", &Handlers::active_executions},
+    MethodHandler{"SetExecution", &Handlers::set_execution},
+};
+
+constexpr std::array kClusterMethods{
+    MethodHandler{"Promise", &Handlers::promise},
+    MethodHandler{"Adopt", &Handlers::adopt},
+    MethodHandler{"SetPaused", &Handlers::set_paused},
+    MethodHandler{"TransferLeadership", &Handlers::transfer_leadership},
+    MethodHandler{"ForceLeave", &Handlers::force_leave},
+    MethodHandler{"ReadIndex", &Handlers::read_index},
+    MethodHandler{"Standing", &Handlers::standing},
+    MethodHandler{"Restore", &Handlers::restore},
+    MethodHandler{"CancelRuns", &Handlers::cancel_runs},
+    MethodHandler{"StopRun", &Handlers::stop_run},
+    MethodHandler{"ReadOutput", &Handlers::read_output},
+    MethodHandler{"FindUnwanted", &Handlers::find_unwanted},
+    MethodHandler{"ListRuns", &Handlers::list_runs},
+    MethodHandler{"RestoreJobs", &Handlers::restore_jobs},
+    MethodHandler{"SetJobs", &Handlers::set_jobs},
+    MethodHandler{"ChangeCalendar", &Handlers::change_calendar},
+    MethodHandler{"Submit", &Handlers::submit},
+};
+
+// Serves the unary methods of a generated service from a table. Each method of the service must
+// have a row.
+template <class Generated>
+class TableService final : public Generated::Service {
+ public:
+  TableService(Desk& desk, std::span<const MethodHandler> table) {
+    const auto* service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(
+        Generated::service_full_name());
+    DK_ASSERT(service != nullptr);
+    for (int index = 0; index < service->method_count(); ++index) {
+      const auto row = std::ranges::find_if(table, [&](const MethodHandler& method) {
+        return service->method(index)->name() == method.name;
+      });
+      DK_ASSERT(row != table.end());
+      this->MarkMethodRawCallback(
+          index, new grpc::internal::CallbackUnaryHandler<ByteBuffer, ByteBuffer>(
+                     [&desk, handler = row->handler](Context* context, const ByteBuffer* request,
+                                                     ByteBuffer* response) {
+                       return desk.start(context, request, response, handler);
+                     }));
+    }
+  }
+};
 
 template <class Base>
 class AgentMethods final : public Base {
@@ -193,51 +212,6 @@ using Agent = AgentMethods<
     types::v1::AgentService::WithRawCallbackMethod_AgentRun<types::v1::AgentService::Service>>;
 using OldAgent =
     AgentMethods<old_family::Agent::WithRawCallbackMethod_AgentRun<old_family::Agent::Service>>;
-
-using cluster_service = dkron::v1::Cluster;
-using RawCluster = cluster_service::WithRawCallbackMethod_Promise<
-    cluster_service::WithRawCallbackMethod_Adopt<cluster_service::WithRawCallbackMethod_SetPaused<
-        cluster_service::WithRawCallbackMethod_TransferLeadership<
-            cluster_service::WithRawCallbackMethod_ForceLeave<
-                cluster_service::WithRawCallbackMethod_ReadIndex<
-                    cluster_service::WithRawCallbackMethod_Standing<
-                        cluster_service::WithRawCallbackMethod_Restore<
-                            cluster_service::WithRawCallbackMethod_CancelRuns<
-                                cluster_service::WithRawCallbackMethod_StopRun<
-                                    cluster_service::WithRawCallbackMethod_ReadOutput<
-                                        cluster_service::WithRawCallbackMethod_FindUnwanted<
-                                            cluster_service::WithRawCallbackMethod_ListRuns<
-                                                cluster_service::WithRawCallbackMethod_RestoreJobs<
-                                                    cluster_service::
-                                                        WithRawCallbackMethod_ChangeCalendar<
-                                                            cluster_service::
-                                                                WithRawCallbackMethod_SetJobs<
-                                                                    cluster_service::
-                                                                        Service>>>>>>>>>>>>>>>>;
-class Cluster final : public RawCluster {
- public:
-  explicit Cluster(Desk& desk) : desk_(desk) {}
-  DKRON_METHOD(Promise, promise)
-  DKRON_METHOD(Adopt, adopt)
-  DKRON_METHOD(SetPaused, set_paused)
-  DKRON_METHOD(TransferLeadership, transfer_leadership)
-  DKRON_METHOD(ForceLeave, force_leave)
-  DKRON_METHOD(ReadIndex, read_index)
-  DKRON_METHOD(Standing, standing)
-  DKRON_METHOD(Restore, restore)
-  DKRON_METHOD(CancelRuns, cancel_runs)
-  DKRON_METHOD(StopRun, stop_run)
-  DKRON_METHOD(ReadOutput, read_output)
-  DKRON_METHOD(FindUnwanted, find_unwanted)
-  DKRON_METHOD(ListRuns, list_runs)
-  DKRON_METHOD(RestoreJobs, restore_jobs)
-  DKRON_METHOD(SetJobs, set_jobs)
-  DKRON_METHOD(ChangeCalendar, change_calendar)
-
- private:
-  Desk& desk_;
-};
-#undef DKRON_METHOD
 
 // Says what is unknown, in the words of the reference; by itself the library says nothing.
 class UnknownMethods final : public grpc::CallbackGenericService {
@@ -269,11 +243,11 @@ class GrpcServer final : public Server {
   GrpcServer(TaskLoop& loop, const Services& services)
       : is_server_(services.server != nullptr),
         desk_(loop, services),
-        dkron_(desk_),
-        old_dkron_(desk_),
+        dkron_(desk_, kDkronMethods),
+        old_dkron_(desk_, kDkronMethods),
         agent_(desk_),
         old_agent_(desk_),
-        cluster_(desk_) {}
+        cluster_(desk_, kClusterMethods) {}
 
   ~GrpcServer() override {
     if (server_ == nullptr) return;
@@ -292,11 +266,11 @@ class GrpcServer final : public Server {
   bool is_server_;
   bool is_stopping_ = false;
   Desk desk_;
-  Dkron dkron_;
-  OldDkron old_dkron_;
+  TableService<types::v1::Dkron> dkron_;
+  TableService<old_family::Dkron> old_dkron_;
   Agent agent_;
   OldAgent old_agent_;
-  Cluster cluster_;
+  TableService<dkron::v1::Cluster> cluster_;
   UnknownMethods unknown_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<grpc::Server> server_;

@@ -48,6 +48,21 @@ class Answer {
   std::shared_ptr<std::promise<T>> state_ = std::make_shared<std::promise<T>>();
 };
 
+inline void submit(Client& client, const std::string& address, state::Write write, OnDone done) {
+  client.submit(address, std::move(write), [done](const Result<std::string>& payload) {
+    if (payload) {
+      EXPECT_EQ(*payload, "outcome");
+    }
+    done(payload ? Result<void>() : fail(payload.error()));
+  });
+}
+
+inline void set_paused(Client& client, const std::string& address, bool paused, OnDone done) {
+  store::SetPauseCommand command;
+  command.set_paused(paused);
+  submit(client, address, state::make_write(state::Kind::SetPause, command), std::move(done));
+}
+
 // Answers what the tests tell it to. Everything but the promises is used on the loop.
 class FakeControl final : public state::Control {
  public:
@@ -84,9 +99,6 @@ class FakeControl final : public state::Control {
     write = std::move(options);
     answer("delete executions " + name, done);
   }
-  void set_paused(bool paused, state::OnDone done) override {
-    answer(paused ? "pause" : "resume", done);
-  }
   void run_job(std::string name, state::RunOptions options, OnRun done) override {
     last = "run " + name + (options.wait ? " wait" : "") +
            (options.respect_concurrency ? " respect" : "");
@@ -106,11 +118,24 @@ class FakeControl final : public state::Control {
     if (error) return done(fail(*error));
     done(3U);
   }
-  void change_calendar(state::CalendarChange change, state::OnDone done) override {
-    const std::size_t ranges = change.days ? change.days->ranges().size() : 0;
-    answer("calendar " + change.name + " " + (change.days ? std::to_string(ranges) : "deleted") +
-               " " + change.by,
-           done);
+  void submit(state::Write submitted, state::OnWritten done) override {
+    write = submitted.options;
+    last = describe(submitted);
+    if (error) return done(fail(*error));
+    done("outcome");
+  }
+  static std::string describe(const state::Write& submitted) {
+    if (submitted.kind == state::Kind::SetPause) {
+      store::SetPauseCommand pause;
+      pause.ParseFromString(submitted.payload);
+      return pause.paused() ? "pause" : "resume";
+    }
+    store::SetCalendarCommand calendar;  // DeleteCalendarCommand has the same first field.
+    calendar.ParseFromString(submitted.payload);
+    const bool is_set = submitted.kind == state::Kind::SetCalendar;
+    return "calendar " + calendar.name() + " " +
+           (is_set ? std::to_string(calendar.calendar().days_size()) : "deleted") + " " +
+           submitted.options.by;
   }
   void restore(state::RestoreStep step, state::OnDone done) override {
     answer("restore " + std::to_string(static_cast<int>(step.kind)) + " " +

@@ -1,5 +1,7 @@
 #include "server/forwarding_control.h"
 
+#include <algorithm>
+
 #include "base/random.h"
 
 namespace dkron::server {
@@ -8,6 +10,7 @@ using rpc::Client;
 using state::Control;
 using state::OnDone;
 using state::OnJob;
+using state::OnWritten;
 
 constexpr const char* kLeaderLost =
     "the leader was lost before it answered: what was asked may go on";
@@ -90,6 +93,7 @@ void ForwardingControl::watch(std::shared_ptr<Call<Done>> call, std::uint64_t tu
       call->done(fail(ErrorCode::OutcomeUnknown, kLeaderLost));
     } else if (has_moved) {
       call->may_be_done = true;
+      call->give_up_at.reset();  // Each failover gets the whole of kFailOverLimit.
       attempt(call);
     } else {
       watch(call, turn, address);
@@ -149,14 +153,6 @@ void ForwardingControl::delete_executions(std::string name, state::WriteOptions 
       std::move(done));
 }
 
-void ForwardingControl::set_paused(bool paused, OnDone done) {
-  make<OnDone>([paused](Control& c, OnDone d) { c.set_paused(paused, std::move(d)); },
-               [paused](Client& c, const std::string& to, OnDone d) {
-                 c.set_paused(to, paused, std::move(d));
-               },
-               std::move(done));
-}
-
 void ForwardingControl::cancel_runs(state::CancelWish wish, OnCount done) {
   make<OnCount>([wish](Control& c, OnCount d) { c.cancel_runs(wish, std::move(d)); },
                 [wish](Client& c, const std::string& to, OnCount d) {
@@ -165,12 +161,12 @@ void ForwardingControl::cancel_runs(state::CancelWish wish, OnCount done) {
                 std::move(done), Duration(0));
 }
 
-void ForwardingControl::change_calendar(state::CalendarChange change, OnDone done) {
-  make<OnDone>([change](Control& c, OnDone d) { c.change_calendar(change, std::move(d)); },
-               [change](Client& c, const std::string& to, OnDone d) {
-                 c.change_calendar(to, change, std::move(d));
-               },
-               std::move(done), change.days ? kResendLimit : Duration(0));
+void ForwardingControl::submit(state::Write write, OnWritten done) {
+  write.options.repeatable = identified(write.options.repeatable);
+  make<OnWritten>(
+      [write](Control& c, OnWritten d) { c.submit(write, std::move(d)); },
+      [write](Client& c, const std::string& to, OnWritten d) { c.submit(to, write, std::move(d)); },
+      std::move(done), write.may_resend ? kResendLimit : Duration(0));
 }
 
 void ForwardingControl::restore(state::RestoreStep step, OnDone done) {
@@ -181,12 +177,40 @@ void ForwardingControl::restore(state::RestoreStep step, OnDone done) {
 }
 
 void ForwardingControl::run_job(std::string name, state::RunOptions options, OnRun done) {
+  if (options.wait && !services_.local.is_leader())
+    return run_and_wait(std::move(name), std::move(options), std::move(done));
   options.write.repeatable = identified(options.write.repeatable);
   make<OnRun>([name, options](Control& c, OnRun d) { c.run_job(name, options, std::move(d)); },
               [name, options](Client& c, const std::string& to, OnRun d) {
                 c.run_job(to, name, options, std::move(d));
               },
               std::move(done));
+}
+
+void ForwardingControl::run_and_wait(std::string name, state::RunOptions options, OnRun done) {
+  if (auto may_wait = services_.check_may_wait(); !may_wait) return done(fail(may_wait.error()));
+  options.wait = false;
+  options.write.repeatable = identified(options.write.repeatable);
+  // Until this server has applied the start, the run would look as if it had already finished.
+  const auto started_by_index = std::make_shared<std::uint64_t>(0);
+  const auto on_started = [this, started_by_index, done](const Result<state::StartedRun>& run) {
+    if (!run) return done(run);
+    services_.log.wait(*started_by_index, kRunCatchUpLimit, [this, run, done](bool is_applied) {
+      if (is_applied) return services_.wait_for_run(*run, done);
+      done(fail(ErrorCode::OutcomeUnknown,
+                "the run has started, but this server is lagging and cannot wait for it. Check the "
+                "job's executions on the leader"));
+    });
+  };
+  make<OnRun>([name, options](Control& c, OnRun d) { c.run_job(name, options, std::move(d)); },
+              [name, options, started_by_index](Client& c, const std::string& to, OnRun d) {
+                c.run_job(to, name, options,
+                          [&c, started_by_index, d = std::move(d)](Result<state::StartedRun> run) {
+                            *started_by_index = std::max(*started_by_index, c.answered_index());
+                            d(std::move(run));
+                          });
+              },
+              on_started);
 }
 
 }  // namespace dkron::server

@@ -4,8 +4,11 @@
 // A request that comes while leadership changes waits for the next leader, at most
 // kFailOverLimit; when nothing was done it is given to that one. So is one whose leader does not
 // lead any more and has not answered: it has an id, by which the state knows it again, or does no
-// harm twice. Runs are not canceled twice, since new ones may have begun, nor is a calendar deleted
-// twice, which would not be found. Unavailable says that nothing was done. Main loop's thread.
+// harm twice. Runs are not canceled twice, since new ones may have begun. Unavailable says that
+// nothing was done.
+//
+// A request that waits for the end of a run asks the leader only to start it, and then waits on
+// this server's copy of the log, so it survives any number of failovers. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +35,8 @@ class ForwardingControl final : public state::Control {
   static constexpr Duration kResendLimit = seconds(10);
   // What was done is seen here, too, when it is answered; unless this server is so far behind.
   static constexpr Duration kCatchUpLimit = seconds(1);
+  // How long this server may take to apply the start of a run that a request waits for.
+  static constexpr Duration kRunCatchUpLimit = seconds(30);
   // How often it is looked whether the leader that was asked still leads.
   static constexpr Duration kWatchPause = milliseconds(200);
 
@@ -46,6 +51,9 @@ class ForwardingControl final : public state::Control {
     std::function<bool()> is_leader_near;
     std::function<std::string()> why_no_leader;  // A sentence for people.
     AppliedLog& log;                             // Of this server.
+    // See LeaderControl::check_may_wait() and wait_for_run().
+    std::function<Result<void>()> check_may_wait;
+    std::function<void(const state::StartedRun&, OnRun)> wait_for_run;
   };
   explicit ForwardingControl(Services services) : services_(std::move(services)) {}
 
@@ -57,10 +65,9 @@ class ForwardingControl final : public state::Control {
                   state::OnJob done) override;
   void delete_executions(std::string name, state::WriteOptions options,
                          state::OnDone done) override;
-  void set_paused(bool paused, state::OnDone done) override;
   void run_job(std::string name, state::RunOptions options, OnRun done) override;
   void cancel_runs(state::CancelWish wish, OnCount done) override;
-  void change_calendar(state::CalendarChange change, state::OnDone done) override;
+  void submit(state::Write write, state::OnWritten done) override;
   void restore(state::RestoreStep step, state::OnDone done) override;
   bool is_leader() const override { return services_.local.is_leader(); }
   std::string leader_name() const override { return services_.local.leader_name(); }
@@ -69,12 +76,14 @@ class ForwardingControl final : public state::Control {
   // Gives a request an id that has none, so that it may be sent again.
   state::Repeatable identified(state::Repeatable repeatable) const;
 
+  void run_and_wait(std::string name, state::RunOptions options, OnRun done);
+
   template <class Done>
   struct Call {
     std::function<void(state::Control&, Done)> local;
     std::function<void(rpc::Client&, const std::string& address, Done)> remote;
     Done done;
-    std::optional<Duration> give_up_at;  // Since it went wrong for the first time.
+    std::optional<Duration> give_up_at;  // Of the failover that is in progress.
     std::unique_ptr<Timer> again_timer;
     std::uint64_t turn = 0;    // Answers of an earlier one are dropped.
     Duration sent_at{0};       // For the first time.

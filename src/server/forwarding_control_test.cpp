@@ -2,6 +2,7 @@
 
 #include "cluster/test_support.h"
 #include "rpc/test_support.h"
+#include "state/calendars.h"
 
 namespace dkron::server {
 namespace {
@@ -23,11 +24,16 @@ class ForwardingTest : public testing::Test {
   ManualLoop loop_{clock_};
   rpc::test::FakeControl local_;
   FakeClient client_;
-  AppliedLog log_{loop_, clock_, [] { return 0; }};
+  std::uint64_t applied_index_ = 0;
+  AppliedLog log_{loop_, clock_, [this] { return applied_index_; }};
+  Result<void> may_wait_;
+  std::vector<state::Control::OnRun> waiting_;
   std::string leader_ = "a";
   std::optional<ErrorCode> answer_;
-  ForwardingControl control_{{loop_, clock_, local_, client_, [this] { return leader_; },
-                              [] { return true; }, [] { return "no leader"; }, log_}};
+  ForwardingControl control_{
+      {loop_, clock_, local_, client_, [this] { return leader_; }, [] { return true; },
+       [] { return "no leader"; }, log_, [this] { return may_wait_; },
+       [this](const state::StartedRun&, auto done) { waiting_.push_back(std::move(done)); }}};
 };
 
 TEST_F(ForwardingTest, asks_the_next_leader_when_the_first_one_hangs) {
@@ -61,12 +67,50 @@ TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_l
   EXPECT_EQ(answer_, ErrorCode::Ok);
 }
 
-// The second time would say that there is no such calendar.
-TEST_F(ForwardingTest, does_not_delete_a_calendar_twice) {
-  control_.change_calendar({}, note());
+TEST_F(ForwardingTest, gives_each_failover_the_whole_time_limit) {
+  control_.delete_job("job", {}, note());
+  client_.deletions.back().second(fail(ErrorCode::Unavailable, "not established yet"));
+  loop_.pass(ForwardingControl::kFailOverLimit + seconds(1));
   leader_ = "b";
   loop_.pass(ForwardingControl::kWatchPause);
-  EXPECT_EQ(client_.calendar_changes.size(), 1U);
+  client_.deletions.back().second(fail(ErrorCode::Unavailable, "not established yet"));
+  loop_.pass(ForwardingControl::kAgainPause);
+  ASSERT_FALSE(answer_);
+  client_.deletions.back().second({});
+  loop_.pass(AppliedLog::kLookEvery);
+  EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+TEST_F(ForwardingTest, waits_for_a_run_on_its_own_log_whenever_the_leader_changes) {
+  control_.run_job("job", {.wait = true}, note());
+  EXPECT_FALSE(client_.manual_runs.at(0).first.wait);
+  client_.leader_index = 7;
+  client_.manual_runs[0].second(state::StartedRun());
+  loop_.pass(ForwardingControl::kCatchUpLimit + seconds(1));
+  EXPECT_TRUE(waiting_.empty()) << "the run would look finished before its start is applied";
+  applied_index_ = 7;
+  loop_.pass(ForwardingControl::kResendLimit);
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kFailOverLimit);
+  EXPECT_FALSE(answer_);
+  EXPECT_EQ(client_.manual_runs.size(), 1U);
+  waiting_.at(0)(state::StartedRun());
+  EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+TEST_F(ForwardingTest, starts_no_run_that_it_could_not_wait_for) {
+  may_wait_ = fail(ErrorCode::Overloaded, "too many");
+  control_.run_job("job", {.wait = true}, note());
+  EXPECT_TRUE(client_.manual_runs.empty());
+  EXPECT_EQ(answer_, ErrorCode::Overloaded);
+}
+
+// The second time would say that there is no such calendar.
+TEST_F(ForwardingTest, does_not_delete_a_calendar_twice) {
+  control_.submit(state::to_write({}), note());
+  leader_ = "b";
+  loop_.pass(ForwardingControl::kWatchPause);
+  EXPECT_EQ(client_.writes.size(), 1U);
   EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown);
 }
 

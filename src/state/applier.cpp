@@ -37,48 +37,10 @@ Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
   return outcome;
 }
 
-template <class Message>
-Result<raft::Outcome> Applier::decode(std::string_view payload,
-                                      Result<Outcome> (Applier::*handler)(const Message&)) {
-  Message message;
-  if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-    return fail(ErrorCode::Corrupt, "a command of the log cannot be decoded");
-  }
-  return (this->*handler)(message);
-}
-
 Result<raft::Outcome> Applier::dispatch(const raft::CommandView& command) {
-  if (command.version == kCommandVersion) {
-    switch (static_cast<Kind>(command.kind)) {
-      case Kind::InitCluster: return decode(command.payload, &Applier::init_cluster);
-      case Kind::SetJob: return decode(command.payload, &Applier::set_job);
-      case Kind::DeleteJob: return decode(command.payload, &Applier::delete_job);
-      case Kind::ToggleJob: return decode(command.payload, &Applier::toggle_job);
-      case Kind::DeleteExecutions: return decode(command.payload, &Applier::delete_executions);
-      case Kind::SetPause: return decode(command.payload, &Applier::set_pause);
-      case Kind::RecordRecovery: return decode(command.payload, &Applier::record_recovery);
-      case Kind::SetNext: return decode(command.payload, &Applier::set_next);
-      case Kind::Launch: return decode(command.payload, &Applier::launch);
-      case Kind::Miss: return decode(command.payload, &Applier::miss);
-      case Kind::ManualRun: return decode(command.payload, &Applier::manual_run);
-      case Kind::DependentRun: return decode(command.payload, &Applier::dependent_run);
-      case Kind::Retry: return decode(command.payload, &Applier::retry);
-      case Kind::Started: return decode(command.payload, &Applier::started);
-      case Kind::Done: return decode(command.payload, &Applier::done);
-      case Kind::TrimLedger: return decode(command.payload, &Applier::trim_ledger_by_age);
-      case Kind::BeginRestore: return decode(command.payload, &Applier::begin_restore);
-      case Kind::RestoreRows: return decode(command.payload, &Applier::restore_rows);
-      case Kind::SettleRestore: return decode(command.payload, &Applier::settle_restore);
-      case Kind::FinishRestore: return decode(command.payload, &Applier::finish_restore);
-      case Kind::GiveUpRestore: return decode(command.payload, &Applier::give_up_restore);
-      case Kind::EraseRows: return decode(command.payload, &Applier::erase_rows);
-      case Kind::CancelRuns: return decode(command.payload, &Applier::cancel_runs);
-      case Kind::TooLong: return decode(command.payload, &Applier::too_long);
-      case Kind::SetCalendar: return decode(command.payload, &Applier::set_calendar);
-      case Kind::DeleteCalendar: return decode(command.payload, &Applier::delete_calendar);
-      case Kind::Transaction: return decode(command.payload, &Applier::transaction);
-    }
-  }
+  const CommandInfo* info = find_command(static_cast<Kind>(command.kind));
+  if (info != nullptr && command.version == kCommandVersion)
+    return info->apply(*this, command.payload);
   return fail(ErrorCode::Internal,
               "the log holds a command of kind " + std::to_string(command.kind) + ", version " +
                   std::to_string(command.version) +

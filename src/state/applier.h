@@ -15,7 +15,7 @@
 
 #include "raft/node.h"
 #include "state/changes.h"
-#include "state/commands.h"
+#include "state/command_table.h"
 #include "store/store.h"
 
 namespace dkron::state {
@@ -28,6 +28,7 @@ class Applier {
   Result<raft::Outcome> apply(const raft::CommandView& command);
 
  private:
+  friend struct CommandTable;
   using Outcome = raft::Outcome;
   struct FoundJob {
     store::JobDefinition definition;
@@ -35,9 +36,6 @@ class Applier {
   };
 
   Result<Outcome> dispatch(const raft::CommandView& command);
-  template <class Message>
-  Result<Outcome> decode(std::string_view payload,
-                         Result<Outcome> (Applier::*handler)(const Message&));
 
   // apply_jobs.cpp
   Result<Outcome> init_cluster(const store::InitClusterCommand& command);
@@ -61,6 +59,10 @@ class Applier {
                       const store::Root& root);
 
   // apply_calendars.cpp
+  static Result<void> prepare_set_calendar(const PrepareContext& context,
+                                           store::SetCalendarCommand* command);
+  static Result<void> prepare_delete_calendar(const PrepareContext& context,
+                                              store::DeleteCalendarCommand* command);
   Result<Outcome> set_calendar(const store::SetCalendarCommand& command);
   Result<Outcome> delete_calendar(const store::DeleteCalendarCommand& command);
   Result<Outcome> move_to_calendars(const store::JobDefinition* before,

@@ -98,4 +98,20 @@ Result<raft::Outcome> Applier::move_to_calendars(const store::JobDefinition* bef
   return Outcome{};
 }
 
+Result<void> Applier::prepare_set_calendar(const PrepareContext& context,
+                                           store::SetCalendarCommand* command) {
+  if (auto valid = model::validate_name(command->name()); !valid) return valid;
+  auto planned =
+      plan_change(context.reader, {command->name(), get_days(command->calendar()), context.by},
+                  context.server_zone, context.now);
+  if (!planned) return fail(planned.error());
+  *command = std::move(*planned);
+  return {};
+}
+
+Result<void> Applier::prepare_delete_calendar(const PrepareContext&,
+                                              store::DeleteCalendarCommand* command) {
+  return model::validate_name(command->name());
+}
+
 }  // namespace dkron::state

@@ -21,6 +21,14 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+void set_days(const cron::Days& days, store::Calendar* calendar) {
+  for (const cron::DayRange& range : days.ranges()) {
+    auto* added = calendar->add_days();
+    added->set_first(range.first);
+    added->set_last(range.last);
+  }
+}
+
 }  // namespace
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
@@ -90,17 +98,26 @@ Result<void> read_days(const store::Reader& reader, model::Job* job, const Calen
   return {};
 }
 
+Write to_write(const CalendarChange& change) {
+  if (change.days) {
+    store::SetCalendarCommand command;
+    command.set_name(change.name);
+    set_days(*change.days, command.mutable_calendar());
+    return make_write(Kind::SetCalendar, command, change.by);
+  }
+  store::DeleteCalendarCommand command;
+  command.set_name(change.name);
+  Write write = make_write(Kind::DeleteCalendar, command, change.by);
+  write.may_resend = false;  // A second deletion would report that the calendar does not exist.
+  return write;
+}
+
 Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
                                               const CalendarChange& change,
                                               const TimeZone& server_zone, Instant now) {
   store::SetCalendarCommand command;
   command.set_name(change.name);
-  const cron::Days wanted = change.days.value_or(cron::Days());
-  for (const cron::DayRange& range : wanted.ranges()) {
-    auto* days = command.mutable_calendar()->add_days();
-    days->set_first(range.first);
-    days->set_last(range.last);
-  }
+  set_days(change.days.value_or(cron::Days()), command.mutable_calendar());
   set_time(command.mutable_calendar()->mutable_changed_at(), now);
   command.mutable_calendar()->set_changed_by(change.by);
   const auto stored = find_calendar(reader, change.name);

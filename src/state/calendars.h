@@ -10,6 +10,7 @@
 
 #include "cron/days.h"
 #include "model/job.h"
+#include "state/write.h"
 #include "store.pb.h"
 #include "store/store.h"
 
@@ -39,6 +40,9 @@ bool uses_calendar(const model::Job& job, const std::string& name);
 // they are). One that does not exist has no days.
 Result<void> read_days(const store::Reader& reader, model::Job* job,
                        const CalendarChange* change = nullptr);
+
+// The write that asks for the change.
+Write to_write(const CalendarChange& change);
 
 // For the leader: the change with the activations of all jobs that it moves.
 Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,

@@ -2,7 +2,7 @@
 
 #include "base/go_text.h"
 #include "model/rows.h"
-#include "state/commands.h"
+#include "state/command_table.h"
 #include "store/keys.h"
 
 namespace dkron::state {
@@ -53,15 +53,14 @@ bool CommandTeller::is_by_people(const raft::CommandView& command) {
     case Kind::DeleteJob:
     case Kind::ToggleJob:
     case Kind::DeleteExecutions:
-    case Kind::SetPause:
     case Kind::ManualRun:
     case Kind::CancelRuns:
-    case Kind::SetCalendar:
-    case Kind::DeleteCalendar:
     case Kind::FinishRestore:
     case Kind::Transaction: return true;
-    default: return false;
+    default: break;
   }
+  const CommandInfo* info = find_command(static_cast<Kind>(command.kind));
+  return info != nullptr && info->is_client_write();
 }
 
 std::string CommandTeller::tell(const raft::CommandView& command) {
@@ -133,7 +132,10 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
       return "calendar " + go::quote(parse_command<store::DeleteCalendarCommand>(command).name()) +
              " deleted";
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
+    default: break;
   }
+  if (const CommandInfo* info = find_command(static_cast<Kind>(command.kind)))
+    return "a " + std::string(info->name) + " command";
   return "a command of kind " + std::to_string(command.kind);
 }
 

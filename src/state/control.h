@@ -1,6 +1,7 @@
 // Control: what one may ask of the cluster; the door that the HTTP API and gRPC share.
 //
-// Implemented by agent/, which proposes locally or forwards to the leader. All calls are made on
+// The leader proposes (leader/control.h); other servers forward (server/forwarding_control.h).
+// All calls are made on
 // the main loop's thread and answer there, exactly once, when the change is committed and applied.
 // Errors: Unavailable "no leader" and the like, OutcomeUnknown after 10 s of asking again, and the
 // business errors of the commands (NotFound, Conflict, InvalidArgument).
@@ -10,46 +11,17 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "model/execution.h"
 #include "model/job.h"
-#include "state/calendars.h"
 #include "state/restore_step.h"
+#include "state/write.h"
 
 namespace dkron::state {
 
 using OnDone = std::function<void(Result<void>)>;
 using OnJob = std::function<void(Result<model::Job>)>;
-
-// What must hold of the job for a write to happen, else it is refused with a Conflict of this text.
-// The state machine decides it, in the order of the log.
-inline constexpr std::string_view kFailedCondition =
-    "the job is not what the request makes a condition: read it again";
-inline bool is_failed_condition(const Error& error) {
-  return error.code == ErrorCode::Conflict && error.message == kFailedCondition;
-}
-struct Condition {
-  enum class Kind { None, Exists, Absent, Revision };
-  Kind kind = Kind::None;
-  std::vector<std::uint64_t> revisions;  // Of kind Revision: one of them is the job's.
-};
-
-// Of a request that may come twice: the second one does nothing and has the first one's outcome.
-struct Repeatable {
-  std::uint64_t request_id = 0;   // 0: every request counts.
-  std::uint64_t fingerprint = 0;  // Of what is asked; something else under the same id: Conflict.
-};
-
-struct WriteOptions {
-  Condition only_if;
-  Repeatable repeatable;
-  std::string by{};  // Who asks, for the history of a job; see caller_text().
-};
-
-// Who asks, as it is recorded: short, and a text whatever a client has sent.
-std::string caller_text(std::string_view by);
 
 struct SetJobOptions {
   bool is_restore = false;  // Take over counters and times, never lowering them.
@@ -94,7 +66,6 @@ class Control {
   virtual void delete_job(std::string name, WriteOptions options, OnDone done) = 0;
   virtual void toggle_job(std::string name, ToggleWish wish, WriteOptions options, OnJob done) = 0;
   virtual void delete_executions(std::string name, WriteOptions options, OnDone done) = 0;
-  virtual void set_paused(bool paused, OnDone done) = 0;
   using OnRun = std::function<void(Result<StartedRun>)>;
   virtual void run_job(std::string name, RunOptions options, OnRun done) = 0;
 
@@ -103,8 +74,8 @@ class Control {
   using OnCount = std::function<void(Result<std::uint32_t>)>;
   virtual void cancel_runs(CancelWish wish, OnCount done) = 0;
 
-  // The activations of its jobs move with it.
-  virtual void change_calendar(CalendarChange change, OnDone done) = 0;
+  // Every other replicated write; see write.h. New writes use this rather than a new method.
+  virtual void submit(Write write, OnWritten done) = 0;
 
   virtual void restore(RestoreStep step, OnDone done) = 0;
 

@@ -17,6 +17,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
+#include <utility>
 
 #include "store.pb.h"
 
@@ -27,6 +29,16 @@ using ClusterVersion = std::uint64_t;
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
 inline constexpr ClusterVersion kMaxClusterVersion = 2;
+
+// The version that a request needs, and the feature of it that needs that version.
+struct Requirement {
+  ClusterVersion version = kFirstClusterVersion;
+  std::string feature{};  // Completes "... requires cluster version N".
+
+  void raise_to(Requirement other) {
+    if (other.version > version) *this = std::move(other);
+  }
+};
 
 inline ClusterVersion cluster_version_of(const store::ClusterState& cluster) {
   return std::max(cluster.cluster_version(), kFirstClusterVersion);

@@ -16,7 +16,9 @@ void Client::act(state::Control& control) {
   } else if (kind < 68) {
     control.delete_executions(any_name(), {}, [](const Result<void>&) {});
   } else if (kind < 72) {
-    control.set_paused(random_.below(4) == 0, [](const Result<void>&) {});
+    store::SetPauseCommand pause;
+    pause.set_paused(random_.below(4) == 0);
+    control.submit(state::make_write(state::Kind::SetPause, pause), [](const auto&) {});
   } else if (kind < 76) {
     control.cancel_runs({any_name(), 0, "", "a client"}, [](const Result<std::uint32_t>&) {});
   } else {

@@ -73,12 +73,11 @@ class WaitingCalls final : public rpc::NodeService,
   void delete_executions(std::string, state::WriteOptions, state::OnDone done) override {
     done(refusal());
   }
-  void set_paused(bool, state::OnDone done) override { done(refusal()); }
   void run_job(std::string, state::RunOptions, OnRun done) override {
     done(fail(refusal().error()));
   }
   void cancel_runs(state::CancelWish, OnCount done) override { done(fail(refusal().error())); }
-  void change_calendar(state::CalendarChange, state::OnDone done) override { done(refusal()); }
+  void submit(state::Write, state::OnWritten done) override { done(fail(refusal().error())); }
   void restore(state::RestoreStep, state::OnDone done) override { done(refusal()); }
   bool is_leader() const override { return false; }
   std::string leader_name() const override { return {}; }
