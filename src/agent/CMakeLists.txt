@@ -1,9 +1,9 @@
 dkron_library(agent
   SOURCES addresses.cpp agent.cpp agent_daemon.cpp api_listener.cpp core.cpp daemon.cpp
-          executors.cpp ignored_plugins.cpp server_daemon.cpp server_start.cpp server_stop.cpp
-          survivor_daemon.cpp metrics/gossip_instruments.cpp metrics/http_watch.cpp
-          metrics/instruments.cpp metrics/job_instruments.cpp metrics/metrics_push.cpp
-          metrics/raft_instruments.cpp
+          executors.cpp ignored_plugins.cpp leader_parts.cpp server_daemon.cpp server_options.cpp
+          server_shutdown.cpp survivor_daemon.cpp metrics/gossip_instruments.cpp
+          metrics/http_watch.cpp metrics/instruments.cpp metrics/job_instruments.cpp
+          metrics/metrics_push.cpp metrics/raft_instruments.cpp metrics/server_metrics.cpp
   DEPS dkron_server)
 target_compile_definitions(dkron_agent PRIVATE DKRON_VERSION="${PROJECT_VERSION}")
 dkron_test(agent

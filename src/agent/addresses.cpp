@@ -113,7 +113,9 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
   return tags;
 }
 
-// Each tag that comes later, or may become longer, counts at its longest.
+// Each tag that comes later, or may become longer, counts at its longest. A node is never
+// tagged both draining and stalled, which leaves space for cluster::kMaxVersionTag without lowering
+// the limit of earlier releases.
 Result<> check_tags_fit(const config::Config& config, const Addresses& addresses) {
   const std::string number = std::to_string(std::numeric_limits<std::uint64_t>::max());
   Addresses longest = addresses;

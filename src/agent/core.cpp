@@ -1,15 +1,14 @@
 #include "agent/core.h"
 
+#include <algorithm>
+
 #include "agent/executors.h"
 #include "base/log.h"
-#include "recover/outdated_mark.h"
 
 namespace dkron::agent {
 namespace {
 
 constexpr std::size_t kWorkers = 4;
-// Telling the others that this node goes; behind it they find out.
-constexpr Duration kLeaveLimit = seconds(3);
 constexpr Duration kDrainPoll = milliseconds(50);
 constexpr Duration kDrainLog = seconds(1);
 constexpr Duration kSettleLimit = seconds(5);
@@ -171,13 +170,9 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
 Result<void> Core::join() {
   auto membership = membership_options(config(), addresses_, tags());
   if (!membership) return fail(membership.error());
-  outdated_check_.emplace(recover::OutdatedCheck::Services{
-      loop_, *client_, system_clock(), [this] { return network_.may_lead && network_.may_lead(); },
-      [this] { return network_.standing ? network_.standing() : rpc::Standing(); },
-      [this](const Error& error) { give_way(error); }});
-  cluster::Membership::Handlers events{
-      [this](const gossip::MemberEvent& e) { on_member_event(e); }, options_.on_fatal,
-      [this](const recover::OutdatedCheck::Hint& hint) { outdated_check_->on_hint(hint); }};
+  cluster::Membership::Handlers events{[this](const gossip::MemberEvent& e) { on_member_event(e); },
+                                       options_.on_fatal, network_.on_later_recovery,
+                                       network_.cluster_version};
   membership->gossip.observer = &gossip_instruments_;
   auto started = cluster::Membership::start(loop_, *workers_, system_clock(),
                                             std::move(*membership), std::move(events));
@@ -194,24 +189,11 @@ Result<void> Core::join() {
   return start_push();
 }
 
-void Core::hear_of(const rpc::Standing& other) {
-  const rpc::Standing own = network_.standing();
-  const bool is_later = own.cluster_id != 0 && other.cluster_id == own.cluster_id &&
-                        other.recovery_epoch > own.recovery_epoch;
-  if (!is_later || !outdated_check_) return;
-  outdated_check_->on_hint(
-      {other.node_name, other.address, own.cluster_id, own.recovery_epoch,
-       cluster::why_outdated(other.node_name, own.recovery_epoch, other.recovery_epoch)});
-}
-
-// Agents that obey this server go on to do so until they know that it is gone.
-void Core::give_way(const Error& reason) {
-  if (leave_timer_ != nullptr) return;
-  recover::mark_outdated(config().data_dir, reason.message);
-  const auto end = [this, reason] { options_.on_fatal(reason); };
-  leave_timer_ = loop_.make_timer();
-  leave_timer_->start(kLeaveLimit, end);
-  membership_->leave(Daemon::Stop::Pause, end);
+// A limit below the committed version would only get this server refused.
+state::ClusterVersion Core::max_cluster_version() const {
+  const state::ClusterVersion limit = config().max_cluster_version;
+  if (limit == 0) return state::kMaxClusterVersion;
+  return std::min(std::max(limit, network_.cluster_version()), state::kMaxClusterVersion);
 }
 
 void Core::refresh_metrics() {
@@ -255,7 +237,9 @@ std::map<std::string, std::string> Core::tags() const {
   auto tags = network_.tags();
   tags[std::string(cluster::kLedgerTag)] = std::to_string(own_runs_->runs().journal_id());
   if (is_draining_) tags[std::string(cluster::kDrainingTag)] = "true";
-  if (is_stalled_) tags[std::string(cluster::kStalledTag)] = "true";
+  tags[std::string(cluster::kMaxVersionTag)] = std::to_string(max_cluster_version());
+  // A draining node gets no runs anyway; see check_tags_fit().
+  if (is_stalled_ && !is_draining_) tags[std::string(cluster::kStalledTag)] = "true";
   return tags;
 }
 

@@ -59,16 +59,16 @@ class Core {
     std::function<std::map<std::string, std::string>()> tags;
     std::function<void(const std::string& member)> on_peer_change;
     std::function<void()> refresh_metrics{};  // Those of this kind of node; may be null.
-    // See OutdatedCheck; null on agents.
-    std::function<bool()> may_lead{};
-    std::function<rpc::Standing()> standing{};
+    // Servers only; see cluster::Membership::Handlers.
+    std::function<void(const recover::OutdatedCheck::Hint&)> on_later_recovery = [](const auto&) {};
+    std::function<state::ClusterVersion()> cluster_version = [] {
+      return state::kFirstClusterVersion;
+    };
   };
   Result<void> open_calls(NetworkHooks hooks);
   Result<void> join();
-  // Another server has told of itself. It may come from a recovery that this one has missed.
-  void hear_of(const rpc::Standing& other);
-  // Ends this node for good: its data is of another time than the cluster's.
-  void give_way(const Error& reason);
+  // The highest cluster version that this node advertises.
+  state::ClusterVersion max_cluster_version() const;
 
   // The tags are told anew, as NetworkHooks::tags gives them.
   void refresh_tags();
@@ -136,7 +136,6 @@ class Core {
   cluster::PeerTable peers_;
   net::TlsPtr tls_;
   std::unique_ptr<rpc::Client> client_;
-  std::optional<recover::OutdatedCheck> outdated_check_;
   std::unique_ptr<node::OwnRuns> own_runs_;
   std::optional<node::RunCheck> run_check_;
   NetworkHooks network_;
@@ -148,7 +147,6 @@ class Core {
   bool is_draining_ = false;  // Shown in the tags.
   bool is_stalled_ = false;   // The run journal cannot be written; shown in the same way.
   std::unique_ptr<net::Timer> drain_timer_;
-  std::unique_ptr<net::Timer> leave_timer_;  // Null: this node stays.
   Duration told_until_{0};  // Until then the others learn from the tags that it drains.
   Duration settle_until_{0};
   Duration drain_until_{0};

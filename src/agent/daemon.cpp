@@ -33,7 +33,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   if (const auto order = recover::find_common_order(config.data_dir, config.node_name)) {
     return open<SurvivorDaemon>(loop, std::move(options), std::move(*addresses), *order);
   }
-  return open<ServerDaemon>(loop, std::move(options), std::move(*addresses));
+  return start_server(loop, std::move(options), std::move(*addresses));
 }
 
 }  // namespace dkron::agent

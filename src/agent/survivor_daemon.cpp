@@ -64,50 +64,16 @@ Result<void> SurvivorDaemon::prepare() {
 }
 
 Result<void> SurvivorDaemon::open_api() {
-  api_ = std::make_unique<api::Api>(api_services());
+  backend_.emplace(*survivors_, *calls_, report_, core_.own_runs());
+  const config::Config& config = core_.config();
+  api_ = std::make_unique<api::Api>(
+      api::Services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_, *store_,
+                    core_.executors(), *backend_, *backend_, *backend_, *backend_, nullptr, nullptr,
+                    config.node_name, std::string(version()), config.ui, config.data_dir});
   auto http = listen_for_api(core_, *api_);
   if (!http) return fail(http.error());
   http_ = std::move(*http);
   return {};
-}
-
-api::Services SurvivorDaemon::api_services() {
-  api::Services services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_,
-                         *store_};
-  services.node_name = core_.config().node_name;
-  services.version = version();
-  services.ui_enabled = core_.config().ui;
-  services.data_directory = core_.config().data_dir;
-  services.members = [] { return std::vector<api::Member>(); };
-  services.gossip_status = [] { return api::GossipStatus(); };
-  services.manage_keys = [](auto, const std::string&, auto done) {
-    done(fail(ErrorCode::Unavailable, "this server is no member while a recovery is not decided"));
-  };
-  services.health = [this] {
-    api::Health health;
-    health.raft_state = "recovering";
-    health.why_not_ready = "no leader: " + survivors_->waits_for();
-    return health;
-  };
-  services.busy = [this](const auto& done) {
-    done({core_.own_runs().runs().running(), "a recovery is not decided yet"});
-  };
-  services.leave = [this](const auto& done) { calls_->leave(false, done); };
-  services.catch_up = [this](const auto& done) { calls_->leave(false, done); };
-  services.describe_state = [this] { return describe_state(); };
-  services.scratch_directory = core_.config().data_dir;
-  services.variables = [] { return [] { return std::string("{}"); }; };
-  return services;
-}
-
-archive::Meta SurvivorDaemon::describe_state() const {
-  archive::Meta meta;
-  meta.version = version();
-  meta.cluster_id = report_.old_identity.cluster_id;
-  meta.term = report_.last_term;
-  meta.servers = report_.old_configuration;
-  meta.time = system_clock().wall();
-  return meta;
 }
 
 // ---- Finding out

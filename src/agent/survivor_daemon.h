@@ -13,6 +13,7 @@
 #include <string>
 
 #include "agent/core.h"
+#include "agent/survivor_backend.h"
 #include "api/api.h"
 #include "net/http_server.h"
 #include "recover/online/survivors.h"
@@ -39,8 +40,6 @@ class SurvivorDaemon final : public Daemon {
  private:
   Result<void> prepare();
   Result<void> open_api();
-  api::Services api_services();
-  archive::Meta describe_state() const;
   void ask();
   void tell();
   void act(recover::Survivors::Decision decision);
@@ -54,6 +53,7 @@ class SurvivorDaemon final : public Daemon {
   state::JobIndex index_;
   std::optional<recover::Survivors> survivors_;
   std::optional<recover::WaitingCalls> calls_;
+  std::optional<SurvivorBackend> backend_;
   std::unique_ptr<api::Api> api_;
   std::unique_ptr<net::HttpServer> http_;
   std::unique_ptr<Timer> ask_timer_;

@@ -8,7 +8,9 @@ namespace dkron::api {
 
 Api::Api(Services services)
     : services_(std::move(services)),
-      router_(services_.node_name, services_.catch_up, services_.on_answered),
+      router_(
+          services_.node_name, [this](auto done) { services_.status.catch_up(std::move(done)); },
+          services_.on_answered),
       events_(output_sources(services_)) {
   add_job_list_route();
   add_restore_route();
@@ -19,9 +21,11 @@ Api::Api(Services services)
   add_live_run_routes();
   add_bulk_cancel_route();
   add_calendar_routes();
+  add_executor_routes();
   add_preview_routes();
   add_graph_routes();
   add_cluster_routes();
+  add_cluster_version_route();
   add_peer_routes();
   add_health_routes();
   add_keyring_routes();
@@ -53,10 +57,9 @@ std::optional<model::Job> Api::read_job(const ExchangePtr& exchange, const std::
 
 void Api::answer_missing(const ExchangePtr& exchange, const std::string& what,
                          const RouteHandler& again) {
-  if (!again || !services_.catch_up || exchange->is_caught_up())
-    return exchange->error(404, what + " not found");
+  if (!again || exchange->is_caught_up()) return exchange->error(404, what + " not found");
   services_.loop.post([this, exchange, again] {
-    services_.catch_up([exchange, again](const Result<void>& caught_up) {
+    services_.status.catch_up([exchange, again](const Result<void>& caught_up) {
       if (!caught_up) return exchange->error(caught_up.error());
       exchange->set_caught_up();
       again(exchange);
@@ -67,8 +70,8 @@ void Api::answer_missing(const ExchangePtr& exchange, const std::string& what,
 // What the leader has written may not have come here yet.
 void Api::answer_written_job(const ExchangePtr& exchange) {
   const auto answer = [this, exchange] { answer_job(exchange, 200, exchange->parameter(0)); };
-  if (services_.control.is_leader() || !services_.catch_up) return answer();
-  services_.catch_up([exchange, answer](const Result<void>& caught_up) {
+  if (services_.control.is_leader()) return answer();
+  services_.status.catch_up([exchange, answer](const Result<void>& caught_up) {
     if (caught_up) {
       answer();
     } else {

@@ -39,25 +39,27 @@ class Api {
   EventFeed& events() { return events_; }
 
  private:
-  void add_job_routes();         // jobs.cpp
-  void add_job_list_route();     // job_list.cpp
-  void add_restore_route();      // restore.cpp
-  void add_execution_routes();   // executions.cpp
-  void add_ledger_routes();      // ledger.cpp
-  void add_history_routes();     // history.cpp
-  void add_live_run_routes();    // live_runs.cpp
-  void add_bulk_cancel_route();  // bulk_cancel.cpp
-  void add_calendar_routes();    // calendars.cpp
-  void add_preview_routes();     // preview.cpp
-  void add_graph_routes();       // graph.cpp
-  void add_cluster_routes();     // cluster.cpp
-  void add_peer_routes();        // peers.cpp
-  void add_health_routes();      // health.cpp
-  void add_keyring_routes();     // keyring.cpp
-  void add_recovery_routes();    // recovery.cpp
-  void add_snapshot_routes();    // snapshot.cpp
-  void add_openapi_route();      // openapi.cpp
-  void add_ui_routes();          // ui.cpp
+  void add_job_routes();             // jobs.cpp
+  void add_job_list_route();         // job_list.cpp
+  void add_restore_route();          // restore.cpp
+  void add_execution_routes();       // executions.cpp
+  void add_ledger_routes();          // ledger.cpp
+  void add_history_routes();         // history.cpp
+  void add_live_run_routes();        // live_runs.cpp
+  void add_bulk_cancel_route();      // bulk_cancel.cpp
+  void add_calendar_routes();        // calendars.cpp
+  void add_executor_routes();        // executors.cpp
+  void add_preview_routes();         // preview.cpp
+  void add_graph_routes();           // graph.cpp
+  void add_cluster_routes();         // cluster.cpp
+  void add_cluster_version_route();  // cluster_version.cpp
+  void add_peer_routes();            // peers.cpp
+  void add_health_routes();          // health.cpp
+  void add_keyring_routes();         // keyring.cpp
+  void add_recovery_routes();        // recovery.cpp
+  void add_snapshot_routes();        // snapshot.cpp
+  void add_openapi_route();          // openapi.cpp
+  void add_ui_routes();              // ui.cpp
 
   // Runs `work` on a worker thread; 503 when too much waits there.
   void on_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work);

@@ -78,29 +78,67 @@ class FakeControl final : public state::Control {
   state::testing_support::Bench* bench_;
 };
 
-class ApiTest : public testing::Test {
+// A server without a cluster around it.
+class FakeBackend : public ClusterBackend,
+                    public JobBackend,
+                    public RunBackend,
+                    public StatusBackend,
+                    public MetricsBackend {
+ public:
+  std::vector<Member> members() override { return {}; }
+  GossipStatus gossip_status() override { return {}; }
+  void manage_keys(gossip::KeyAction, const std::string&, OnKeyReport done) override { done({}); }
+  void peers(OnPeers done) override { done({}); }
+  model::ClusterVersions versions() const override { return {}; }
+  void leave(state::OnDone done) override { done({}); }
+  Result<void> validate(const model::Job&) const override { return {}; }
+  std::vector<std::string> warnings(const model::Job&) const override { return {}; }
+  bool is_paused() const override { return false; }
+  void busy(std::function<void(Busy)> done) override { done({}); }
+  void read_output(const std::string&, const model::RunKey&, std::uint64_t offset, std::uint64_t,
+                   OnOutput done) override {
+    done(read_output_(offset));
+  }
+  void cancel_jobless(const std::string&, const std::string&,
+                      std::function<void(std::uint32_t)> done) override {
+    done(0);
+  }
+  Health health() const override { return {}; }
+  void catch_up(state::OnDone done) override {
+    if (on_catch_up_) on_catch_up_();
+    done({});
+  }
+  archive::Meta describe_state() const override { return {}; }
+  std::function<std::string()> variables() const override {
+    return [] { return "{}"; };
+  }
+  void refresh() override {}
+  std::string text() const override { return {}; }
+
+ protected:
+  std::function<void()> on_catch_up_;  // What this server hears of then.
+  std::function<model::OutputPart(std::uint64_t offset)> read_output_;  // Of any run.
+};
+
+class ApiTest : public testing::Test, public FakeBackend {
  protected:
   ApiTest()
       : control_(&bench_),
         workers_(1),
-        api_(Services{
-            .loop = loop_,
-            .workers = workers_,
-            .clock = system_clock(),
-            .control = control_,
-            .index = index_,
-            .store = bench_.store,
-            .node_name = "node1",
-            .version = "1",
-            .read_output = [this](const std::string&, const model::RunKey&, std::uint64_t offset,
-                                  std::uint64_t,
-                                  const Services::OnOutput& done) { done(read_output_(offset)); },
-            .catch_up =
-                [this](const auto& done) {
-                  if (on_catch_up_) on_catch_up_();
-                  done({});
-                },
-            .metrics = [] { return std::string(); }}) {
+        api_(Services{.loop = loop_,
+                      .workers = workers_,
+                      .clock = system_clock(),
+                      .control = control_,
+                      .index = index_,
+                      .store = bench_.store,
+                      .executors = executors_,
+                      .cluster = *this,
+                      .jobs = *this,
+                      .runs = *this,
+                      .status = *this,
+                      .metrics = this,
+                      .node_name = "node1",
+                      .version = "1"}) {
     control_.on_applied = [this] { follow(); };
   }
 
@@ -126,8 +164,7 @@ class ApiTest : public testing::Test {
     ASSERT_EQ(response.status, 201) << response.body;
   }
 
-  std::function<void()> on_catch_up_;  // What this server hears of then.
-  std::function<model::OutputPart(std::uint64_t offset)> read_output_;  // Of any run.
+  executor::Registry executors_;
   net::Loop loop_;
   state::testing_support::Bench bench_;
   state::JobIndex index_;

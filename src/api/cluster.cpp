@@ -113,9 +113,9 @@ void Api::add_cluster_routes() {
     std::string body = "{\"agent\":{\"name\":";
     model::append_json_string(&body, services_.node_name);
     body += ",\"version\":\"" + services_.version + "\"},\"serf\":";
-    append_map(&body, status_map(services_.gossip_status()));
+    append_map(&body, status_map(services_.cluster.gossip_status()));
     body += ",\"tags\":";
-    for (const Member& member : services_.members()) {
+    for (const Member& member : services_.cluster.members()) {
       if (member.name == services_.node_name) append_map(&body, member.tags);
     }
     exchange->json(200, body + "}");
@@ -124,7 +124,7 @@ void Api::add_cluster_routes() {
   router_.add(net::Method::Get, "/v1/", status);
 
   router_.add(net::Method::Get, "/v1/members", [this](const ExchangePtr& exchange) {
-    auto members = services_.members();
+    auto members = services_.cluster.members();
     // By name; those that are no members, because they were refused, behind the others.
     std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
       return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
@@ -140,7 +140,7 @@ void Api::add_cluster_routes() {
 
   router_.add(net::Method::Get, "/v1/leader", [this](const ExchangePtr& exchange) {
     const std::string leader = services_.control.leader_name();
-    for (const Member& member : services_.members()) {
+    for (const Member& member : services_.cluster.members()) {
       if (leader.empty() || member.name != leader) continue;
       std::string body;
       append_member(&body, member);
@@ -159,7 +159,7 @@ void Api::add_cluster_routes() {
   });
 
   router_.add(net::Method::Post, "/v1/leave", [this](const ExchangePtr& exchange) {
-    services_.leave([exchange](const Result<void>& allowed) {
+    services_.cluster.leave([exchange](const Result<void>& allowed) {
       if (allowed) {
         exchange->json(200, "{}");
       } else {
@@ -172,7 +172,7 @@ void Api::add_cluster_routes() {
     exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
   };
   router_.add(net::Method::Get, "/v1/pause", [this, answer_pause](const ExchangePtr& e) {
-    answer_pause(e, services_.is_paused());
+    answer_pause(e, services_.jobs.is_paused());
   });
   const auto set_paused = [this, answer_pause](bool paused) {
     return [this, answer_pause, paused](const ExchangePtr& exchange) {

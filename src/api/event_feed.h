@@ -78,6 +78,7 @@ class EventFeed {
   void tell(std::uint64_t index, const state::InstantsSkipped& change);
   void tell(std::uint64_t index, const state::RunTooLong& change);
   void tell(std::uint64_t index, const state::PauseChanged& change);
+  void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
   void tell(std::uint64_t index, const state::StateReplaced& change);
 
   std::deque<Event> events_;

@@ -149,7 +149,7 @@ void Api::add_execution_routes() {
   });
 
   router_.add(net::Method::Get, "/v1/busy", [this](const ExchangePtr& exchange) {
-    services_.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
+    services_.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
   });
 }
 

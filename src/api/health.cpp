@@ -54,7 +54,7 @@ void Api::add_health_routes() {
   router_.add(
       net::Method::Get, "/health",
       [this](const ExchangePtr& exchange) {
-        const Health health = services_.health();
+        const Health health = services_.status.health();
         std::string body = "{";
         if (!health.issues.empty()) {
           append_issues(&body, health.issues);
@@ -73,7 +73,7 @@ void Api::add_health_routes() {
   router_.add(
       net::Method::Get, "/health/ready",
       [this](const ExchangePtr& exchange) {
-        const Health health = services_.health();
+        const Health health = services_.status.health();
         std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
                                            : "{\"status\":\"not ready\",\"leader\":";
         model::append_json_string(&body, health.leader);
@@ -87,14 +87,14 @@ void Api::add_health_routes() {
       bare);
 
   router_.add(net::Method::Get, "/debug/vars", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [variables = services_.variables()](const ExchangePtr& e) {
+    on_worker(exchange, [variables = services_.status.variables()](const ExchangePtr& e) {
       e->json(200, variables());
     });
   });
 
-  if (services_.metrics) {
+  if (services_.metrics != nullptr) {
     router_.add(net::Method::Get, "/metrics", [this](const ExchangePtr& exchange) {
-      services_.refresh_metrics();
+      services_.metrics->refresh();
       std::vector<std::string> names;
       for (const net::QueryParameter& parameter : exchange->request().query) {
         if (parameter.name == "name[]") names.push_back(parameter.value);
@@ -102,7 +102,7 @@ void Api::add_health_routes() {
       on_worker(exchange, [this, names = std::move(names)](const ExchangePtr& e) {
         net::Response response;
         response.headers = {{"Content-Type", kMetricsType}, {"Vary", "Accept-Encoding"}};
-        response.body = keep_families(services_.metrics(), names);
+        response.body = keep_families(services_.metrics->text(), names);
         if (net::accepts_gzip(e->request().headers)) {
           response.headers.emplace_back("Content-Encoding", "gzip");
           response.body = net::gzip(response.body);

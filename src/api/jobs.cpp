@@ -24,7 +24,7 @@ void answer_refusal(const ExchangePtr& exchange, const Error& error) {
 void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
   const bool is_leader = services_.control.is_leader();
-  if (is_leader && services_.is_paused()) return exchange->error(503, kPausedText);
+  if (is_leader && services_.jobs.is_paused()) return exchange->error(503, kPausedText);
   std::vector<std::string> warnings;
   auto job = model::parse_job(exchange->request().body, false, &warnings);
   if (!job) {
@@ -35,7 +35,7 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
     return exchange->error(400, "name in path and body differ");
   }
   // A bad definition is told as such also while there is no leader.
-  if (const auto valid = is_leader ? Result<void>() : services_.validate(*job); !valid) {
+  if (const auto valid = is_leader ? Result<void>() : services_.jobs.validate(*job); !valid) {
     return answer_refusal(exchange, valid.error());
   }
   const auto options = read_write_options(exchange->request());

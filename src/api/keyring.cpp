@@ -60,7 +60,7 @@ void Api::add_keyring_routes() {
         if (!read) return exchange->error(read.error());
         key = std::move(*read);
       }
-      services_.manage_keys(
+      services_.cluster.manage_keys(
           action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {
             if (!report) return exchange->error(report.error());
             // Some members did not follow: the report says which and why.

@@ -19,12 +19,13 @@ constexpr Duration kLookAgain = milliseconds(500);
 // A character of which the run has not written or the node not sent everything is left for the next
 // part.
 void read_characters(const Services& services, const std::string& node, const model::RunKey& run,
-                     std::uint64_t offset, Services::OnOutput done) {
-  services.read_output(node, run, offset, 0,
-                       [done = std::move(done)](Result<model::OutputPart> part) {
-                         if (part) part->text.resize(model::whole_characters(part->text).size());
-                         done(std::move(part));
-                       });
+                     std::uint64_t offset, RunBackend::OnOutput done) {
+  services.runs.read_output(node, run, offset, 0,
+                            [done = std::move(done)](Result<model::OutputPart> part) {
+                              if (part)
+                                part->text.resize(model::whole_characters(part->text).size());
+                              done(std::move(part));
+                            });
 }
 
 }  // namespace
@@ -116,7 +117,7 @@ class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender>
     };
     if (run_.finished_at.is_zero())
       return read_characters(services_, run_.node_name, key_, offset_, taken);
-    services_.read_output(run_.node_name, key_, offset_, 0, taken);
+    services_.runs.read_output(run_.node_name, key_, offset_, 0, taken);
   }
 
  private:
@@ -198,8 +199,8 @@ void Api::cancel_runs(const ExchangePtr& exchange, state::CancelWish wish) {
     if (count) return answer(*count);
     const Error error = count.error();
     const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
-    if (!has_none || !is_whole_job || !services_.cancel_jobless) return exchange->error(error);
-    services_.cancel_jobless(wish.job_name, wish.by, [exchange, answer, error](auto ended) {
+    if (!has_none || !is_whole_job) return exchange->error(error);
+    services_.runs.cancel_jobless(wish.job_name, wish.by, [exchange, answer, error](auto ended) {
       if (ended == 0) return exchange->error(error);
       answer(ended);
     });
@@ -211,7 +212,7 @@ OutputFeed::Sources Api::output_sources(const Services& services) {
   using Runs = std::vector<OutputFeed::Sources::Run>;
   OutputFeed::Sources sources{services.loop, {}, {}};
   sources.list_runs = [&services](std::function<void(Runs)> done) {
-    services.busy([&services, done = std::move(done)](Busy busy) {
+    services.runs.busy([&services, done = std::move(done)](Busy busy) {
       Runs runs;
       state::JobRef job;
       for (model::Execution& run : busy.executions) {
@@ -223,7 +224,7 @@ OutputFeed::Sources Api::output_sources(const Services& services) {
   sources.read_output = [&services](const std::string& node, const model::RunKey& run,
                                     std::uint64_t offset, std::uint64_t newest_bytes,
                                     OutputFeed::OnOutput done) {
-    services.read_output(node, run, offset, newest_bytes, std::move(done));
+    services.runs.read_output(node, run, offset, newest_bytes, std::move(done));
   };
   return sources;
 }

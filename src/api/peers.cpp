@@ -7,7 +7,7 @@ namespace dkron::api {
 
 void Api::add_peer_routes() {
   router_.add(net::Method::Get, "/v1/peers", [this](const ExchangePtr& exchange) {
-    services_.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
+    services_.cluster.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
   });
 }
 

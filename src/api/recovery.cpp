@@ -47,7 +47,7 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
 void Api::add_recovery_routes() {
   router_.add(net::Method::Get, "/v1/recovery/report", [this](const ExchangePtr& exchange) {
     on_worker(exchange,
-              [this, has_leader = !services_.health().leader.empty()](const ExchangePtr& e) {
+              [this, has_leader = !services_.status.health().leader.empty()](const ExchangePtr& e) {
                 const auto applied = recover::read_applied_index(services_.store.reader());
                 if (!applied) return e->error(applied.error());
                 auto found = recover::inspect(services_.data_directory);

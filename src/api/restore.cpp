@@ -162,7 +162,7 @@ Result<std::vector<JobTree>> Api::read_restored(const net::Request& request) con
   auto jobs = model::parse_jobs(*text, true);
   if (!jobs) return fail(jobs.error());
   for (const model::Job& job : *jobs) {
-    if (const auto valid = services_.validate(job); !valid) {
+    if (const auto valid = services_.jobs.validate(job); !valid) {
       return fail(ErrorCode::InvalidArgument, "job " + job.name + ": " + valid.error().message);
     }
   }
@@ -187,7 +187,7 @@ void Api::add_restore_route() {
   RouteOptions large;
   large.body_limit_bytes = kFileLimitBytes;
   const auto restore = [this](const ExchangePtr& exchange) {
-    if (services_.is_paused()) return exchange->error(503, kPausedText);
+    if (services_.jobs.is_paused()) return exchange->error(503, kPausedText);
     const auto options = read_write_options(exchange->request());
     if (!options) return exchange->error(options.error());
     on_worker(exchange, [this, repeatable = options->repeatable](const ExchangePtr& e) {

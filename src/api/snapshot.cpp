@@ -80,22 +80,23 @@ void Api::on_snapshot_worker(const ExchangePtr& exchange, std::function<void(Exc
 // Without a leader nobody tells this server what was committed; its log knows of more than the
 // store holds.
 void Api::send_snapshot(const ExchangePtr& exchange) {
-  on_snapshot_worker(exchange, [this, meta = services_.describe_state()](const ExchangePtr& e) {
-    auto state = e->flag("stale")
-                     ? recover::read_committed_state(services_.store, services_.data_directory)
-                     : services_.store.snapshot();
-    if (!state) return e->error(state.error());
-    auto body = write_archive(**state, meta, services_.scratch_directory);
-    if (!body) {
-      e->error(body.error());
-      return;
-    }
-    net::Response response;
-    response.headers = {{"Content-Type", "application/gzip"},
-                        {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
-    response.file_body = std::move(*body);
-    e->send(std::move(response));
-  });
+  on_snapshot_worker(
+      exchange, [this, meta = services_.status.describe_state()](const ExchangePtr& e) {
+        auto state = e->flag("stale")
+                         ? recover::read_committed_state(services_.store, services_.data_directory)
+                         : services_.store.snapshot();
+        if (!state) return e->error(state.error());
+        auto body = write_archive(**state, meta, services_.data_directory);
+        if (!body) {
+          e->error(body.error());
+          return;
+        }
+        net::Response response;
+        response.headers = {{"Content-Type", "application/gzip"},
+                            {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
+        response.file_body = std::move(*body);
+        e->send(std::move(response));
+      });
 }
 
 // The steps of state/restore_step.h, any server takes them.
@@ -128,7 +129,7 @@ void Api::add_snapshot_routes() {
   add_restore_routes();
   const auto verify = [this](const ExchangePtr& exchange) {
     on_snapshot_worker(exchange, [this](const ExchangePtr& e) {
-      const auto verified = archive::verify_bytes(e->request().body, services_.scratch_directory);
+      const auto verified = archive::verify_bytes(e->request().body, services_.data_directory);
       const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
                              verified.error().code == ErrorCode::Unsupported;
       if (!is_answer) return e->error(verified.error());
@@ -138,11 +139,11 @@ void Api::add_snapshot_routes() {
   router_.add(net::Method::Post, "/v1/snapshot/verify", verify,
               {.body_limit_bytes = kFileLimitBytes});
   router_.add(net::Method::Get, "/v1/snapshot", [this](const ExchangePtr& exchange) {
-    if (exchange->flag("stale") || !services_.catch_up) {
+    if (exchange->flag("stale")) {
       send_snapshot(exchange);
       return;
     }
-    services_.catch_up([this, exchange](const Result<void>& caught_up) {
+    services_.status.catch_up([this, exchange](const Result<void>& caught_up) {
       if (caught_up) {
         send_snapshot(exchange);
       } else {

@@ -5,7 +5,7 @@
 namespace dkron::api {
 
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored) {
-  return services.warnings ? services.warnings(stored) : std::vector<std::string>();
+  return services.jobs.warnings(stored);
 }
 
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings) {

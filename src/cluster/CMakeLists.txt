@@ -1,6 +1,7 @@
 dkron_library(cluster
-  SOURCES founder.cpp group_keeper.cpp hand_over.cpp joiner.cpp leaderless.cpp member_memory.cpp
-          membership.cpp peer_table.cpp voters.cpp
+  SOURCES founder.cpp group_keeper.cpp hand_over.cpp joiner.cpp leaderless.cpp leave_check.cpp
+          member_memory.cpp membership.cpp peer_table.cpp version_gate.cpp version_keeper.cpp
+          voters.cpp
   DEPS dkron_config dkron_discovery dkron_gossip dkron_raft dkron_recover dkron_rpc)
 dkron_test(cluster
   SOURCES founder_test.cpp group_keeper_test.cpp hand_over_test.cpp leaderless_test.cpp

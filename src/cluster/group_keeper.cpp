@@ -58,6 +58,7 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
 
 std::optional<GroupStep> admission(const GroupView& view, const Peer& peer) {
   if (peer.name == view.own_name || !peer.has_journal()) return std::nullopt;
+  if (peer.max_version < view.required_version) return std::nullopt;
   if (peer.is_draining || peer.leaves_for_good) return std::nullopt;  // It is about to go.
   const raft::Server* known = find_server(view.raft, peer.name);
   if (peer.cluster_id.empty()) {
@@ -117,7 +118,8 @@ void GroupKeeper::look() {
                        identity.recovery_epoch == 0 ? "" : std::to_string(identity.recovery_epoch),
                        now,
                        missed_since_,
-                       services_.dead_server_limit};
+                       services_.dead_server_limit,
+                       services_.required_version()};
   const auto step = next_step(view, [this, now](const std::string& name) {
     const auto pause = pauses_.find(name);
     return under_way_.contains(name) || (pause != pauses_.end() && pause->second.until > now);

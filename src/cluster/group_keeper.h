@@ -43,6 +43,7 @@ struct GroupView {
   Duration now{0};
   const std::map<std::string, Duration>& missed_since;  // Servers of the group, by name.
   Duration dead_server_limit{0};                        // Zero: dead servers are never removed.
+  state::ClusterVersion required_version = state::kFirstClusterVersion;  // Of a new server.
 };
 // Steps that are due, the most urgent first; those of servers that `skip` names are left out.
 std::optional<GroupStep> next_step(const GroupView& view,
@@ -63,6 +64,9 @@ class GroupKeeper {
     rpc::Client& client;
     std::string own_name;
     Duration dead_server_limit{0};
+    std::function<state::ClusterVersion()> required_version = [] {
+      return state::kFirstClusterVersion;
+    };
   };
   explicit GroupKeeper(Services services);
 

@@ -43,15 +43,6 @@ tl::unexpected<Error> before_recovery(std::string why) {
   return fail(ErrorCode::InvalidArgument, std::move(why));
 }
 
-bool is_outdated(std::uint64_t epoch, std::uint64_t other) {
-  return raft::recovery_count(epoch) < raft::recovery_count(other);
-}
-
-std::string made_apart_text(const std::string& member) {
-  return "two recoveries were made of the same cluster, by this server and by member \"" + member +
-         "\". ";
-}
-
 // Whether a member with these tags may be one of ours; errors as of gossip's accept.
 Result<gossip::Standing> check_tags(const std::string& name, const gossip::Tags& theirs,
                                     const gossip::Tags& ours) {
@@ -70,20 +61,30 @@ Result<gossip::Standing> check_tags(const std::string& name, const gossip::Tags&
   const std::uint64_t our_epoch = epoch_of(ours);
   if (their_epoch == our_epoch) return Standing::Ours;
   // Both may be at work, and one of them is about to stop (meeting.h).
-  if (is_outdated(our_epoch, their_epoch)) {
+  if (recover::is_outdated(our_epoch, their_epoch)) {
     return before_recovery("member \"" + name +
                            "\" has gone through a recovery that this server has not; the servers "
                            "find out which side goes on");
   }
-  if (is_outdated(their_epoch, our_epoch)) {
+  if (recover::is_outdated(their_epoch, our_epoch)) {
     return before_recovery(
         "member \"" + name +
         "\" holds data from before the recovery, and is kept out; it joins with an empty data "
         "directory. What only it has, `dkron recover plan` with the reports of both tells");
   }
-  return before_recovery(made_apart_text(name) +
+  return before_recovery(recover::made_apart_text(name) +
                          "One of them stops; compare what both hold before a data directory is "
                          "emptied (dkron recover plan)");
+}
+
+// Servers of Dkron 4 keep no run journal. They never join Raft, so their version does not matter.
+Result<void> check_server_version(const std::string& name, const gossip::Tags& tags,
+                                  state::ClusterVersion committed) {
+  const bool is_our_server = tag_of(tags, "server") == "true" && !tag_of(tags, kLedgerTag).empty();
+  if (!is_our_server || max_version_of(tags) >= committed) return {};
+  return invalid("server \"" + name + "\" supports only cluster version " +
+                 std::to_string(max_version_of(tags)) + ", but the cluster is at version " +
+                 std::to_string(committed) + ". Upgrade it, or raise its max-cluster-version");
 }
 
 void log_server(gossip::MemberEvent::Type type, const std::string& name, const gossip::Tags& tags) {
@@ -109,22 +110,6 @@ void log_event(const gossip::MemberEvent& event) {
 }
 
 }  // namespace
-
-Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint64_t their_epoch) {
-  if (is_outdated(own_epoch, their_epoch)) {
-    return before_recovery(
-               "this server holds data from before the recovery that member \"" + member +
-               "\" knows. First see what only this one holds: `dkron recover plan` with the "
-               "reports of both tells. Then empty this server's data directory and start it again. "
-               "To go on with it instead, stop the others for good, and delete raft/outdated here")
-        .value();
-  }
-  return before_recovery(made_apart_text(member) +
-                         "This one stops, so that no job runs twice; its data stays. Compare what "
-                         "both hold (dkron recover plan), then empty this server's data directory, "
-                         "or stop the other for good")
-      .value();
-}
 
 Membership::Membership(const Clock& clock, Handlers handlers)
     : clock_(clock), handlers_(std::move(handlers)) {}
@@ -190,23 +175,33 @@ void Membership::reach_failed() {
 Result<gossip::Standing> Membership::accept(const std::string& name, const gossip::Tags& tags) {
   auto checked = check_tags(name, tags, own_tags_);
   if (!checked && name == own_name_) return checked;  // What others still say of an earlier life.
+  if (checked && name != own_name_) {
+    if (auto fits = check_server_version(name, tags, handlers_.cluster_version()); !fits) {
+      remember_refused(name, tags, fits.error(),
+                       "agent: Rejected server: too old for the cluster version");
+      return fail(fits.error());
+    }
+  }
   if (checked) {
     refused_.erase(name);
   } else {
-    remember_refused(name, tags, checked.error());
+    remember_refused(name, tags, checked.error(),
+                     checked.error().code == ErrorCode::Conflict
+                         ? "agent: a member of another cluster was refused"
+                         : "agent: a member with data of another time was refused");
     // This server might lead others of its time, and launch what the cluster launches as well.
     const std::uint64_t cluster_id = number_in_tag(own_tags_, kClusterIdTag);
     const std::uint64_t own_epoch = epoch_of(own_tags_);
     if (cluster_id == number_in_tag(tags, kClusterIdTag) && own_epoch < epoch_of(tags)) {
       handlers_.on_later_recovery({name, tag_of(tags, "rpc_addr"), cluster_id, own_epoch,
-                                   why_outdated(name, own_epoch, epoch_of(tags))});
+                                   recover::why_outdated(name, own_epoch, epoch_of(tags))});
     }
   }
   return checked;
 }
 
 void Membership::remember_refused(const std::string& name, const gossip::Tags& tags,
-                                  const Error& reason) {
+                                  const Error& reason, const char* log_message) {
   const Duration now = clock_.steady();
   std::erase_if(refused_, [now](const auto& r) { return now - r.second.seen > kRefusedMemory; });
   const bool is_new = !refused_.contains(name);
@@ -219,10 +214,7 @@ void Membership::remember_refused(const std::string& name, const gossip::Tags& t
   refused.seen = now;
   if (!is_new && now - refused.logged < kRefusedLogPause) return;
   refused.logged = now;
-  log::error(reason.code == ErrorCode::Conflict
-                 ? "agent: a member of another cluster was refused"
-                 : "agent: a member with data of another time was refused",
-             {{"member", name}, {"reason", reason}});
+  log::error(log_message, {{"member", name}, {"reason", reason}});
 }
 
 std::vector<model::Member> Membership::members() {
@@ -238,6 +230,16 @@ std::vector<model::Member> Membership::refused() const {
     if (clock_.steady() - refused.seen <= kRefusedMemory) rows.push_back(refused.member);
   }
   return rows;
+}
+
+std::vector<raft::Server> Membership::refused_servers() const {
+  std::vector<raft::Server> servers;
+  for (const model::Member& member : refused()) {
+    const std::string address = tag_of(member.tags, "rpc_addr");
+    if (!address.empty())
+      servers.push_back({raft::server_id(member.name), member.name, address, true});
+  }
+  return servers;
 }
 
 Result<> Membership::set_tags(gossip::Tags tags) {

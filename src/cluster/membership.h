@@ -19,14 +19,12 @@
 #include "gossip/service.h"
 #include "model/member.h"
 #include "net/worker_pool.h"
+#include "raft/node.h"
 #include "recover/online/outdated.h"
 
 namespace dkron::cluster {
 
 class Joiner;
-
-// Why a server of `own_epoch` has to stop when `member` goes on.
-Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint64_t their_epoch);
 
 class Membership {
  public:
@@ -53,6 +51,8 @@ class Membership {
     std::function<void(Error)> on_fatal;  // Cannot go on: the name is taken, joining was given up.
     // A member's tags say that this server's data is of another time than the cluster's.
     std::function<void(const recover::OutdatedCheck::Hint&)> on_later_recovery;
+    // The committed cluster version. Servers that do not support it are refused.
+    std::function<state::ClusterVersion()> cluster_version;
   };
 
   static Result<std::unique_ptr<Membership>> start(net::Loop& loop, net::WorkerPool& workers,
@@ -64,6 +64,7 @@ class Membership {
   void stop_joining();
   std::vector<model::Member> members();  // By name; refused ones behind the others.
   std::vector<model::Member> refused() const;
+  std::vector<raft::Server> refused_servers() const;  // Those with an RPC address.
   model::GossipStatus status();
   Result<> set_tags(gossip::Tags tags);
   // Asks all members; refused when nothing is encrypted.
@@ -89,7 +90,8 @@ class Membership {
   Membership(const Clock& clock, Handlers handlers);
   void on_event(const gossip::MemberEvent& event);
   Result<gossip::Standing> accept(const std::string& name, const gossip::Tags& tags);
-  void remember_refused(const std::string& name, const gossip::Tags& tags, const Error& reason);
+  void remember_refused(const std::string& name, const gossip::Tags& tags, const Error& reason,
+                        const char* log_message);
 
   const Clock& clock_;
   Handlers handlers_;

@@ -31,6 +31,7 @@ Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   peer.expect = number_of<int>(tag_of(tags, "expect"));
   peer.cluster_id = tag_of(tags, kClusterIdTag);
   peer.recovery_epoch = tag_of(tags, kRecoveryEpochTag);
+  peer.max_version = max_version_of(tags);
   peer.tags = std::move(tags);
   return peer;
 }
@@ -76,6 +77,11 @@ bool matches(const Peer& peer, const Wish& wish) {
 std::string tag_of(const gossip::Tags& tags, std::string_view key) {
   const auto found = tags.find(std::string(key));
   return found == tags.end() ? std::string() : found->second;
+}
+
+state::ClusterVersion max_version_of(const gossip::Tags& tags) {
+  return std::max(number_of<state::ClusterVersion>(tag_of(tags, kMaxVersionTag)),
+                  state::kFirstClusterVersion);
 }
 
 void PeerTable::apply(const gossip::MemberEvent& event) {
@@ -141,6 +147,11 @@ std::string PeerTable::rpc_address(const std::string& name,
   return peer != nullptr && !peer->rpc_address.empty() ? peer->rpc_address : known_address;
 }
 
+bool PeerTable::is_first_server(const std::string& name) const {
+  const auto servers = alive_servers();
+  return servers.empty() || name <= servers.front()->name;
+}
+
 bool PeerTable::has_epoch(std::uint64_t recovery_epoch) const {
   return std::ranges::any_of(alive_servers(), [recovery_epoch](const Peer* peer) {
     std::uint64_t epoch = 0;
@@ -174,11 +185,13 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
 // Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
-    const std::function<Fitness(const std::string&)>& fitness_of) const {
+    const std::function<Fitness(const std::string&)>& fitness_of,
+    state::ClusterVersion min_version) const {
   auto& [peers, count] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
+    if (peers[i]->max_version < min_version) continue;
     const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
     drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }

@@ -18,6 +18,7 @@
 #include "base/random.h"
 #include "gossip/serf/member.h"
 #include "model/job.h"
+#include "state/features.h"
 
 namespace dkron::cluster {
 
@@ -34,6 +35,11 @@ inline constexpr std::string_view kDrainingTag = "draining";
 // It cannot write its run journal, so runs would wait there: others are chosen where there is a
 // choice.
 inline constexpr std::string_view kStalledTag = "stalled";
+// The highest cluster version that the node supports (state/features.h); absent: 1. It must stay
+// shorter than kStalledTag with its value, whose space it uses (agent/addresses.cpp).
+inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
+
+state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
 // Empty when there is no such tag.
 std::string tag_of(const gossip::Tags& tags, std::string_view key);
@@ -52,6 +58,7 @@ struct Peer {
   int expect = 0;          // Its bootstrap-expect.
   std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
   std::string recovery_epoch;
+  state::ClusterVersion max_version = state::kFirstClusterVersion;
   Duration gone_since{0};  // Steady time; only while it is not alive.
 
   bool has_journal() const { return journal != 0; }
@@ -82,16 +89,19 @@ class PeerTable {
   std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;
   const std::map<std::string, Peer>& all() const { return peers_; }
   std::vector<const Peer*> alive_servers() const;
+  // Whether no live server has a name that sorts before this one: one server acts for all.
+  bool is_first_server(const std::string& name) const;
   // Whether a server that has gone through this recovery, or a later one, is alive.
   bool has_epoch(std::uint64_t recovery_epoch) const;
 
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
   // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
   // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
-  // all nodes.
+  // all nodes. Nodes that do not support `min_version` are never drawn.
   std::vector<std::string> select(
       const std::optional<model::StringMap>& tags, Random& random,
-      const std::function<Fitness(const std::string&)>& fitness_of = nullptr) const;
+      const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
+      state::ClusterVersion min_version = state::kFirstClusterVersion) const;
 
  private:
   static constexpr std::size_t kKeptMatches = 4'096;

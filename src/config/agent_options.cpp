@@ -80,6 +80,9 @@ constexpr std::array kOptions = {
     Option{"mail-port", Type::Uint16, "", "Port of the mail server"},
     Option{"mail-subject-prefix", Type::String, "[Dkron]", "Beginning of the mail's subject"},
     Option{"mail-username", Type::String, "", "User at the mail server"},
+    Option{"max-cluster-version", Type::Int, "",
+           "Highest cluster version that this node advertises. On a server, it keeps the\n"
+           "cluster version from rising, so that a rollback stays possible; 0 = no limit"},
     Option{"node-name", Type::String, "",
            "Name of this node, unique in the cluster; by default the host name"},
     Option{

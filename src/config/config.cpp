@@ -85,13 +85,15 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
   auto retry_max = read_number(settings, "retry-max", 0, 1'000'000);
   auto snapshots = read_number(settings, "snapshot-keep", 1, 1'000'000);
   auto outputs = read_number(settings, "output-keep-size", 0, 1'000'000'000);
-  for (const auto* number : {&expect, &rpc_port, &advertise, &multiplier, &durability, &retry_max,
-                             &snapshots, &outputs}) {
+  auto max_version = read_number(settings, "max-cluster-version", 0, 255);
+  for (const auto* number : {&max_version, &expect, &rpc_port, &advertise, &multiplier, &durability,
+                             &retry_max, &snapshots, &outputs}) {
     if (!*number) return fail(number->error());
   }
   config->bootstrap_expect = *expect;
   config->rpc_port = *rpc_port;
   config->advertise_rpc_port = *advertise > 0 ? *advertise : *rpc_port;
+  config->max_cluster_version = static_cast<std::uint64_t>(*max_version);
   config->raft_multiplier = *multiplier;
   config->retry_max = *retry_max;
   config->snapshots.keep = static_cast<std::size_t>(*snapshots);
@@ -279,8 +281,9 @@ std::optional<Path> choose_file(const Sources& sources) {
 
 bool is_reserved_tag(std::string_view key) {
   static constexpr std::string_view kReserved[] = {
-      "role",     "dc",   "region",     "version",     "server",  "bootstrap", "expect",
-      "rpc_addr", "port", "cluster_id", "run_journal", "leaving", "draining",  "stalled"};
+      "role",        "dc",      "region",   "version", "server",
+      "bootstrap",   "expect",  "rpc_addr", "port",    "cluster_id",
+      "run_journal", "leaving", "draining", "stalled", "dkron_cv"};
   return std::find(std::begin(kReserved), std::end(kReserved), key) != std::end(kReserved);
 }
 

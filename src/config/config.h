@@ -115,8 +115,9 @@ struct Config {
   Duration retry_interval{0};
   Duration serf_reconnect_timeout{0};
   int raft_multiplier = 1;
-  Duration dead_server_limit{0};  // 0: votes of dead servers are kept.
-  Duration lost_run_limit{0};     // Their node may be gone for so long.
+  std::uint64_t max_cluster_version = 0;  // 0: the highest that this build supports.
+  Duration dead_server_limit{0};          // 0: votes of dead servers are kept.
+  Duration lost_run_limit{0};             // Their node may be gone for so long.
   RunOffers run_offers;
 
   Snapshots snapshots;

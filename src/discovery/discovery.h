@@ -2,10 +2,10 @@
 //
 // Plain forms: "10.0.0.5", "10.0.0.5:8946", "[::1]:8946", "name", "name:8946" (all addresses that
 // the name has), an address template (config/address.h), and "_service._proto.domain" (SRV). With
-// `provider=NAME key=value ...` a discovery provider (docs/joining.md); one of a cloud that is not
-// built in is an error that says what to use instead. Nothing is cached: names are asked anew at
-// every call. Blocks up to `timeout`; thread-safe; for worker threads. Source: engine 6, cli
-// "retry-join".
+// `provider=NAME key=value ...` a discovery provider (docs/operations/discovery.md); one of a cloud
+// that is not built in is an error that says what to use instead. Nothing is cached: names are
+// asked anew at every call. Blocks up to `timeout`; thread-safe; for worker threads. Source: engine
+// 6, cli "retry-join".
 #pragma once
 
 #include <cstdint>

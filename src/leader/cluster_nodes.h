@@ -13,6 +13,7 @@
 #include "base/random.h"
 #include "cluster/peer_table.h"
 #include "leader/remote_runs.h"
+#include "leader/run_requirement.h"
 #include "node/own_runs.h"
 #include "runner/services.h"
 
@@ -24,21 +25,24 @@ class ClusterNodes final : public runner::Nodes {
   static constexpr std::size_t kLongBacklog = 256;
 
   ClusterNodes(std::string own_name, const cluster::PeerTable& peers, node::OwnRuns& own,
-               RemoteRuns& remote, Random& random)
+               RemoteRuns& remote, const executor::Registry& executors, Random& random)
       : own_name_(std::move(own_name)),
         peers_(peers),
         own_(own),
         remote_(remote),
+        executors_(executors),
         random_(random) {}
 
-  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override {
+  std::vector<state::RunTarget> select(const model::Job& job,
+                                       const std::optional<model::StringMap>& tags) override {
     const auto fitness_of = [this](const std::string& node) {
       const runner::Backlog waits = backlog(node);
       if (waits.is_unresponsive) return cluster::Fitness::Stuck;
       return waits.waiting >= kLongBacklog ? cluster::Fitness::Behind : cluster::Fitness::Ready;
     };
     std::vector<state::RunTarget> targets;
-    for (std::string& node : peers_.select(tags, random_, fitness_of)) {
+    for (std::string& node :
+         peers_.select(tags, random_, fitness_of, run_requirement(job, executors_).version)) {
       const std::uint64_t journal = journal_of(node);
       targets.push_back({std::move(node), journal});
     }
@@ -75,6 +79,7 @@ class ClusterNodes final : public runner::Nodes {
   const cluster::PeerTable& peers_;
   node::OwnRuns& own_;
   RemoteRuns& remote_;
+  const executor::Registry& executors_;
   Random& random_;
 };
 

@@ -115,6 +115,12 @@ void RemoteRuns::order(Attempt& attempt) {
     give_up(attempt, std::string(node::kJournalLost));
     return;
   }
+  // The job was edited or the node was rolled back after the node had been chosen.
+  const state::Requirement needed = services_.requirement(*attempt.opened.job);
+  if (peer->max_version < needed.version) {
+    const std::string why = needed.feature + " needs a newer dkron on this node; upgrade it";
+    return attempt.may_run ? give_up(attempt, why) : fail_unbegun(attempt, why);
+  }
   const raft::Identity identity = services_.identity();
   rpc::RunRequest request;
   request.job = *attempt.opened.job;
@@ -122,7 +128,7 @@ void RemoteRuns::order(Attempt& attempt) {
   request.launch =
       rpc::Launch{attempt.opened.job->uid, attempt.opened.fence,   attempt.opened.scheduled_at,
                   identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,
-                  attempt.opened.inputs};
+                  attempt.opened.inputs,   needed.version};
   const node::RunKey key = key_of(attempt.opened);
   ++attempt.tries;
   if (attempt.is_waiting) {

@@ -69,6 +69,9 @@ class RemoteRuns {
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
     config::RunOffers offers{};
+    std::function<state::Requirement(const model::Job&)> requirement = [](const model::Job&) {
+      return state::Requirement();
+    };
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();

@@ -175,6 +175,11 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
                                          std::to_string(options_.cluster_id) + ", not to cluster " +
                                          std::to_string(launch.cluster_id));
   }
+  if (launch.required_version > state::kMaxClusterVersion) {
+    return fail(ErrorCode::Conflict, "this run needs a node that supports cluster version " +
+                                         std::to_string(launch.required_version) +
+                                         "; upgrade this node");
+  }
   if (launch.uid == 0 || (launch.uid & kForeignBit) != 0) {
     return fail(ErrorCode::InvalidArgument, "the launch names no job");
   }

@@ -21,13 +21,13 @@ Engine::Engine(uv_loop_t& loop, EngineSetup setup, StateMachine& machine, Core::
       busy_share_(setup.core.options.observer, *setup.core.options.clock),
       commit_mark_(loop),
       senders_(machine, setup.post),
-      transport_(loop, transport_setup(setup.core.options, setup.post)),
+      transport_(loop, transport_setup(setup.core.options, machine, setup.post)),
       fetcher_(transport_, machine, setup.post),
       core_(*this, std::move(setup.core), machine, shared) {}
 
 Engine::~Engine() = default;
 
-Transport::Setup Engine::transport_setup(const Options& options,
+Transport::Setup Engine::transport_setup(const Options& options, const StateMachine& machine,
                                          const std::function<bool(Task)>& post_to_raft) {
   Transport::Setup setup;
   setup.address = server_address(options.node_name, options.address);
@@ -38,6 +38,7 @@ Transport::Setup Engine::transport_setup(const Options& options,
     };
   }
   setup.post = post_to_raft;
+  setup.machine = &machine;
   setup.snapshots.check = [this](const Hello& hello) { return senders_.check(hello); };
   setup.snapshots.serve = [this](const Hello& hello, uv_stream_t* stream) {
     senders_.serve(hello, stream);

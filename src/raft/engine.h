@@ -52,7 +52,7 @@ class Engine final : public Environment {
   void on_closed() override;
 
  private:
-  Transport::Setup transport_setup(const Options& options,
+  Transport::Setup transport_setup(const Options& options, const StateMachine& machine,
                                    const std::function<bool(Task)>& post_to_raft);
 
   uv_loop_t& loop_;

@@ -1,5 +1,7 @@
 #include "raft/hello.h"
 
+#include <algorithm>
+
 #include "base/assert.h"
 #include "raft/address.h"
 #include "raft/bytes.h"
@@ -7,8 +9,8 @@
 namespace dkron::raft {
 namespace {
 
-constexpr std::string_view kMessagesMagic{"DKRAFT1\0", 8};
-constexpr std::string_view kSnapshotMagic{"DKSNAP1\0", 8};
+constexpr std::string_view kMessagesMagic = "DKRAFT1";
+constexpr std::string_view kSnapshotMagic = "DKSNAP1";
 constexpr std::size_t kManifestIdBytes = 8;
 
 }  // namespace
@@ -18,6 +20,9 @@ std::string encode_hello(const Hello& hello) {
   std::string bytes(kHelloHeadBytes, '\0');
   const std::string_view magic = hello.manifest_id ? kSnapshotMagic : kMessagesMagic;
   bytes.replace(0, magic.size(), magic);
+  DK_ASSERT(hello.cluster_version <= UINT8_MAX);
+  store(bytes.data() + 7,
+        static_cast<std::uint8_t>(hello.cluster_version > 1 ? hello.cluster_version : 0));
   store(bytes.data() + 8, hello.cluster_id);
   store(bytes.data() + 16, hello.recovery_epoch);
   store(bytes.data() + 24, hello.sender_id);
@@ -45,6 +50,7 @@ Result<Hello> decode_hello(std::string_view bytes) {
   if (!size) return fail(size.error());
   if (bytes.size() != *size) return fail(ErrorCode::Corrupt, "the hello has a wrong length");
   Hello hello;
+  hello.cluster_version = std::max<std::uint64_t>(load<std::uint8_t>(bytes.data() + 7), 1);
   hello.cluster_id = load<std::uint64_t>(bytes.data() + 8);
   hello.recovery_epoch = load<std::uint64_t>(bytes.data() + 16);
   hello.sender_id = load<std::uint64_t>(bytes.data() + 24);
@@ -58,7 +64,8 @@ Result<Hello> decode_hello(std::string_view bytes) {
   return hello;
 }
 
-Result<void> check_hello(const Hello& hello, const Identity& ours) {
+Result<void> check_hello(const Hello& hello, const Identity& ours,
+                         std::uint64_t max_cluster_version) {
   if (hello.cluster_id != ours.cluster_id) {
     return fail(ErrorCode::Conflict,
                 "this server belongs to cluster " + std::to_string(ours.cluster_id) +
@@ -74,6 +81,12 @@ Result<void> check_hello(const Hello& hello, const Identity& ours) {
     return fail(ErrorCode::Conflict, std::string(who) + " (recovery epochs " +
                                          std::to_string(ours.recovery_epoch) + " here, " +
                                          std::to_string(hello.recovery_epoch) + " there)");
+  }
+  if (hello.cluster_version > max_cluster_version) {
+    return fail(ErrorCode::Conflict,
+                "the cluster is at version " + std::to_string(hello.cluster_version) +
+                    ", but server \"" + ours.node_name + "\" supports only up to " +
+                    std::to_string(max_cluster_version) + "; upgrade that server");
   }
   const std::string name = split_server_address(hello.sender_address).node_name;
   if (hello.sender_id != server_id(name)) {

@@ -1,9 +1,11 @@
 // The first bytes of every connection between servers, sent by the side that connects, and the
 // answer of the other side. Integers are little-endian.
 //
-//    0  8    magic             the first byte tells raft from HTTP/2 ('P') and TLS (0x16)
-//            "DKRAFT1\0"       for libraft's messages
-//            "DKSNAP1\0"       for the files of a snapshot (snapshot_wire.h)
+//    0  7    magic             the first byte tells raft from HTTP/2 ('P') and TLS (0x16)
+//            "DKRAFT1"         for libraft's messages
+//            "DKSNAP1"         for the files of a snapshot (snapshot_wire.h)
+//    7  u8   cluster version   that the sender has committed; 0 for version 1. Release 0.1.0 reads
+//                              it as part of the magic, and so refuses every later version.
 //    8  u64  cluster id
 //   16  u64  recovery epoch
 //   24  u64  sender id         server_id() of the name in the address
@@ -36,6 +38,7 @@ struct Hello {
   std::uint64_t sender_id = 0;
   std::string sender_address;
   std::optional<std::uint64_t> manifest_id;  // Asks for the snapshot with this manifest.
+  std::uint64_t cluster_version = 1;
 };
 
 std::string encode_hello(const Hello& hello);
@@ -45,7 +48,8 @@ Result<std::size_t> hello_size(std::string_view head);
 Result<Hello> decode_hello(std::string_view bytes);
 
 // Whether the sender may talk to us; the error's text holds both values of what differs.
-Result<void> check_hello(const Hello& hello, const Identity& ours);
+Result<void> check_hello(const Hello& hello, const Identity& ours,
+                         std::uint64_t max_cluster_version = 1);
 
 std::string encode_answer(const Result<void>& answer);
 

@@ -92,6 +92,11 @@ class StateMachine {
   // states: one of them was given an older copy of its data. 0: not known.
   virtual std::uint64_t history() const { return 0; }
 
+  // The committed cluster version, and the highest one that this build supports. A server receives
+  // nothing from a peer whose committed version it does not support (hello.h).
+  virtual std::uint64_t cluster_version() const { return 1; }
+  virtual std::uint64_t max_cluster_version() const { return 1; }
+
   // Makes the state durable up to applied_index() and returns a manifest (<= 1 MiB) from which
   // restore() can come back, also after a restart.
   virtual Result<std::string> take_snapshot() = 0;

@@ -57,7 +57,9 @@ void Transport::accept(UniqueFd connection) {
 }
 
 Result<void> Transport::check(const Hello& hello) const {
-  if (auto checked = check_hello(hello, identity_); !checked) return checked;
+  const std::uint64_t supported =
+      setup_.machine != nullptr ? setup_.machine->max_cluster_version() : 1;
+  if (auto checked = check_hello(hello, identity_, supported); !checked) return checked;
   if (hello.manifest_id) return setup_.snapshots.check(hello);
   return {};
 }
@@ -98,8 +100,12 @@ int Transport::connect_raft(struct raft_uv_connect* request, raft_id id, const c
 void Transport::connect(const Server& server, std::optional<std::uint64_t> manifest_id,
                         OnConnected done) {
   const std::uint64_t number = next_outgoing_++;
-  const Hello hello{identity_.cluster_id, identity_.recovery_epoch, server_id(identity_.node_name),
-                    setup_.address, manifest_id};
+  const Hello hello{identity_.cluster_id,
+                    identity_.recovery_epoch,
+                    server_id(identity_.node_name),
+                    setup_.address,
+                    manifest_id,
+                    setup_.machine != nullptr ? setup_.machine->cluster_version() : 1};
   auto on_done = [this, server, done = std::move(done)](Result<uv_stream_t*> stream) {
     if (!stream) log_failure(server, stream.error());
     done(stream);

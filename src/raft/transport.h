@@ -49,6 +49,7 @@ class Transport {
     // thread, also behind the end of the Node.
     std::function<bool(Task)> post;
     SnapshotHooks snapshots;
+    const StateMachine* machine = nullptr;  // For its cluster version. Null: version 1.
   };
 
   Transport(uv_loop_t& loop, Setup setup);

@@ -36,6 +36,17 @@ TEST(Hello, comes_back_as_it_was) {
   EXPECT_FALSE(decode_hello(bytes)->manifest_id);
 }
 
+TEST(Hello, a_server_refuses_a_cluster_version_that_it_does_not_support) {
+  Hello hello{77, 5, server_id("you"), "you@h:1", {}};
+  EXPECT_EQ(encode_hello(hello)[7], 0) << "release 0.1.0 must accept version 1";
+  hello.cluster_version = 3;
+  const Hello received = decode_hello(encode_hello(hello)).value();
+  EXPECT_TRUE(check_hello(received, {"me", 77, 5}, 3));
+  EXPECT_EQ(
+      check_hello(received, {"me", 77, 5}, 2).error().message,
+      "the cluster is at version 3, but server \"me\" supports only up to 2; upgrade that server");
+}
+
 TEST(Hello, an_answer_is_a_zero_or_a_text_with_its_length) {
   EXPECT_EQ(encode_answer({}), std::string(1, '\0'));
   EXPECT_EQ(encode_answer(fail(ErrorCode::Conflict, "no")), "\2no");

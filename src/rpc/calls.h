@@ -33,6 +33,7 @@ struct Launch {
   std::uint64_t journal = 0;         // The run journal that the node must have; 0: any.
   std::uint64_t recovery_epoch = 0;  // Of the leader's group.
   model::RunInputsPtr inputs{};
+  state::ClusterVersion required_version = 0;  // Of the node; 0: any.
 };
 
 // Texts of the original, known to its programs: a server that does not lead passes a call on once,
@@ -120,6 +121,7 @@ struct Standing {
   bool has_leader = false;       // The group in which it runs.
   std::vector<LedPeriod> led{};  // Also in earlier lives.
   std::string address{};         // host:port of its RPC.
+  state::ClusterVersion max_cluster_version = 0;  // 0: it advertises none.
 };
 
 // A run that its node is to end, and why.

@@ -181,6 +181,7 @@ types::v1::AgentRunRequest request_message(const RunRequest& request) {
   if (request.launch) {
     auto* launch = message.mutable_launch();
     launch->set_uid(request.launch->uid);
+    launch->set_required_version(request.launch->required_version);
     launch->set_fence(request.launch->fence);
     launch->set_cluster_id(request.launch->cluster_id);
     launch->set_journal(request.launch->journal);

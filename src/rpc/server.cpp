@@ -120,7 +120,8 @@ class Desk {
                               launch.cluster_id(),
                               launch.journal(),
                               launch.recovery_epoch(),
-                              model::get_inputs(launch)};
+                              model::get_inputs(launch),
+                              launch.required_version()};
     }
     return request;
   }

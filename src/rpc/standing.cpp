@@ -13,6 +13,7 @@ v1::ServerStanding to_message(const Standing& standing) {
   message.set_recovery_epoch(standing.recovery_epoch);
   message.set_gives_way(standing.gives_way);
   message.set_has_leader(standing.has_leader);
+  message.set_max_cluster_version(standing.max_cluster_version);
   message.set_address(standing.address);
   for (const LedPeriod& period : standing.led) {
     auto& led = *message.add_led();
@@ -25,6 +26,7 @@ v1::ServerStanding to_message(const Standing& standing) {
 Standing to_standing(const v1::ServerStanding& message) {
   Standing standing;
   standing.node_name = message.node_name();
+  standing.max_cluster_version = message.max_cluster_version();
   standing.is_waiting = message.is_waiting();
   standing.digest = message.digest();
   standing.last_term = message.last_term();

@@ -228,7 +228,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (must_wait_its_turn(summary, *planned.job, last))
     return put_off(summary.uid, Instant());  // The end of the run before it changes the job.
   Admission::Targets targets;
-  if (last.is_launch) targets = services_.nodes.select(planned.job->tags);
+  if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
     return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.

@@ -13,7 +13,7 @@ std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const mo
       if (const auto filter = model::parse_tag_filter(value)) value = filter->value;
     }
   }
-  std::vector<state::RunTarget> others = nodes.select(tags);
+  std::vector<state::RunTarget> others = nodes.select(job, tags);
   const std::size_t count = std::min(others.size(), kOtherNodes);
   for (std::size_t i = 0; i < count; ++i)
     std::swap(others[i], others[i + random.below(others.size() - i)]);

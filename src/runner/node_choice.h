@@ -31,7 +31,7 @@ void add_nodes(Nodes& nodes, Random& random, const model::Job& job,
 
 template <class Command>
 void add_nodes(Nodes& nodes, Random& random, const model::Job& job, Command* command) {
-  add_nodes(nodes, random, job, nodes.select(job.tags), command);
+  add_nodes(nodes, random, job, nodes.select(job, job.tags), command);
 }
 
 }  // namespace dkron::runner

@@ -34,7 +34,9 @@ class Nodes {
  public:
   virtual ~Nodes() = default;
   // The nodes that a job with these tags runs on now (spec engine 5.3); empty when none matches.
-  virtual std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) = 0;
+  // Only nodes that are new enough for `job` are considered.
+  virtual std::vector<state::RunTarget> select(const model::Job& job,
+                                               const std::optional<model::StringMap>& tags) = 0;
   virtual bool is_alive(const std::string& node) const = 0;
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;

@@ -99,7 +99,8 @@ class ManualWorkers final : public Workers {
 
 class RecordingNodes final : public Nodes {
  public:
-  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override {
+  std::vector<state::RunTarget> select(const model::Job&,
+                                       const std::optional<model::StringMap>& tags) override {
     wanted = tags;
     const std::string node = tags && tags->contains("node") ? tags->at("node") : "n1";
     if (!is_alive(node)) return {};

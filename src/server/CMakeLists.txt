@@ -1,7 +1,7 @@
 dkron_library(server
-  SOURCES applied_log.cpp consistent_reads.cpp forwarding_control.cpp jobless_runs.cpp
-          process_variables.cpp rpc_service.cpp
+  SOURCES api_backend.cpp applied_log.cpp consistent_reads.cpp forwarding_control.cpp
+          jobless_runs.cpp leader_locator.cpp process_variables.cpp replica.cpp rpc_service.cpp
   DEPS dkron_api dkron_leader)
 dkron_test(server
-  SOURCES consistent_reads_test.cpp forwarding_control_test.cpp
+  SOURCES consistent_reads_test.cpp forwarding_control_test.cpp leader_locator_test.cpp
   DEPS dkron_server dkron_memory_store)

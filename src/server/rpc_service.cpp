@@ -4,7 +4,6 @@
 
 #include "base/log.h"
 #include "cluster/voters.h"
-#include "runner/report.h"
 #include "state/views.h"
 
 namespace dkron::server {
@@ -26,18 +25,11 @@ std::string who_is_silent(const std::vector<std::string>& nodes) {
 
 using rpc::OnDone;
 
-Result<std::string> ServerCalls::leader(bool is_forwarded) const {
-  if (is_forwarded) return fail(ErrorCode::Unavailable, std::string(rpc::kNotTheLeader));
-  std::string address = services_.leader_address();
-  if (address.empty()) return fail(ErrorCode::Unavailable, services_.why_no_leader());
-  return address;
-}
-
-void ServerCalls::find_job(std::string name, state::OnJob done) {
+void RpcService::find_job(std::string name, state::OnJob done) {
   auto shared =
       std::make_shared<state::OnJob>(telemetry::timed(services_.timings.get_job, std::move(done)));
-  const bool accepted = services_.runner.workers.try_post(
-      [name, shared, &store = services_.runner.store, post = services_.runner.loop.poster()] {
+  const bool accepted = runner().workers.try_post(
+      [name, shared, &store = runner().store, post = runner().loop.poster()] {
         auto job = state::find_job(store.reader(), name);
         post([shared, name, job = std::move(job)]() mutable {
           if (!job) {
@@ -54,88 +46,50 @@ void ServerCalls::find_job(std::string name, state::OnJob done) {
 
 // ---- Results of runs
 
-void ServerCalls::take_result(rpc::RunResult result, bool is_forwarded, OnResult done) {
-  if (!services_.leads()) {
-    const auto address = leader(is_forwarded);
-    if (!address) return done(fail(address.error()));
-    services_.client.deliver_result(*address, std::move(result),
-                                    [done = std::move(done)](Result<rpc::RunResultAnswer> answer) {
-                                      if (answer) answer->was_forwarded = true;
-                                      done(std::move(answer));
-                                    });
-    return;
-  }
-  // A node of the original knows its job by the name only.
-  if (result.uid == 0) {
-    state::JobRef job;
-    if (!services_.runner.index.find(result.execution.job_name, &job)) {
-      return done(fail(ErrorCode::NotFound, "not found"));
-    }
-    result.uid = job.uid;
-  }
-  process_result(std::move(result), std::move(done));
+void RpcService::deliver_result(rpc::RunResult result, OnResult done) {
+  take_result(std::move(result), false,
+              telemetry::timed(services_.timings.execution_done, std::move(done)));
 }
 
-// A result that comes again behind its answer, since nobody knew of its commit, goes through the
-// processors again.
-void ServerCalls::process_result(rpc::RunResult result, OnResult done) {
-  state::JobSummary job;
-  const std::uint64_t uid = result.uid;
-  if (!services_.runner.index.find(uid, &job) || !job.has_processors)
-    return propose_result(result, std::move(done));
-  services_.processing.process(uid, std::move(result.execution),
-                               [this, uid, done](model::Execution execution) {
-                                 propose_result({std::move(execution), uid}, done);
-                               });
-}
-
-void ServerCalls::propose_result(const rpc::RunResult& result, OnResult done) {
-  services_.runner.propose(
-      {runner::done_command(result.uid, result.execution, services_.runner.clock.wall(),
-                            services_.runner.random)},
-      [name = services_.own_name,
-       done = std::move(done)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (!outcomes) return done(fail(outcomes.error()));
-        const raft::Outcome& outcome = outcomes->front();
-        if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
-        done(rpc::RunResultAnswer{name, "saved"});
+void RpcService::take_result(rpc::RunResult result, bool is_forwarded, OnResult done) {
+  services_.locator.route(
+      is_forwarded, std::move(done),
+      [&](OnResult d) {
+        services_.leader.results().record_result(std::move(result), std::move(d));
       },
-      true);
+      [&](const std::string& address, OnResult d) {
+        services_.client.deliver_result(address, std::move(result),
+                                        [d = std::move(d)](Result<rpc::RunResultAnswer> answer) {
+                                          if (answer) answer->was_forwarded = true;
+                                          d(std::move(answer));
+                                        });
+      });
 }
 
 // From a leader of the original; ours record the start by themselves.
-void ServerCalls::set_execution(model::Execution execution, OnDone done) {
-  state::JobRef job;
-  if (!services_.leads())
+void RpcService::set_execution(model::Execution execution, OnDone done) {
+  if (!services_.locator.is_leader())
     return done(fail(ErrorCode::Unavailable, std::string(rpc::kServerIsNotLeader)));
-  if (!services_.runner.index.find(execution.job_name, &job)) {
-    return done(fail(ErrorCode::NotFound, "not found"));
-  }
-  services_.runner.propose(
-      {runner::started_command(job.uid, execution)},
-      [done = std::move(done)](const auto& outcomes) {
-        done(outcomes ? Result<void>() : fail(outcomes.error()));
-      },
-      true);
+  services_.leader.results().record_start(execution, std::move(done));
 }
 
 // The leader follows all runs of the cluster; another server knows its own.
-rpc::ActiveRuns ServerCalls::active_executions() {
+rpc::ActiveRuns RpcService::active_executions() {
   rpc::ActiveRuns active{services_.own.runs().running()};
-  if (!services_.leads()) {
+  if (!services_.locator.is_leader()) {
     active.partial_because = services_.own_name + " does not lead and knows its own runs only";
     return active;
   }
-  const auto remote = services_.remote.running();
+  const auto remote = services_.leader.remote_runs().running();
   active.executions.insert(active.executions.end(), remote.begin(), remote.end());
-  active.partial_because = who_is_silent(services_.remote.unanswered());
+  active.partial_because = who_is_silent(services_.leader.remote_runs().unanswered());
   return active;
 }
 
-void ServerCalls::find_unwanted(std::string node_name, std::vector<model::RunKey> runs,
-                                OnUnwanted done) {
+void RpcService::find_unwanted(std::string node_name, std::vector<model::RunKey> runs,
+                               OnUnwanted done) {
   const auto shared = std::make_shared<OnUnwanted>(std::move(done));
-  const auto& runner = services_.runner;
+  const runner::Services& runner = this->runner();
   const bool is_taken =
       runner.workers.try_post([shared, node = std::move(node_name), runs = std::move(runs),
                                &store = runner.store, post = runner.loop.poster()] {
@@ -153,14 +107,14 @@ void ServerCalls::find_unwanted(std::string node_name, std::vector<model::RunKey
 
 // ---- The group
 
-rpc::RaftConfiguration ServerCalls::raft_configuration() {
+rpc::RaftConfiguration RpcService::raft_configuration() {
   raft::Status status = services_.raft.status();
-  if (services_.stands_still()) status.has_leader = false;
+  if (services_.locator.is_stalled()) status.has_leader = false;
   rpc::RaftConfiguration configuration;
   configuration.index = status.configuration_index;
   configuration.answered_by = services_.own_name;
-  configuration.recoveries = services_.recoveries.sentences;
-  if (!status.has_leader) configuration.why_no_leader = services_.why_no_leader();
+  configuration.recoveries = services_.epoch_guard.history().sentences;
+  if (!status.has_leader) configuration.why_no_leader = services_.locator.why_no_leader();
   for (const raft::Server& server : status.configuration) {
     const cluster::Peer* peer = services_.peers.find(server.node_name);
     rpc::RaftServer row;
@@ -176,7 +130,7 @@ rpc::RaftConfiguration ServerCalls::raft_configuration() {
         row.lag_entries =
             status.last_log_index - std::min(follower.match_index, status.last_log_index);
         if (follower.heard_at != Duration(0))
-          row.silent_for = services_.runner.clock.steady() - follower.heard_at;
+          row.silent_for = runner().clock.steady() - follower.heard_at;
       }
     }
     configuration.servers.push_back(std::move(row));
@@ -184,13 +138,21 @@ rpc::RaftConfiguration ServerCalls::raft_configuration() {
   return configuration;
 }
 
-rpc::Standing ServerCalls::standing(const rpc::Standing& asker) {
-  return services_.standing(asker);
+void RpcService::adopt(rpc::Adoption adoption, OnDone done) {
+  services_.raft.adopt(
+      adoption.cluster_id, adoption.recovery_epoch,
+      [adoption, done = std::move(done)](const Result<void>& adopted) {
+        if (adopted) {
+          log::info("dkron: this server belongs to a cluster from now on",
+                    {{"cluster_id", adoption.cluster_id}, {"leader", adoption.leader_name}});
+        }
+        done(adopted);
+      });
 }
 
 // What one would regret: a server that is alive comes back at once, and without a majority nothing
 // can be committed any more, this removal included.
-Result<void> ServerCalls::may_remove(const std::string& name) const {
+Result<void> RpcService::may_remove(const std::string& name) const {
   if (services_.peers.is_alive_server(name) || name == services_.own_name) {
     return fail(ErrorCode::Conflict,
                 "the server " + name +
@@ -205,13 +167,15 @@ Result<void> ServerCalls::may_remove(const std::string& name) const {
                                        " are alive");
 }
 
-void ServerCalls::remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) {
-  if (!services_.leads()) {
-    const auto address = leader(is_forwarded);
-    if (!address) return done(fail(address.error()));
-    services_.client.remove_peer(*address, std::move(id), force, std::move(done));
-    return;
-  }
+void RpcService::remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) {
+  services_.locator.route(
+      is_forwarded, std::move(done), [&](OnDone d) { remove_peer_here(id, force, std::move(d)); },
+      [&](const std::string& address, OnDone d) {
+        services_.client.remove_peer(address, id, force, std::move(d));
+      });
+}
+
+void RpcService::remove_peer_here(const std::string& id, bool force, OnDone done) {
   const raft::Status status = services_.raft.status();
   const auto server = std::find_if(status.configuration.begin(), status.configuration.end(),
                                    [&id](const raft::Server& s) { return s.node_name == id; });
@@ -234,13 +198,16 @@ void ServerCalls::remove_peer(std::string id, bool force, bool is_forwarded, OnD
       });
 }
 
-void ServerCalls::force_leave(std::string node_name, bool force, bool is_forwarded, OnDone done) {
-  if (!services_.leads()) {
-    const auto address = leader(is_forwarded);
-    if (!address) return done(fail(address.error()));
-    services_.client.force_leave(*address, std::move(node_name), force, std::move(done));
-    return;
-  }
+void RpcService::force_leave(std::string node_name, bool force, bool is_forwarded, OnDone done) {
+  services_.locator.route(
+      is_forwarded, std::move(done),
+      [&](OnDone d) { force_leave_here(node_name, force, std::move(d)); },
+      [&](const std::string& address, OnDone d) {
+        services_.client.force_leave(address, node_name, force, std::move(d));
+      });
+}
+
+void RpcService::force_leave_here(const std::string& node_name, bool force, OnDone done) {
   if (services_.peers.is_alive(node_name)) {
     return done(fail(ErrorCode::Conflict, "the node " + node_name +
                                               " is alive: let it leave by itself (dkron leave "
@@ -252,34 +219,34 @@ void ServerCalls::force_leave(std::string node_name, bool force, bool is_forward
     auto forgotten = services_.forget_member(node_name);
     done(was_no_server ? std::move(forgotten) : Result<void>());
   };
-  remove_peer(node_name, force, true, forget);
+  remove_peer_here(node_name, force, forget);
 }
 
-void ServerCalls::read_index(bool is_forwarded, OnIndex done) {
-  if (!services_.leads()) {
-    const auto address = leader(is_forwarded);
-    if (!address) return done(fail(address.error()));
-    services_.client.read_index(*address, std::move(done));
-    return;
-  }
-  services_.raft.barrier([this, done = std::move(done)](const Result<void>& reached) {
-    if (!reached) return done(fail(reached.error()));
-    done(services_.raft.applied_index());
-  });
+void RpcService::read_index(bool is_forwarded, OnIndex done) {
+  services_.locator.route(
+      is_forwarded, std::move(done),
+      [this](OnIndex d) {
+        services_.raft.barrier([this, d = std::move(d)](const Result<void>& reached) {
+          if (!reached) return d(fail(reached.error()));
+          d(services_.raft.applied_index());
+        });
+      },
+      [this](const std::string& address, OnIndex d) {
+        services_.client.read_index(address, std::move(d));
+      });
 }
 
-std::uint64_t ServerCalls::applied_index() const {
+std::uint64_t RpcService::applied_index() const {
   return services_.raft.applied_index();
 }
 
-void ServerCalls::transfer_leadership(std::string node_name, bool is_forwarded, OnDone done) {
-  if (services_.leads()) {
-    services_.hand_over.start(std::move(node_name), std::move(done));
-    return;
-  }
-  const auto address = leader(is_forwarded);
-  if (!address) return done(fail(address.error()));
-  services_.client.transfer_leadership(*address, std::move(node_name), std::move(done));
+void RpcService::transfer_leadership(std::string node_name, bool is_forwarded, OnDone done) {
+  services_.locator.route(
+      is_forwarded, std::move(done),
+      [&](OnDone d) { services_.hand_over.start(node_name, std::move(d)); },
+      [&](const std::string& address, OnDone d) {
+        services_.client.transfer_leadership(address, node_name, std::move(d));
+      });
 }
 
 }  // namespace dkron::server

@@ -50,6 +50,9 @@ class Applier {
                               const store::JobDefinition& definition, store::JobState* state);
   Result<void> erase_job(const store::JobDefinition& definition);
 
+  // apply_version.cpp
+  Result<Outcome> set_cluster_version(const store::SetClusterVersionCommand& command);
+
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);
   Result<void> move_to_parents(const std::string& child, const std::vector<std::string>& before,

@@ -147,13 +147,28 @@ struct PauseChanged {
   bool paused = false;
 };
 
+struct ClusterVersionRaised {
+  std::uint64_t version = 0;
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
-using Change = std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted,
-                            CancelOrdered, RunTooLong, RetryScheduled, AttemptFinished,
-                            FollowUpOpened, InstantsSkipped, PauseChanged, StateReplaced>;
+using Change =
+    std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
+                 RunTooLong, RetryScheduled, AttemptFinished, FollowUpOpened, InstantsSkipped,
+                 PauseChanged, ClusterVersionRaised, StateReplaced>;
 using Changes = std::vector<Change>;
+
+// Passes the change to the subscriber's on_change(), if it has an overload for that kind.
+template <class Subscriber, class Kind>
+void notify(Subscriber& subscriber, const Kind& change) {
+  if constexpr (requires { subscriber.on_change(change); }) subscriber.on_change(change);
+}
+template <class Subscriber>
+void notify(Subscriber& subscriber, const Change& change) {
+  std::visit([&subscriber](const auto& kind) { notify(subscriber, kind); }, change);
+}
 
 // The word for a reason in the API and in metrics ("overload"); "" for NONE.
 std::string_view reason_name(store::LedgerRow::Reason reason);

@@ -88,6 +88,8 @@ struct CommandTable {
       client_write<&Applier::delete_calendar, &Applier::prepare_delete_calendar>(
           Kind::DeleteCalendar, "DeleteCalendar", 1),
       command<&Applier::transaction>(Kind::Transaction, "Transaction", 1),
+      // The leader proposes it only when every member supports the version that it carries.
+      command<&Applier::set_cluster_version>(Kind::SetClusterVersion, "SetClusterVersion", 1),
   };
 };
 

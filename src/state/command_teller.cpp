@@ -131,6 +131,9 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     case Kind::DeleteCalendar:
       return "calendar " + go::quote(parse_command<store::DeleteCalendarCommand>(command).name()) +
              " deleted";
+    case Kind::SetClusterVersion:
+      return "cluster version raised to " +
+             std::to_string(parse_command<store::SetClusterVersionCommand>(command).version());
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;
   }

@@ -1,8 +1,9 @@
 // The commands of the replicated log: their numbers, and how they become raft commands.
 //
-// A number is never reused, and a change of meaning gets a new one. A server that reads a kind or
-// version it does not know stops with "upgrade me" (machine.cpp), because skipping would make it
-// diverge. Messages are in proto/store.proto. Pure functions, thread-safe.
+// Each has a row in command_table.cpp. A number is never reused, and a change of meaning gets a new
+// one. A server that reads a kind or version it does not know stops with "upgrade me"
+// (machine.cpp), because skipping would make it diverge. Messages are in proto/store.proto. Pure
+// functions, thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -44,6 +45,7 @@ enum class Kind : std::uint16_t {
   SetCalendar = 25,
   DeleteCalendar = 26,
   Transaction = 30,
+  SetClusterVersion = 31,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

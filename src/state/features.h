@@ -17,9 +17,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "base/error.h"
+#include "model/job.h"
 #include "store.pb.h"
 
 namespace dkron::state {
@@ -43,5 +47,24 @@ struct Requirement {
 inline ClusterVersion cluster_version_of(const store::ClusterState& cluster) {
   return std::max(cluster.cluster_version(), kFirstClusterVersion);
 }
+
+// Unsupported, with advice, when this build is too old for the version.
+Result<void> check_supported(ClusterVersion version);
+
+// A job field that was added after version 1.
+struct JobField {
+  std::string_view name;  // As in store::JobDefinition.
+  ClusterVersion since = kFirstClusterVersion;
+  bool is_read_by_nodes = false;  // A node that does not know it would run the job wrongly.
+  bool (*is_set)(const model::Job& job) = nullptr;
+};
+std::span<const JobField> added_job_fields();
+
+// What saving the job needs of the cluster.
+Requirement requirement_to_save(const model::Job& job,
+                                std::span<const JobField> fields = added_job_fields());
+// What the job's fields need of the node that runs it.
+Requirement requirement_to_run(const model::Job& job,
+                               std::span<const JobField> fields = added_job_fields());
 
 }  // namespace dkron::state

@@ -9,6 +9,7 @@
 #include "model/rows.h"
 #include "state/applier.h"
 #include "state/manifest.h"
+#include "state/views.h"
 #include "store/keys.h"
 
 namespace dkron::state {
@@ -54,6 +55,11 @@ Result<void> Machine::load() {
   const std::string_view numbers = *row ? std::string_view(**row) : std::string_view();
   applied_index_ = keys::read_u64(numbers);
   history_ = numbers.size() > 8 ? keys::read_u64(numbers.substr(8)) : 0;
+  // A row that cannot be read is reported as damage by the code that needs the rest of it.
+  if (const auto cluster = read_cluster(store_.reader())) {
+    cluster_version_ = cluster_version_of(*cluster);
+    if (auto supported = check_supported(cluster_version_); !supported) return supported;
+  }
   return requests_.load(store_.reader());
 }
 
@@ -85,6 +91,10 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   if (auto committed = store_.commit(); !committed) return fail(committed.error());
   applied_index_ = index;
   history_ = history;
+  for (const Change& change : changes_) {
+    if (const auto* raised = std::get_if<ClusterVersionRaised>(&change))
+      cluster_version_ = raised->version;
+  }
   return outcomes;
 }
 

@@ -16,6 +16,7 @@
 
 #include "raft/node.h"
 #include "state/changes.h"
+#include "state/features.h"
 #include "state/recent_requests.h"
 #include "store/store.h"
 
@@ -60,6 +61,8 @@ class Machine final : public raft::StateMachine {
   void publish() override;
   std::uint64_t applied_index() const override { return applied_index_; }
   std::uint64_t history() const override { return history_; }
+  std::uint64_t cluster_version() const override { return cluster_version_; }
+  std::uint64_t max_cluster_version() const override { return kMaxClusterVersion; }
   Result<std::string> take_snapshot() override;
   void snapshot_stored(std::string_view manifest) override;
   Result<void> restore(std::string_view manifest) override;
@@ -79,6 +82,7 @@ class Machine final : public raft::StateMachine {
   OnChanges on_changes_;
   std::uint64_t applied_index_ = 0;
   std::uint64_t history_ = 0;
+  ClusterVersion cluster_version_ = kFirstClusterVersion;
   RecentRequests requests_;
   Changes changes_;
   std::string previous_checkpoint_;

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <string>
 
+#include "state/features.h"
+
 namespace dkron::state {
 
 struct RestoreStep {
@@ -21,5 +23,8 @@ struct RestoreStep {
   std::uint64_t page = 0;  // Rows: its number. Finish: how many there are.
   std::string rows;        // See store/row_bytes.h.
 };
+
+// A snapshot can be restored only into a cluster that has reached the version it was taken at.
+Requirement requirement_of(const RestoreStep& step);
 
 }  // namespace dkron::state

@@ -5,26 +5,45 @@
 namespace dkron::sim {
 
 SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
-                   SimRunClient::Surroundings world, std::size_t spare, Leader& leader)
+                   SimRunClient::Surroundings world, std::size_t spare,
+                   std::function<void(const state::AttemptOpened&)> on_dispatch)
     : loop_(loop),
       faults_(faults),
       world_(std::move(world)),
       spare_(spare),
-      leader_(leader),
+      on_dispatch_(std::move(on_dispatch)),
       peers_(clock, "global"),
-      client_(world_,
-              [this](const std::string& node, const RunKey& key) {
-                under_way_.erase({node, key});
-              }),
-      remote_({loop, clock, peers_, client_, [] { return raft::Identity(); }, kLostAfter,
-               [](std::uint64_t, const model::Execution&) {},
-               std::bind_front(&Leader::on_started, &leader),
-               std::bind_front(&Leader::on_result, &leader),
-               std::bind_front(&Leader::on_unbegun, &leader)}) {
+      client_(world_, [this](const std::string& node, const RunKey& key) {
+        under_way_.erase({node, key});
+      }) {}
+
+std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
+  // The leader owns its Nodes, and this object must exist before the leader does.
+  class View final : public runner::Nodes {
+   public:
+    explicit View(SimNodes& nodes) : nodes_(nodes) {}
+    std::vector<state::RunTarget> select(const model::Job&,
+                                         const std::optional<model::StringMap>& tags) override {
+      return nodes_.select(tags);
+    }
+    bool is_alive(const std::string& node) const override { return nodes_.is_alive(node); }
+    std::uint64_t journal_of(const std::string& node) const override {
+      return nodes_.journal_of(node);
+    }
+    void dispatch(const state::AttemptOpened& attempt) override { nodes_.dispatch(attempt); }
+    void cancel(const state::CancelOrdered& order) override { nodes_.cancel(order); }
+    std::size_t waiting() const override { return nodes_.waiting(); }
+    runner::Backlog backlog(const std::string& node) const override { return nodes_.backlog(node); }
+
+   private:
+    SimNodes& nodes_;
+  };
+  remote_ = &remote;
   for (const std::string& node : world_.fleet.names()) {
     believe(node, true);
     watch(node);
   }
+  return std::make_unique<View>(*this);
 }
 
 void SimNodes::watch(const std::string& node) {
@@ -47,7 +66,7 @@ void SimNodes::believe(const std::string& node, bool alive) {
                                      {"rpc_addr", node},
                                      {std::string(cluster::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);
-  remote_.on_peer_change(node);
+  remote_->on_peer_change(node);
 }
 
 std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags) {
@@ -67,13 +86,13 @@ std::uint64_t SimNodes::journal_of(const std::string& node) const {
 }
 
 void SimNodes::dispatch(const state::AttemptOpened& attempt) {
-  leader_.on_dispatch(attempt);
+  on_dispatch_(attempt);
   under_way_.insert({attempt.node, {attempt.job->uid, attempt.group, attempt.attempt}});
-  remote_.dispatch(attempt);
+  remote_->dispatch(attempt);
 }
 
 void SimNodes::cancel(const state::CancelOrdered& order) {
-  remote_.cancel(order.node, {order.uid, order.group, order.attempt}, "by " + order.by);
+  remote_->cancel(order.node, {order.uid, order.group, order.attempt}, "by " + order.by);
 }
 
 // The launcher's limit is large; a small fleet pretends that most of it is taken. It is told all
@@ -85,22 +104,18 @@ std::size_t SimNodes::waiting() const {
 void SimNodes::on_change(const state::AttemptFinished& change) {
   const model::Execution& run = change.execution;
   under_way_.erase({run.node_name, {change.uid, run.group, run.attempt}});
-  remote_.on_change(change);
 }
 
 void SimNodes::on_change(const state::AttemptMoved& change) {
   under_way_.erase({change.node, {change.uid, change.group, change.attempt}});
-  remote_.on_change(change);
 }
 
 void SimNodes::on_change(const state::JobDeleted& change) {
   std::erase_if(under_way_, [&](const auto& order) { return order.second.uid == change.uid; });
-  remote_.on_change(change);
 }
 
 void SimNodes::stop() {
   under_way_.clear();
-  remote_.stop();
 }
 
 }  // namespace dkron::sim

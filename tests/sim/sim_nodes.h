@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -19,32 +20,29 @@
 
 namespace dkron::sim {
 
-class SimNodes final : public runner::Nodes {
+class SimNodes {
  public:
   // Shorter than many crashes and partitions last.
   static constexpr Duration kLostAfter = seconds(20);
 
-  // What the server does for it, see RemoteRuns::Services.
-  class Leader {
-   public:
-    virtual ~Leader() = default;
-    virtual void on_dispatch(const state::AttemptOpened& attempt) = 0;
-    virtual void on_started(std::uint64_t uid, const model::Execution& execution) = 0;
-    virtual void on_result(std::uint64_t uid, model::Execution execution, Task answered) = 0;
-    virtual void on_unbegun(const state::AttemptOpened& attempt, Task stays) = 0;
-  };
   // `spare`: how many runs may wait before the launcher holds instants back.
   SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
-           SimRunClient::Surroundings world, std::size_t spare, Leader& leader);
+           SimRunClient::Surroundings world, std::size_t spare,
+           std::function<void(const state::AttemptOpened&)> on_dispatch);
+
+  const cluster::PeerTable& peers() const { return peers_; }
+  rpc::RunClient& client() { return client_; }
+  // For Leader::Services::make_nodes.
+  std::unique_ptr<runner::Nodes> attach(leader::RemoteRuns& remote);
 
   // The tag `on` says where a job runs: `all`, `none`; without it on one node.
-  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags) override;
-  std::uint64_t journal_of(const std::string& node) const override;
-  bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
-  void dispatch(const state::AttemptOpened& attempt) override;
-  void cancel(const state::CancelOrdered& order) override;
-  std::size_t waiting() const override;
-  runner::Backlog backlog(const std::string& node) const override { return remote_.backlog(node); }
+  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags);
+  std::uint64_t journal_of(const std::string& node) const;
+  bool is_alive(const std::string& node) const { return peers_.is_alive(node); }
+  void dispatch(const state::AttemptOpened& attempt);
+  void cancel(const state::CancelOrdered& order);
+  std::size_t waiting() const;
+  runner::Backlog backlog(const std::string& node) const { return remote_->backlog(node); }
 
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
@@ -59,10 +57,10 @@ class SimNodes final : public runner::Nodes {
   const Faults& faults_;
   const SimRunClient::Surroundings world_;
   const std::size_t spare_;
-  Leader& leader_;
+  const std::function<void(const state::AttemptOpened&)> on_dispatch_;
   cluster::PeerTable peers_;
   SimRunClient client_;
-  leader::RemoteRuns remote_;
+  leader::RemoteRuns* remote_ = nullptr;
   std::set<std::pair<std::string, RunKey>> under_way_;  // To their nodes.
 };
 

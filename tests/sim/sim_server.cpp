@@ -4,7 +4,6 @@
 
 #include "raft/address.h"
 #include "report.h"
-#include "runner/report.h"
 
 namespace dkron::sim {
 
@@ -24,13 +23,11 @@ std::string describe(struct raft& raft) {
 }  // namespace
 
 SimServer::SimServer(Environment environment)
-    : env_(std::move(environment)),
-      loop_(env_.time),
-      workers_(loop_, env_.random, env_.faults),
-      groups_(env_.clock) {
+    : env_(std::move(environment)), loop_(env_.time), workers_(loop_, env_.random, env_.faults) {
   const SimRunClient::Surroundings world{env_.time,  env_.random, env_.network,
                                          env_.fleet, env_.name,   loop_.poster()};
-  nodes_ = std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare, *this);
+  nodes_ = std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare,
+                                      std::bind_front(&Witness::on_dispatch, &env_.witness));
   auto machine = state::Machine::open(env_.store, [this](state::Changes changes, std::uint64_t) {
     loop_.post([this, changes = std::make_shared<state::Changes>(std::move(changes))] {
       on_changes(*changes);
@@ -41,16 +38,10 @@ SimServer::SimServer(Environment environment)
   watched_ = std::make_unique<WatchedMachine>(env_.name, env_.witness, *machine_, env_.store);
   raft_ = std::make_unique<SimRaft>(raft_surroundings(), *watched_);
   raft_->start();
-  launcher_ = std::make_unique<runner::Launcher>(services(), groups_);
-  runner_ = std::make_unique<runner::Runner>(services(), groups_);
-  office_ = std::make_unique<leader::Office>(leader::Office::Services{
-      *raft_, services(), *launcher_, *runner_, [] {}, [this] { nodes_->stop(); }});
   load_index();
-  control_ = std::make_unique<leader::LeaderControl>(leader::LeaderControl::Services{
-      services(), groups_, executors_, [this] { return office_->is_held(); },
-      [this] { return raft_->status().leader_name; },
-      [](const auto&, const auto&) { return Result<void>(); }});
-  loop_.post([this] { office_->on_role_change(); });
+  leader_ = std::make_unique<leader::Leader>(leader_services());
+  leader_->add_duty({.stop = [this] { nodes_->stop(); }});
+  loop_.post([this] { leader_->on_raft_change(); });
 }
 
 SimServer::~SimServer() {
@@ -72,7 +63,7 @@ SimRaft::Surroundings SimServer::raft_surroundings() {
       env_.snapshot_threshold_entries,
       env_.trailing_entries,
       env_.find_peer,
-      [this] { office_->on_role_change(); },
+      [this] { leader_->on_raft_change(); },
       [this](struct raft& raft) { on_turn(raft); },
       [this](const auto& commands) { env_.witness.on_confirmed(commands); }};
 }
@@ -102,66 +93,55 @@ void SimServer::load_index() {
   }
 }
 
-runner::Services SimServer::services() {
+leader::Leader::Services SimServer::leader_services() {
   const telemetry::Counter counter = metrics_.counter("sim", "Not looked at.");
-  return runner::Services{loop_,
-                          env_.clock,
-                          workers_,
-                          env_.store,
-                          index_,
-                          *nodes_,
-                          [this](auto commands, auto callback, bool may_linger) {
-                            raft_->propose(std::move(commands), std::move(callback), may_linger);
-                          },
-                          TimeZone::utc(),
-                          env_.random,
-                          runner::Counters{counter, counter, counter}};
+  return {.loop = loop_,
+          .clock = env_.clock,
+          .workers = workers_,
+          .random = env_.random,
+          .server_zone = TimeZone::utc(),
+          .node_name = env_.name,
+          .store = env_.store,
+          .index = index_,
+          .raft = *raft_,
+          .propose =
+              [this](auto commands, auto done, bool may_linger) {
+                raft_->propose(std::move(commands), std::move(done), may_linger);
+              },
+          .peers = nodes_->peers(),
+          .client = nodes_->client(),
+          .make_nodes = std::bind_front(&SimNodes::attach, nodes_.get()),
+          .executors = executors_,
+          .lost_run_timeout = SimNodes::kLostAfter,
+          .timings = timings_,
+          .counters = {counter, counter, counter},
+          .deliver_result =
+              [this](auto result, auto done) {
+                leader_->results().record_result(std::move(result), std::move(done));
+              },
+          .process_output = [](std::uint64_t, auto run, auto done) { done(std::move(run)); },
+          .check_processor = [](const auto&, const auto&) { return Result<void>(); }};
 }
 
 void SimServer::on_changes(const state::Changes& changes) {
   for (const state::Change& change : changes) {
-    std::visit([this](const auto& c) { on_change(c); }, change);
+    if (const auto* changed = std::get_if<state::JobChanged>(&change)) index_.apply(*changed);
+    if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) index_.apply(*deleted);
+    if (std::holds_alternative<state::StateReplaced>(change)) load_index();
+    state::notify(*nodes_, change);
+    leader_->on_applied(change);
   }
 }
 
-void SimServer::on_change(const state::JobChanged& change) {
-  index_.apply(change);
-  launcher_->on_change(change);
-}
-
-void SimServer::on_change(const state::JobDeleted& change) {
-  index_.apply(change);
-  launcher_->on_change(change);
-  control_->on_change(change);
-  nodes_->on_change(change);
-}
-
+// A result is settled when it was committed, even if the state machine had no use for it.
 void SimServer::report(std::uint64_t uid, model::Execution execution,
                        std::function<void(bool)> done) {
-  raft_->propose(
-      {runner::done_command(uid, std::move(execution), env_.clock.wall(), env_.random)},
-      [done = std::move(done)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        done(outcomes.has_value());
-      },
-      true);
-}
-
-void SimServer::on_dispatch(const state::AttemptOpened& attempt) {
-  env_.witness.on_dispatch(attempt);
-}
-
-void SimServer::on_result(std::uint64_t uid, model::Execution execution, Task answered) {
-  report(uid, std::move(execution), [answered = std::move(answered)](bool) { answered(); });
-}
-
-void SimServer::on_unbegun(const state::AttemptOpened& attempt, Task stays) {
-  runner_->move(attempt, std::move(stays));
-}
-
-void SimServer::on_started(std::uint64_t uid, const model::Execution& execution) {
-  raft_->propose(
-      {runner::started_command(uid, execution)}, [](const Result<std::vector<raft::Outcome>>&) {},
-      true);
+  leader_->results().record_result(
+      {std::move(execution), uid}, [done = std::move(done)](const auto& recorded) {
+        const ErrorCode code = recorded ? ErrorCode::Ok : recorded.error().code;
+        done(code != ErrorCode::Unavailable && code != ErrorCode::OutcomeUnknown &&
+             code != ErrorCode::Overloaded);
+      });
 }
 
 }  // namespace dkron::sim

@@ -1,6 +1,6 @@
 // SimServer: one life of a server's process: the leader's code of src/ over simulated surroundings.
 //
-// Wired as agent/server_daemon.cpp wires it. Its store and its disk stay when the process dies;
+// It runs the program's own leader::Leader. Its store and its disk stay when the process dies;
 // everything else goes.
 #pragma once
 
@@ -9,8 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "leader/control.h"
-#include "leader/office.h"
+#include "leader/leader.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
 #include "store/memory_store.h"
@@ -18,7 +17,7 @@
 
 namespace dkron::sim {
 
-class SimServer final : public Headquarters, public SimNodes::Leader {
+class SimServer final : public Headquarters {
  public:
   struct Environment {
     SimTime& time;
@@ -41,10 +40,10 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   explicit SimServer(Environment environment);
   ~SimServer() override;
 
-  bool holds_office() const { return office_->is_held() && raft_->is_leader(); }
+  bool holds_office() const { return leader_->is_established() && raft_->is_leader(); }
   // Results are proposed as soon as raft takes them.
   bool takes_results() const { return raft_->is_leader(); }
-  leader::LeaderControl& control() { return *control_; }
+  leader::LeaderControl& control() { return leader_->control(); }
   SimRaft& raft() { return *raft_; }
   const SimClock& clock() const { return env_.clock; }
   const state::Machine& machine() const { return *machine_; }
@@ -52,64 +51,33 @@ class SimServer final : public Headquarters, public SimNodes::Leader {
   // The process gets no time (a stopped or swapped-out one), or only one of its threads does.
   void stall(bool main, bool raft, Duration pause);
   const state::JobIndex& index() const { return index_; }
-  const runner::Launcher& launcher() const { return *launcher_; }
+  const runner::Launcher& launcher() const { return leader_->launcher(); }
 
   const std::string& name() const override { return env_.name; }
   std::uint64_t life() const { return env_.life; }  // Tells the lives of servers apart.
   void report(std::uint64_t uid, model::Execution execution,
               std::function<void(bool)> done) override;
 
-  void on_dispatch(const state::AttemptOpened& attempt) override;
-  void on_started(std::uint64_t uid, const model::Execution& execution) override;
-  void on_result(std::uint64_t uid, model::Execution execution, Task answered) override;
-  void on_unbegun(const state::AttemptOpened& attempt, Task stays) override;
-
  private:
   SimRaft::Surroundings raft_surroundings();
   void on_turn(struct raft& raft);
-  runner::Services services();
+  leader::Leader::Services leader_services();
   void on_changes(const state::Changes& changes);
-  void on_change(const state::JobChanged& change);
-  void on_change(const state::JobDeleted& change);
-  void on_change(const state::AttemptOpened& change) { runner_->on_change(change); }
-  void on_change(const state::AttemptMoved& change) {
-    nodes_->on_change(change);
-    runner_->on_change(change);
-  }
-  void on_change(const state::AttemptStarted&) {}
-  void on_change(const state::RunTooLong&) {}
-  void on_change(const state::CancelOrdered& change) { runner_->on_change(change); }
-  void on_change(const state::RetryScheduled& change) { runner_->on_change(change); }
-  void on_change(const state::FollowUpOpened& change) { runner_->on_change(change); }
-  void on_change(const state::AttemptFinished& change) {
-    control_->on_change(change);
-    nodes_->on_change(change);
-    runner_->on_change(change);
-  }
-  void on_change(const state::InstantsSkipped&) {}
-  void on_change(const state::PauseChanged&) {}
-  void on_change(const state::StateReplaced&) {
-    load_index();
-    office_->on_state_replaced();
-  }
   void load_index();
 
   Environment env_;
   SimLoop loop_;
   SimWorkers workers_;
   telemetry::Metrics metrics_;
+  telemetry::Timings timings_{metrics_};
   std::string traced_state_;
   state::JobIndex index_;
-  runner::GroupIds groups_;
   executor::Registry executors_;
   std::unique_ptr<SimNodes> nodes_;
   std::unique_ptr<state::Machine> machine_;
   std::unique_ptr<WatchedMachine> watched_;
   std::unique_ptr<SimRaft> raft_;
-  std::unique_ptr<runner::Launcher> launcher_;
-  std::unique_ptr<runner::Runner> runner_;
-  std::unique_ptr<leader::Office> office_;
-  std::unique_ptr<leader::LeaderControl> control_;
+  std::unique_ptr<leader::Leader> leader_;
 };
 
 }  // namespace dkron::sim

@@ -63,6 +63,7 @@ Said read(const raft::Command& c) {
     case state::Kind::GiveUpRestore:
     case state::Kind::EraseRows:
     case state::Kind::Transaction:
+    case state::Kind::SetClusterVersion:
     case state::Kind::InitCluster:
     case state::Kind::RecordRecovery:
     case state::Kind::SetPause: break;

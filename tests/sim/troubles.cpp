@@ -43,7 +43,7 @@ void Simulation::trouble_servers(Seat& seat) {
     server->stall(which != 1, which != 0, any_duration(random_, milliseconds(10), seconds(20)));
   }
   if (random_.below(8) == 0) server->raft().snapshot([](const Result<void>&) {});
-  // Not while it has applied more than is on its own disk, see docs/hacking.md.
+  // Not while it has applied more than is on its own disk, see docs/internals/testing.md.
   const bool is_stored = server->machine().applied_index() <= seat.disk.last_index();
   if (is_stored && random_.below(4) == 0) {
     if (auto flushed = seat.store.flush(); !flushed) fail_simulation("flush failed");

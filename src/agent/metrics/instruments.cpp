@@ -63,7 +63,8 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
           "dkron.runs_waiting",
           "Launched runs that wait for their process, or for the record of their end.")),
       held_back_(
-          metrics.gauge("dkron.jobs_held_back", "Due jobs held back because too many runs wait.")) {
+          metrics.gauge("dkron.jobs_held_back", "Due jobs held back because too many runs wait.")),
+      cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")) {
   metrics.gauge("dkron.build_info", "1; the labels tell the version.", {{"version", version}})
       .set(1);
   for (const auto role : {Role::Follower, Role::Candidate, Role::Leader})
@@ -138,6 +139,7 @@ void Instruments::show(const Moment& moment) const {
   set(peers_, moment.raft.configuration.size());
   set(term_, moment.raft.term);
   set(log_bytes_, moment.raft.log_bytes);
+  set(cluster_version_, moment.cluster_version);
   set(jobs_, moment.jobs);
   set(running_, moment.running);
   set(waiting_, moment.waiting);

@@ -4,6 +4,7 @@
 // except that text() of the Metrics may run anywhere.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -43,6 +44,7 @@ class Instruments {
     std::size_t running = 0;
     std::size_t waiting = 0;
     std::size_t held_back = 0;
+    std::uint64_t cluster_version = 0;
   };
   void show(const Moment& moment) const;
 
@@ -75,6 +77,7 @@ class Instruments {
   telemetry::Gauge running_;
   telemetry::Gauge waiting_;
   telemetry::Gauge held_back_;
+  telemetry::Gauge cluster_version_;
 };
 
 }  // namespace dkron::agent

@@ -1,5 +1,5 @@
 // RaftInstruments: the inner work of raft under the names of spec metrics 3, for dashboards of the
-// original. What has no counterpart here is listed in docs/decisions.md.
+// original. What has no counterpart here is listed in docs/migrating-from-dkron.md.
 //
 // raft::Observer's calls come on the raft thread, which costs them less than a microsecond each.
 #pragma once

@@ -157,4 +157,16 @@ Result<void> check_after_recovery(const Path& data, const rpc::Client::Options::
   return fail(ErrorCode::Conflict, reason);
 }
 
+Result<void> recover_before_start(const Path& data_directory, const std::string& node_name,
+                                  const std::string& rpc_address,
+                                  const rpc::Client::Options::Tls& tls) {
+  const bool was_interrupted = is_decided(data_directory);
+  auto recovered = check_before_recovery(data_directory, node_name, tls);
+  if (!recovered) return recovered;
+  recovered = recover_at_start(data_directory, node_name, rpc_address, system_clock());
+  if (recovered && was_interrupted) recovered = check_after_recovery(data_directory, tls);
+  if (!recovered) return recovered;
+  return check_not_outdated(data_directory);
+}
+
 }  // namespace dkron::recover

@@ -20,6 +20,12 @@ Result<void> check_before_recovery(const Path& data_directory, const std::string
 // At each start of a server that was recovered, until others vote with it.
 Result<void> check_after_recovery(const Path& data_directory, const rpc::Client::Options::Tls& tls);
 
+// At the start of a server: finishes an interrupted recovery or performs the one that a
+// raft/peers.json asks for, with both checks above. Fails if the data directory is marked as stale.
+Result<void> recover_before_start(const Path& data_directory, const std::string& node_name,
+                                  const std::string& rpc_address,
+                                  const rpc::Client::Options::Tls& tls);
+
 // Why a server that was recovered does not go on, and the ways out.
 std::string give_way_text(const FoundServer& led, const Path& data_directory);
 

@@ -2,8 +2,34 @@
 
 #include "base/log.h"
 #include "raft/identity.h"
+#include "raft/node.h"
 
 namespace dkron::recover {
+
+bool is_outdated(std::uint64_t epoch, std::uint64_t other) {
+  return raft::recovery_count(epoch) < raft::recovery_count(other);
+}
+
+std::string made_apart_text(const std::string& member) {
+  return "two recoveries were made of the same cluster, by this server and by member \"" + member +
+         "\". ";
+}
+
+Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint64_t their_epoch) {
+  if (is_outdated(own_epoch, their_epoch)) {
+    return {
+        ErrorCode::InvalidArgument,
+        "this server holds data from before the recovery that member \"" + member +
+            "\" knows. First see what only this one holds: `dkron recover plan` with the "
+            "reports of both tells. Then empty this server's data directory and start it again. "
+            "To go on with it instead, stop the others for good, and delete raft/outdated here"};
+  }
+  return {ErrorCode::InvalidArgument,
+          made_apart_text(member) +
+              "This one stops, so that no job runs twice; its data stays. Compare what "
+              "both hold (dkron recover plan), then empty this server's data directory, "
+              "or stop the other for good"};
+}
 
 OutdatedCheck::OutdatedCheck(Services services)
     : services_(std::move(services)), again_timer_(services_.loop.make_timer()) {}

@@ -18,6 +18,13 @@
 
 namespace dkron::recover {
 
+// Whether `other` is the epoch of a later recovery.
+bool is_outdated(std::uint64_t epoch, std::uint64_t other);
+// The first sentence of a message about two independent recoveries of one cluster.
+std::string made_apart_text(const std::string& member);
+// Why a server of `own_epoch` has to stop when `member` goes on.
+Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint64_t their_epoch);
+
 // Asks who is said to come from a later recovery than this server, and tells what this one has done
 // since: the other one decides who of the two goes on (meeting.h).
 //

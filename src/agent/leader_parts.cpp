@@ -1,0 +1,100 @@
+#include "agent/leader_parts.h"
+
+#include <memory>
+#include <utility>
+
+#include "leader/cluster_nodes.h"
+
+namespace dkron::agent {
+namespace {
+
+leader::Leader::Services leader_services(const LeaderParts::Services& services,
+                                         LeaderParts& parts) {
+  Core& core = services.core;
+  server::Replica& replica = services.replica;
+  return {
+      .loop = core.loop(),
+      .clock = system_clock(),
+      .workers = core.workers(),
+      .random = system_random(),
+      .server_zone = TimeZone::local(),
+      .node_name = core.config().node_name,
+      .store = replica.store(),
+      .index = replica.index(),
+      .raft = replica.raft(),
+      .propose =
+          [&replica, &instruments = services.instruments](auto commands, auto done, bool linger) {
+            replica.propose(std::move(commands), instruments.measured_proposal(std::move(done)),
+                            linger);
+          },
+      .peers = core.peers(),
+      .client = core.client(),
+      .make_nodes =
+          [&core](leader::RemoteRuns& remote) {
+            return std::make_unique<leader::ClusterNodes>(core.config().node_name, core.peers(),
+                                                          core.own_runs(), remote, core.executors(),
+                                                          system_random());
+          },
+      .executors = core.executors(),
+      .lost_run_timeout = core.config().lost_run_limit,
+      .dispatch_retries = core.config().run_offers,
+      .timings = core.timings(),
+      .counters = services.instruments.runner_counters(),
+      .deliver_result = services.deliver_result,
+      .process_output = std::bind_front(&leader::Processing::process, &parts.processing),
+      .check_processor = std::bind_front(&leader::Processing::check, &parts.processing),
+      .on_run_began = std::bind_front(&leader::RunNews::on_begin, &parts.notifications),
+      .recall_runs = std::bind_front(&leader::RunRecall::start, &parts.recall),
+      .has_met_members = [&core] { return core.membership().has_met_others(); },
+      .is_stalled = services.is_stalled,
+  };
+}
+
+}  // namespace
+
+LeaderParts::LeaderParts(const Services& services)
+    : processing(services.core.loop(), services.replica.store(), services.core.metrics()),
+      notifications(services.core.loop(), services.replica.store(), services.replica.index(),
+                    services.core.config().node_name, services.core.config().notifications),
+      leader(leader_services(services, *this)),
+      recall({leader.runner_services(),
+              {services.core.config().node_name, services.core.own_runs().runs().journal_id()},
+              [&core = services.core](Instant since) {
+                return core.own_runs().runs().list_known(since);
+              },
+              services.core.peers(),
+              services.core.client(),
+              services.last_recovery}),
+      hand_over({services.core.loop(), system_clock(), services.core.peers(),
+                 [this] { return leader.launcher().next_due(); },
+                 std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),
+      version_keeper({services.core.loop(), services.version_gate, services.core.peers(),
+                      services.core.client(), services.core.config().node_name,
+                      [this](raft::Command command, raft::ProposeCallback done) {
+                        leader.runner_services().propose({std::move(command)}, std::move(done),
+                                                         false);
+                      }}),
+      group_keeper({services.core.loop(), system_clock(), services.replica.raft(),
+                    services.core.peers(), services.core.client(), services.core.config().node_name,
+                    services.core.config().dead_server_limit,
+                    [this] { return version_keeper.required_to_join(); }}),
+      snapshots({services.core.loop(), system_clock(), services.core.workers(),
+                 services.replica.store(), services.core.metrics(),
+                 [&replica = services.replica] { return replica.describe(version()); }},
+                services.core.config().snapshots) {
+  Core& core = services.core;
+  leader.add_duty({[&instruments = services.instruments] { instruments.scheduler_started(); }});
+  // The election may mark the end of a partition.
+  leader.add_duty({[&core] { core.membership().reach_failed(); }});
+  leader.add_duty({[this, &core] {
+                     const Duration since = system_clock().steady();
+                     group_keeper.start();
+                     core.timings().reconcile.observe(system_clock().steady() - since);
+                   },
+                   [this] { group_keeper.stop(); }});
+  leader.add_duty(leader::Duty::of(version_keeper));
+  leader.add_duty(leader::Duty::of(snapshots));
+  leader.add_duty({.stop = [this] { recall.stop(); }});
+}
+
+}  // namespace dkron::agent

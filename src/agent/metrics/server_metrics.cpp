@@ -1,0 +1,42 @@
+#include "agent/metrics/server_metrics.h"
+
+#include "node/run_spans.h"
+
+namespace dkron::agent {
+
+void ServerMetrics::on_change(const state::JobChanged& change) {
+  if (!change.definition_changed || !services_.leader.is_established()) return;
+  state::JobSummary before;
+  const bool is_known = services_.replica.index().find(change.summary.uid, &before);
+  services_.instruments.on_job_change(is_known ? &before : nullptr, change.summary);
+}
+
+void ServerMetrics::on_change(const state::JobDeleted& change) {
+  services_.instruments.on_change(change);
+  services_.core.job_instruments().forget(change.name);
+}
+
+void ServerMetrics::on_change(const state::AttemptFinished& change) {
+  if (!services_.leader.is_established()) return;
+  services_.instruments.on_change(change);
+  if (change.was_told) return;
+  const model::Execution& run = change.execution;
+  if (services_.core.traces() != nullptr) services_.core.traces()->add(node::to_span(run));
+  if (!run.started_at.is_zero())
+    services_.core.timings().remote_run.observe(run.finished_at - run.started_at);
+}
+
+void ServerMetrics::on_change(const state::InstantsSkipped& change) {
+  if (services_.leader.is_established()) services_.instruments.on_change(change);
+}
+
+void ServerMetrics::refresh_server_gauges() {
+  leader::Leader& leader = services_.leader;
+  services_.instruments.show(
+      {services_.replica.raft().status(), leader.is_established(), services_.replica.index().size(),
+       services_.core.own_runs().runs().active(), leader.runner_services().nodes.waiting(),
+       leader.launcher().held_back(), services_.replica.cluster_version()});
+  services_.snapshots.refresh_metrics();
+}
+
+}  // namespace dkron::agent

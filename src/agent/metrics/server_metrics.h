@@ -1,0 +1,45 @@
+// ServerMetrics: feeds the metrics and traces of a server from its applied changes and its parts.
+//
+// Events of the cluster are counted on the leader only, so that the sum over all servers counts
+// each once. Main loop's thread, except text().
+#pragma once
+
+#include <string>
+
+#include "agent/core.h"
+#include "agent/metrics/instruments.h"
+#include "api/backend.h"
+#include "leader/leader.h"
+#include "leader/snapshot_schedule.h"
+#include "server/replica.h"
+
+namespace dkron::agent {
+
+class ServerMetrics final : public api::MetricsBackend {
+ public:
+  struct Services {
+    Core& core;
+    Instruments& instruments;
+    const server::Replica& replica;
+    leader::Leader& leader;
+    const leader::SnapshotSchedule& snapshots;
+  };
+  explicit ServerMetrics(const Services& services) : services_(services) {}
+
+  // To be called before the job index has the change.
+  void on_change(const state::JobChanged& change);
+  void on_change(const state::JobDeleted& change);
+  void on_change(const state::AttemptFinished& change);
+  void on_change(const state::InstantsSkipped& change);
+
+  // The gauges that only servers have.
+  void refresh_server_gauges();
+
+  void refresh() override { services_.core.refresh_metrics(); }
+  std::string text() const override { return services_.core.metrics().text(); }
+
+ private:
+  Services services_;
+};
+
+}  // namespace dkron::agent

@@ -1,0 +1,23 @@
+// What a server tells Raft and the gossip pool about itself, derived from its configuration.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "agent/core.h"
+#include "raft/node.h"
+#include "server/replica.h"
+
+namespace dkron::agent {
+
+// `joins_only`: a recovery has reset this server, so it must join a cluster and never bootstrap
+// one.
+raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only);
+
+std::map<std::string, std::string> server_tags(const Core& core, const raft::Identity& identity,
+                                               bool joins_only, bool is_leaving_permanently);
+
+// From now on, refreshes the tags when the server joins a cluster or the cluster version changes.
+void advertise_cluster(Core& core, server::Replica& replica);
+
+}  // namespace dkron::agent

@@ -1,0 +1,177 @@
+#include "agent/server_shutdown.h"
+
+#include <utility>
+
+#include "base/log.h"
+
+namespace dkron::agent {
+namespace {
+
+constexpr Duration kTransferTimeout = cluster::HandOver::kWaitLimit + seconds(5);
+constexpr Duration kQuorumPoll = seconds(1);
+constexpr int kQuorumChecksPerWarning = 30;
+constexpr Duration kRemovalTimeout = seconds(8);
+constexpr Duration kRemovalBackoff = milliseconds(500);
+// A client that does not read its response must not hold up the process.
+constexpr Duration kApiCloseTimeout = seconds(3);
+
+}  // namespace
+
+using Draining = cluster::LeaveCheck::Draining;
+
+ServerShutdown::ServerShutdown(Services services)
+    : services_(std::move(services)),
+      leave_check_({services_.core.loop(), services_.replica.raft(), services_.core.peers(),
+                    services_.core.client(), services_.core.config().node_name}),
+      phase_timer_(services_.core.loop().make_timer()),
+      transfer_timer_(services_.core.loop().make_timer()),
+      removal_timer_(services_.core.loop().make_timer()) {}
+
+void ServerShutdown::leave(bool force, rpc::OnDone done) {
+  is_forced_ |= force;
+  if (is_stopping() && how_ == cluster::Stop::Leave) return done({});
+  if (is_stopping())
+    return done(fail(ErrorCode::Conflict, "this server is going down already and keeps its vote"));
+  const auto decide = [this, done = std::move(done)](Result<void> allowed) {
+    if (allowed && !is_stopping()) {
+      log::info("agent: Called member stop, now stopping");
+      services_.core.loop().post([this] { services_.core.options().on_leave(); });
+    }
+    done(std::move(allowed));
+  };
+  if (force) return decide({});
+  leave_check_.check(Draining::Excluded, decide);
+}
+
+void ServerShutdown::start(cluster::Stop how, std::function<void(std::size_t)> stopped) {
+  if (is_stopping()) return;
+  how_ = how;
+  stopped_ = std::move(stopped);
+  services_.leader.control().refuse_new();
+  transfer_leadership();
+}
+
+void ServerShutdown::transfer_leadership() {
+  phase_ = Phase::TransferringLeadership;
+  const bool is_leader = services_.replica.raft().status().role == raft::Status::Role::Leader;
+  if (!is_leader || !leave_check_.has_successor()) return drain();
+  log::info("dkron: handing leadership over");
+  has_tried_transfer_ = true;
+  phase_timer_->start(kTransferTimeout, [this] { drain(); });
+  services_.hand_over.start("", [this](const Result<void>& transferred) {
+    if (!transferred)
+      log::warning("dkron: no other server took the leadership", {{"error", transferred.error()}});
+    drain();
+  });
+}
+
+void ServerShutdown::on_leadership_established() {
+  if (is_stopping()) keep_transferring_leadership();
+}
+
+// A leader that shuts down launches nothing, so another server must lead as soon as one can. When
+// all servers shut down together, each would pass leadership to the next. A server that has tried
+// before therefore waits until the others' tags can show that they are draining.
+void ServerShutdown::keep_transferring_leadership() {
+  if (!services_.leader.is_established()) return;
+  const bool is_retry = std::exchange(has_tried_transfer_, true);
+  transfer_timer_->start(is_retry ? Core::kTellTime : Duration(0), [this] {
+    if (!services_.leader.is_established()) return;
+    if (!leave_check_.has_successor()) return keep_transferring_leadership();
+    services_.hand_over.start("", [this](const Result<void>& transferred) {
+      if (transferred) return;
+      log::debug("dkron: no other server took the leadership", {{"error", transferred.error()}});
+      keep_transferring_leadership();
+    });
+  });
+}
+
+void ServerShutdown::drain() {
+  if (phase_ != Phase::TransferringLeadership) return;
+  phase_ = Phase::Draining;
+  phase_timer_->cancel();
+  services_.leader.stop_launching();
+  keep_transferring_leadership();
+  services_.core.drain([this](std::size_t runs_left) {
+    runs_left_ = runs_left;
+    if (how_ == cluster::Stop::Pause) return close();
+    phase_ = Phase::AwaitingRemoval;
+    await_removal(0);
+  });
+}
+
+// Servers may have failed during the drain. If the remaining ones cannot commit the removal, they
+// lose their leader, and restarting this server would not help them. Voters that are draining count
+// here, or servers that leave together would wait for each other.
+void ServerShutdown::await_removal(int checks) {
+  if (is_forced_) return remove_from_raft();
+  leave_check_.check(Draining::Counted, [this, checks](const Result<void>& allowed) {
+    if (allowed) return remove_from_raft();
+    if (services_.core.options().is_urged() || !services_.leaderless.is_leader_near()) {
+      log::warning("dkron: this server ends, and keeps its vote", {{"reason", allowed.error()}});
+      how_ = cluster::Stop::Pause;
+      return close();
+    }
+    if (checks % kQuorumChecksPerWarning == 0) {
+      log::warning(
+          "dkron: this server stays until its vote can be spared, or until `dkron leave --force`",
+          {{"reason", allowed.error()}});
+    }
+    removal_timer_->start(kQuorumPoll, [this, checks] { await_removal(checks + 1); });
+  });
+}
+
+void ServerShutdown::remove_from_raft() {
+  phase_ = Phase::Removing;
+  phase_timer_->start(kRemovalTimeout, [this] { close(); });
+  request_removal();
+}
+
+// Retried through an election too: the others may have no quorum while this vote still counts.
+void ServerShutdown::request_removal() {
+  if (phase_ != Phase::Removing) return;
+  const auto on_response = [this](const Result<void>& removed) {
+    const bool is_removed = removed || removed.error().code == ErrorCode::NotFound;
+    if (is_removed || !leave_check_.has_successor() || !services_.leaderless.is_leader_near())
+      return close();
+    removal_timer_->start(kRemovalBackoff, [this] { request_removal(); });
+  };
+  const std::string leader = services_.locator.leader_address();
+  if (leader.empty()) return on_response(fail(ErrorCode::Unavailable, "no other server leads"));
+  services_.core.client().remove_peer(
+      leader, services_.core.config().node_name, true, [on_response](const Result<void>& removed) {
+        if (!removed && removed.error().code != ErrorCode::NotFound)
+          log::warning("dkron: this server's vote was not given up", {{"error", removed.error()}});
+        on_response(removed);
+      });
+}
+
+void ServerShutdown::close() {
+  if (phase_ >= Phase::Closing) return;
+  phase_ = Phase::Closing;
+  if (is_leaving_permanently()) services_.core.refresh_tags();
+  services_.leader.control().give_up_waiting();
+  services_.core.membership().leave(how_, [this] {
+    has_left_gossip_ = true;
+    finish();
+  });
+  const auto on_api_closed = [this] {
+    is_api_closed_ = true;
+    finish();
+  };
+  phase_timer_->start(kApiCloseTimeout, on_api_closed);
+  services_.close_api(on_api_closed);
+}
+
+void ServerShutdown::finish() {
+  if (phase_ != Phase::Closing || !has_left_gossip_ || !is_api_closed_) return;
+  phase_ = Phase::Stopped;
+  phase_timer_->cancel();
+  services_.core.stop_network();
+  if (services_.replica.raft().status().has_leader)
+    services_.led_periods.end(system_clock().wall());
+  services_.replica.close();
+  std::exchange(stopped_, nullptr)(runs_left_);
+}
+
+}  // namespace dkron::agent

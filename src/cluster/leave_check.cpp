@@ -1,0 +1,65 @@
+#include "cluster/leave_check.h"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+
+#include "cluster/voters.h"
+
+namespace dkron::cluster {
+
+struct LeaveCheck::Round {
+  std::size_t pending = 0;
+  std::size_t responding = 0;
+  std::unique_ptr<Timer> timer;
+  std::function<void(std::size_t)> done;
+
+  void finish() {
+    timer.reset();
+    if (const auto callback = std::exchange(done, nullptr)) callback(responding);
+  }
+};
+
+void LeaveCheck::check(Draining draining, rpc::OnDone done) {
+  const auto round = std::make_shared<Round>();
+  round->done = [this, done = std::move(done)](std::size_t count) { done(verdict(count)); };
+  for (const raft::Server& server : services_.raft.status().configuration) {
+    if (!server.is_voter || server.node_name == services_.node_name) continue;
+    const Peer* peer = services_.peers.find(server.node_name);
+    if (peer != nullptr && peer->is_draining && draining == Draining::Excluded) continue;
+    ++round->pending;
+    services_.client.standing(services_.peers.rpc_address(server.node_name, server.address), {},
+                              [round](const Result<rpc::Standing>& response) {
+                                if (response) ++round->responding;
+                                if (--round->pending == 0) round->finish();
+                              });
+  }
+  if (round->pending == 0) return round->finish();
+  round->timer = services_.loop.make_timer();
+  // The calls that are still pending keep the round alive.
+  round->timer->start(kResponseTimeout, [weak = std::weak_ptr(round)] {
+    if (const auto late = weak.lock()) late->finish();
+  });
+}
+
+Result<void> LeaveCheck::verdict(std::size_t responding) const {
+  const raft::Status status = services_.raft.status();
+  const std::string& name = services_.node_name;
+  const bool is_voter =
+      std::any_of(status.configuration.begin(), status.configuration.end(),
+                  [&name](const raft::Server& s) { return s.node_name == name && s.is_voter; });
+  Voters others = count_voters(status, services_.peers, name, name);
+  others.alive = std::min(others.alive, responding);
+  if (!is_voter || others.total == 0 || others.have_majority()) return {};
+  return fail(ErrorCode::Conflict, "the cluster would lose its quorum: of the other " +
+                                       std::to_string(others.total) + " voting servers " +
+                                       std::to_string(others.alive) +
+                                       " are alive; bring them back or remove the dead ones first");
+}
+
+bool LeaveCheck::has_successor() const {
+  const std::string& name = services_.node_name;
+  return count_voters(services_.raft.status(), services_.peers, name, name).alive > 0;
+}
+
+}  // namespace dkron::cluster

@@ -1,0 +1,18 @@
+// What a job needs of the node that runs it: the newest of its fields and its executor.
+#pragma once
+
+#include "executor/registry.h"
+#include "state/features.h"
+
+namespace dkron::leader {
+
+inline state::Requirement run_requirement(const model::Job& job,
+                                          const executor::Registry& executors) {
+  state::Requirement highest = state::requirement_to_run(job);
+  const executor::Descriptor* executor = executors.find(job.executor);
+  if (executor != nullptr && executor->since > highest.version)
+    highest = {executor->since, "the " + executor->name + " executor"};
+  return highest;
+}
+
+}  // namespace dkron::leader

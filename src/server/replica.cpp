@@ -1,0 +1,147 @@
+#include "server/replica.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/log.h"
+#include "state/command_table.h"
+#include "state/views.h"
+
+namespace dkron::server {
+
+Replica::Replica(TaskLoop& loop, std::function<void(Error)> on_fatal)
+    : loop_(loop), on_fatal_(std::move(on_fatal)) {}
+
+Replica::~Replica() {
+  close();
+}
+
+Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store_directory,
+                                               raft::Options raft) {
+  std::unique_ptr<Replica> replica(new Replica(loop, raft.on_fatal));
+  if (auto opened = replica->open_parts(store_directory, std::move(raft)); !opened)
+    return fail(opened.error());
+  return replica;
+}
+
+// Raft replays the log while it opens. Those changes wait in the loop's queue, and applying them to
+// an index that already has them is harmless.
+Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft) {
+  auto store = store::Store::open(store_directory);
+  if (!store) return fail(store.error());
+  store_ = std::move(*store);
+
+  const std::weak_ptr<Replica*> weak = self_;
+  raft.post = loop_.poster();
+  auto machine = state::Machine::open(
+      *store_, [weak, post = raft.post](state::Changes changes, std::uint64_t index) {
+        post([weak, index, changes = std::make_shared<state::Changes>(std::move(changes))] {
+          if (const auto self = weak.lock()) (*self)->on_applied(*changes, index);
+        });
+      });
+  if (!machine) return fail(machine.error());
+  machine_ = std::move(*machine);
+
+  raft.on_change = [weak] {
+    if (const auto self = weak.lock()) (*self)->on_raft_change();
+  };
+  // The role may change before anybody has subscribed.
+  loop_.post(raft.on_change);
+  auto node = raft::Node::open(std::move(raft), *machine_);
+  if (!node) return fail(node.error());
+  raft_ = std::move(*node);
+  return load();
+}
+
+Result<void> Replica::load() {
+  if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) return loaded;
+  const auto cluster = state::read_cluster(store_->reader());
+  if (!cluster) return fail(cluster.error());
+  is_paused_ = cluster->paused();
+  cluster_version_ = state::cluster_version_of(*cluster);
+  return {};
+}
+
+void Replica::close() {
+  if (store_ != nullptr) store_->stop_waiting();
+  if (raft_ != nullptr) raft_->close();
+}
+
+void Replica::subscribe(Stage stage, OnChange on_change) {
+  (stage == Stage::BeforeIndex ? before_index_ : after_index_).push_back(std::move(on_change));
+}
+
+void Replica::subscribe_to_entries(OnEntry on_entry) {
+  entry_subscribers_.push_back(std::move(on_entry));
+}
+
+void Replica::subscribe_to_raft(Task on_change) {
+  raft_subscribers_.push_back(std::move(on_change));
+}
+
+void Replica::propose(std::vector<raft::Command> commands, raft::ProposeCallback done,
+                      bool may_linger) {
+  if (auto allowed = check_proposal(commands); !allowed) {
+    loop_.post([done = std::move(done), error = allowed.error()] { done(fail(error)); });
+    return;
+  }
+  raft_->propose(std::move(commands), std::move(done), may_linger);
+}
+
+Result<void> Replica::check_proposal(const std::vector<raft::Command>& commands) const {
+  // The proposal would wait for the disk without a time limit, and the caller would not know why.
+  if (store_->is_out_of_space()) return fail(ErrorCode::Overloaded, "the disk is full");
+  if (cluster_version_ == state::kMaxClusterVersion) return {};
+  for (const raft::Command& command : commands) {
+    const state::Requirement needed = state::requirement_of(command);
+    if (needed.version <= cluster_version_) continue;
+    return fail(ErrorCode::Conflict, needed.feature + " requires cluster version " +
+                                         std::to_string(needed.version) + "; upgrade all servers");
+  }
+  return {};
+}
+
+archive::Meta Replica::describe(std::string_view program_version) const {
+  const raft::Status status = raft_->status();
+  archive::Meta meta;
+  meta.version = program_version;
+  meta.cluster_id = raft_->identity().cluster_id;
+  meta.term = status.term;
+  meta.servers = status.configuration;
+  meta.time = system_clock().wall();
+  return meta;
+}
+
+void Replica::on_applied(const state::Changes& changes, std::uint64_t index) {
+  for (const state::Change& change : changes) {
+    for (const OnChange& subscriber : before_index_) subscriber(change);
+    update(change);
+    for (const OnChange& subscriber : after_index_) subscriber(change);
+  }
+  for (const OnEntry& subscriber : entry_subscribers_) subscriber(changes, index);
+}
+
+void Replica::update(const state::Change& change) {
+  if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
+    index_.apply(*changed);
+  } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
+    index_.apply(*deleted);
+  } else if (const auto* pause = std::get_if<state::PauseChanged>(&change)) {
+    is_paused_ = pause->paused;
+    log::info(is_paused_ ? "agent: New job submissions paused"
+                         : "agent: New job submissions resumed");
+  } else if (const auto* raised = std::get_if<state::ClusterVersionRaised>(&change)) {
+    cluster_version_ = std::max(cluster_version_, raised->version);
+    log::info("dkron: Raised the cluster version", {{"cluster_version", raised->version}});
+  } else if (std::holds_alternative<state::StateReplaced>(change)) {
+    log::info("dkron: the state was replaced by that of a snapshot");
+    if (auto loaded = load(); !loaded) on_fatal_(loaded.error());
+  }
+}
+
+void Replica::on_raft_change() const {
+  for (const Task& subscriber : raft_subscribers_) subscriber();
+}
+
+}  // namespace dkron::server

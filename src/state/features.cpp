@@ -1,0 +1,45 @@
+#include "state/features.h"
+
+#include <array>
+
+namespace dkron::state {
+namespace {
+
+// features_test.cpp fails when store::JobDefinition gets a field that is not listed here.
+constexpr std::array<JobField, 0> kAddedJobFields{};
+
+Requirement requirement_of_field(const JobField& field) {
+  return {field.since, "the job field \"" + std::string(field.name) + "\""};
+}
+
+}  // namespace
+
+Result<void> check_supported(ClusterVersion version) {
+  if (version <= kMaxClusterVersion) return {};
+  return fail(ErrorCode::Unsupported, "the cluster is at version " + std::to_string(version) +
+                                          ", but this build of dkron supports only up to " +
+                                          std::to_string(kMaxClusterVersion) +
+                                          "; upgrade this server");
+}
+
+std::span<const JobField> added_job_fields() {
+  return kAddedJobFields;
+}
+
+Requirement requirement_to_save(const model::Job& job, std::span<const JobField> fields) {
+  Requirement highest;
+  for (const JobField& field : fields) {
+    if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
+  }
+  return highest;
+}
+
+Requirement requirement_to_run(const model::Job& job, std::span<const JobField> fields) {
+  Requirement highest;
+  for (const JobField& field : fields) {
+    if (field.is_read_by_nodes && field.is_set(job)) highest.raise_to(requirement_of_field(field));
+  }
+  return highest;
+}
+
+}  // namespace dkron::state

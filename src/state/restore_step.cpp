@@ -1,0 +1,22 @@
+#include "state/restore_step.h"
+
+#include "store/keys.h"
+#include "store/row_bytes.h"
+
+namespace dkron::state {
+
+Requirement requirement_of(const RestoreStep& step) {
+  std::string_view rest = step.rows;
+  std::string_view key;
+  std::string_view value;
+  while (!rest.empty() && store::take_row(&rest, &key, &value)) {
+    store::ClusterState cluster;
+    if (key == store::keys::kCluster &&
+        cluster.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
+      return {cluster_version_of(cluster), "restoring this snapshot"};
+    }
+  }
+  return {};
+}
+
+}  // namespace dkron::state
