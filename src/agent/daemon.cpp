@@ -4,6 +4,7 @@
 #include "agent/server_daemon.h"
 #include "agent/survivor_daemon.h"
 #include "base/log.h"
+#include "recover/formats.h"
 #include "recover/ingest.h"
 
 namespace dkron::agent {
@@ -24,6 +25,8 @@ std::string_view version() {
 }
 
 Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions options) {
+  if (auto known = recover::check_formats(options.config.data_dir); !known)
+    return fail(known.error());
   auto addresses = resolve_addresses(options.config);
   if (!addresses) return fail(addresses.error());
   for (const std::string& warning : addresses->warnings) log::warning("agent: " + warning);

@@ -5,11 +5,13 @@
 
 #include <fstream>
 
+#include "archive/new_cluster.h"
 #include "archive/verify.h"
 #include "base/random.h"
 #include "base/test_directory.h"
 #include "base/test_seed.h"
 #include "model/rows.h"
+#include "state/stored_versions.h"
 #include "store/keys.h"
 #include "store/memory_store.h"
 
@@ -104,6 +106,35 @@ TEST_F(ArchiveTest, gives_back_the_rows_of_the_state_and_nothing_of_the_group) {
   expected.erase(keys::request(1));
   expected.erase(keys::request_sequence(1));
   EXPECT_EQ(rows, expected);
+}
+
+TEST_F(ArchiveTest, a_newer_state_is_refused_and_the_file_is_unchanged) {
+  store::ClusterState cluster;
+  cluster.set_format_version(state::kMaxStoreFormat);
+  cluster.set_cluster_version(state::kMaxClusterVersion);
+  put(std::string(keys::kCluster), cluster.SerializeAsString());
+  save();
+  EXPECT_TRUE(decode(path_, nullptr));
+
+  store::ClusterState newer_format = cluster;
+  newer_format.set_format_version(99);
+  store::ClusterState newer_cluster = cluster;
+  newer_cluster.set_cluster_version(99);
+  for (const store::ClusterState& newer : {newer_format, newer_cluster}) {
+    put(std::string(keys::kCluster), newer.SerializeAsString());
+    const std::string bytes = save();
+    const TemporaryDirectory scratch;
+    const auto verified = verify(path_, scratch.path());
+    ASSERT_FALSE(verified);
+    EXPECT_EQ(verified.error().code, ErrorCode::Unsupported);
+    EXPECT_TRUE(verified.error().message.starts_with(path_.string()));
+    EXPECT_NE(verified.error().message.find("version 99"), std::string::npos);
+    const auto made =
+        make_cluster(path_, scratch.path() / "new", "s1", system_clock(), Jobs::AsTheyWere);
+    ASSERT_FALSE(made);
+    EXPECT_EQ(made.error().code, ErrorCode::Unsupported);
+    EXPECT_TRUE(*read_file(path_, bytes.size() + 1) == bytes);
+  }
 }
 
 TEST_F(ArchiveTest, every_cut_and_every_flipped_bit_of_the_content_is_refused) {

@@ -9,6 +9,8 @@
 #include "archive/archive.h"
 #include "archive/meta.h"
 #include "archive/sha256.h"
+#include "state/stored_versions.h"
+#include "store/keys.h"
 #include "store/row_bytes.h"
 
 namespace dkron::archive {
@@ -17,6 +19,14 @@ namespace {
 constexpr std::size_t kBlockBytes = std::size_t{64} * 1024;
 constexpr std::size_t kSumsLimitBytes = 1'024;
 constexpr std::string_view kGzipMark = "\x1f\x8b";
+
+// A row that cannot be decoded is reported by the caller, like any other such row.
+Result<void> check_versions(const Row& row) {
+  if (row.key != store::keys::kCluster) return {};
+  store::ClusterState cluster;
+  if (!cluster.ParseFromString(row.value)) return {};
+  return state::check_stored_versions(cluster, "the snapshot");
+}
 
 class FileReader final : public Reader {
  public:
@@ -71,6 +81,7 @@ class FileReader final : public Reader {
     } else {
       row->value = *value;
     }
+    if (auto known = check_versions(*row); !known) return fail(known.error());
     return true;
   }
 

@@ -10,6 +10,7 @@
 #include "cli/settings.h"
 #include "net/port.h"
 #include "net/worker_pool.h"
+#include "recover/formats.h"
 #include "recover/report.h"
 
 namespace dkron::cli {
@@ -73,22 +74,28 @@ void add_log(const recover::Inspection& found, Rows* rows) {
   }
 }
 
+Result<Path> with_known_formats(const Path& data) {
+  if (auto known = recover::check_formats(data); !known) return fail(known.error());
+  return data;
+}
+
 }  // namespace
 
 Result<Path> data_directory(const Flags& flags) {
-  if (flags.has("data-dir")) return Path(flags.get("data-dir", kRecoverOptions));
+  if (flags.has("data-dir")) return with_known_formats(flags.get("data-dir", kRecoverOptions));
   auto sources = process_settings();
   if (!sources) return fail(sources.error());
   if (const auto file = flags.given.find("config"); file != flags.given.end())
     sources->flags.given.insert(*file);
   const auto loaded = config::load(*sources);
   if (!loaded) return fail(loaded.error().code, loaded.error().message + " (or give --data-dir)");
-  return loaded->config.data_dir;
+  return with_known_formats(loaded->config.data_dir);
 }
 
 Result<recover::Inspection> read_report(const std::string& where, const Flags& flags) {
   std::error_code error;
-  if (std::filesystem::is_directory(where, error)) return recover::inspect(where);
+  if (std::filesystem::is_directory(where, error))
+    return with_known_formats(where).and_then(recover::inspect);
   Result<std::string> text;
   if (std::filesystem::exists(where, error)) {
     text = read_file(where, recover::kReportLimitBytes);

@@ -9,6 +9,7 @@
 #include "cli/snapshot_support.h"
 #include "raft/identity.h"
 #include "recover/committed_state.h"
+#include "recover/formats.h"
 
 namespace dkron::cli {
 namespace {
@@ -30,6 +31,7 @@ Result<void> download(const ApiClient& client, const Path& file, bool is_stale) 
 
 // What state and log hold together, or the state alone: the way out when the log is damaged.
 Result<void> write_state_of(const Path& data, const Path& file, std::string* problem) {
+  if (auto known = recover::check_formats(data); !known) return known;
   const auto lock = lock_file(data / "LOCK");
   if (!lock) {
     return fail(lock.error().code,

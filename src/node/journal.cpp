@@ -15,7 +15,9 @@
 #include <thread>
 
 #include "base/checksum.h"
+#include "base/format_version.h"
 #include "base/log.h"
+#include "node/journal_format.h"
 
 namespace dkron::node {
 namespace {
@@ -66,6 +68,15 @@ bool has_intact_frame(std::string_view bytes) {
     if (hashed_bytes > kSearchLimitBytes) return true;
   }
   return false;
+}
+
+// Reads only the header: the records of a newer format might look damaged or torn.
+Result<void> check_format(std::string_view bytes, const Path& path) {
+  std::size_t size_bytes = 0;
+  const auto first = read_frame(bytes, &size_bytes);
+  if (!first || first->header().format() <= kJournalFormat) return {};
+  return newer_version("the run journal " + path.string(), "format version",
+                       first->header().format(), kJournalFormat);
 }
 
 struct Item {
@@ -326,6 +337,7 @@ Result<std::unique_ptr<Journal>> Journal::open(const Path& path, Post post, cons
   } else if (content.error().code != ErrorCode::NotFound) {
     return fail(content.error());
   }
+  if (auto known = check_format(bytes, path); !known) return fail(known.error());
   std::size_t valid_bytes = 0;
   auto records = parse_frames(bytes, &valid_bytes);
   if (!records) {

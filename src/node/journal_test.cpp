@@ -4,6 +4,8 @@
 
 #include <optional>
 
+#include "node/journal_format.h"
+#include "node/records.h"
 #include "node/test_support.h"
 #include "process/test_support.h"
 
@@ -138,6 +140,38 @@ TEST_F(JournalTest, does_not_open_a_damaged_file) {
   ASSERT_FALSE(journal);
   EXPECT_EQ(journal.error().code, ErrorCode::Corrupt);
   EXPECT_EQ(content_of(path()), bytes);  // Left for people to look at.
+}
+
+TEST_F(JournalTest, opens_a_file_with_the_current_format_or_none) {
+  journal::Record header = header_record(7);
+  EXPECT_EQ(header.header().format(), kJournalFormat);
+  for (const std::uint32_t format : {0U, kJournalFormat}) {
+    header.mutable_header()->set_format(format);
+    std::string bytes;
+    append_frame(&bytes, header);
+    ASSERT_TRUE(write_file(path(), bytes + framed({1})));
+    open();
+    EXPECT_EQ(found_, (Uids{0, 1}));
+  }
+}
+
+TEST_F(JournalTest, refuses_a_newer_format_and_leaves_the_file_unchanged) {
+  journal::Record header = header_record(7);
+  header.mutable_header()->set_format(99);
+  // In the current format, these would be intact, torn and damaged.
+  for (const std::string& rest : {framed({1}), framed({1}) + "new", "new" + framed({1})}) {
+    std::string bytes;
+    append_frame(&bytes, header);
+    bytes += rest;
+    ASSERT_TRUE(write_file(path(), bytes));
+    const auto opened = Journal::open(path(), loop_.poster(),
+                                      [](const auto&) { return std::vector<journal::Record>(); });
+    ASSERT_FALSE(opened);
+    EXPECT_EQ(opened.error().code, ErrorCode::Unsupported);
+    EXPECT_NE(opened.error().message.find(path().string() + " has format version 99"),
+              std::string::npos);
+    EXPECT_EQ(content_of(path()), bytes);
+  }
 }
 
 TEST_F(JournalTest, a_rewrite_stands_between_the_appends) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/random.h"
+#include "node/journal_format.h"
 
 namespace dkron::node {
 namespace {
@@ -37,6 +38,7 @@ RunKey key_of(const journal::Record& record) {
 journal::Record header_record(std::uint64_t id) {
   journal::Record record;
   record.mutable_header()->set_id(id);
+  record.mutable_header()->set_format(kJournalFormat);
   return record;
 }
 

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/checksum.h"
+#include "base/format_version.h"
 #include "raft/bytes.h"
 
 namespace dkron::raft {
@@ -68,9 +69,15 @@ void encode_entry(std::span<const Command* const> commands, const Standpoint& le
 
 Result<std::vector<CommandView>> decode_entry(std::string_view bytes) {
   if (bytes.size() < kHeaderWithoutHistoryBytes) return damaged("too short");
+  if (const auto format = load<std::uint16_t>(bytes.data()); format > kFormat) {
+    return newer_version("a Raft entry", "format version", format, kFormat);
+  }
   const std::size_t header = header_size(bytes);
-  if (header == 0 || load<std::uint16_t>(bytes.data() + 2) != 0) {
-    return damaged("unknown format; a newer version may have written it: upgrade this node");
+  if (header == 0) return damaged("unknown format");
+  if (load<std::uint16_t>(bytes.data() + 2) != 0) {
+    return fail(
+        ErrorCode::Unsupported,
+        "a Raft entry uses a feature that this version of dkron does not support: upgrade dkron");
   }
   if (load<std::uint32_t>(bytes.data() + 4) != 0) return damaged("reserved bytes are set");
   const std::size_t length = load<std::uint32_t>(bytes.data() + 20);

@@ -53,7 +53,8 @@ std::size_t entry_size(std::size_t commands_bytes);
 // Writes entry_size(sum of the commands) bytes to `out`.
 void encode_entry(std::span<const Command* const> commands, const Standpoint& leader, char* out);
 
-// The views point into `bytes`. Corrupt for everything that encode_entry() does not write.
+// The views point into `bytes`. Unsupported for a newer format or an unknown flag; Corrupt for
+// everything else that encode_entry() does not write.
 Result<std::vector<CommandView>> decode_entry(std::string_view bytes);
 
 // Of an entry that decode_entry() accepts; zeros for what is too short to be one.

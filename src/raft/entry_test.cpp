@@ -63,7 +63,10 @@ TEST(Entry, refuses_every_single_flipped_bit) {
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
     auto commands = decode_entry(damaged);
     ASSERT_FALSE(commands) << "bit " << bit;
-    EXPECT_EQ(commands.error().code, ErrorCode::Corrupt);
+    // Bits 0 and 1 lower the format. Bits 2 to 31 raise it or set a flag.
+    const bool looks_newer = bit >= 2 && bit < 32;
+    EXPECT_EQ(commands.error().code, looks_newer ? ErrorCode::Unsupported : ErrorCode::Corrupt)
+        << "bit " << bit;
   }
 }
 

@@ -10,6 +10,6 @@ dkron_test(state
   SOURCES apply_admission_test.cpp apply_calendars_test.cpp apply_cancel_test.cpp
           apply_done_test.cpp apply_family_test.cpp apply_jobs_test.cpp apply_launch_test.cpp
           apply_ledger_test.cpp apply_restore_test.cpp command_teller_test.cpp determinism_test.cpp
-          job_index_test.cpp job_versions_test.cpp machine_test.cpp retention_test.cpp
-          snapshot_files_test.cpp transaction_test.cpp views_test.cpp
+          features_test.cpp job_index_test.cpp job_versions_test.cpp machine_test.cpp
+          retention_test.cpp snapshot_files_test.cpp transaction_test.cpp views_test.cpp
   DEPS dkron_state dkron_memory_store)

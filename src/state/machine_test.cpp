@@ -242,9 +242,6 @@ TEST(Machine, refuses_hostile_manifests_and_keeps_its_state) {
        {"", "..", "../x", "5/0", "50.", "a", "999999999999999999999999999999999"}) {
     hostile.push_back(manifest_of(name).SerializeAsString());
   }
-  auto other_format = manifest_of("50");
-  other_format.set_format(2);
-  hostile.push_back(other_format.SerializeAsString());
   for (const std::string& name :
        {std::string(), std::string("../../etc/passwd"), std::string("."), std::string("a/b"),
         std::string("rows\0x", 6), std::string("a b")}) {
@@ -262,6 +259,18 @@ TEST(Machine, refuses_hostile_manifests_and_keeps_its_state) {
     EXPECT_EQ(restored.error().code, ErrorCode::Corrupt);
     EXPECT_EQ(bench.store.rows(), before);
   }
+}
+
+TEST(Machine, refuses_a_manifest_of_a_newer_format_and_keeps_its_state) {
+  Bench bench;
+  bench.set_job(job_named("a"));
+  const auto before = bench.store.rows();
+  auto manifest = manifest_of("50");
+  manifest.set_format(2);
+  const auto restored = bench.machine->restore(manifest.SerializeAsString());
+  ASSERT_FALSE(restored);
+  EXPECT_EQ(restored.error().code, ErrorCode::Unsupported);
+  EXPECT_EQ(bench.store.rows(), before);
 }
 
 TEST(Machine, a_checkpoint_that_holds_another_index_than_promised_is_refused) {

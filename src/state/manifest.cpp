@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/format_version.h"
+
 namespace dkron::state {
 
 Result<store::SnapshotManifest> parse_manifest(std::string_view bytes) {
@@ -9,11 +11,11 @@ Result<store::SnapshotManifest> parse_manifest(std::string_view bytes) {
   if (!manifest.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return fail(ErrorCode::Corrupt, "the snapshot's manifest cannot be decoded");
   }
-  if (manifest.format() != kManifestFormat) {
-    return fail(ErrorCode::Corrupt,
-                "the snapshot has format " + std::to_string(manifest.format()) +
-                    ", this version of dkron reads format 1: upgrade this server");
+  if (manifest.format() > kManifestFormat) {
+    return newer_version("the snapshot", "format version", manifest.format(), kManifestFormat);
   }
+  if (manifest.format() == 0)
+    return fail(ErrorCode::Corrupt, "the snapshot's manifest has no format");
   // The name becomes a path: only what we make ourselves is taken.
   const std::string& name = manifest.checkpoint();
   const bool plain =

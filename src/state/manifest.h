@@ -15,7 +15,8 @@ namespace dkron::state {
 
 inline constexpr std::uint32_t kManifestFormat = 1;
 
-// Corrupt for everything that Machine::take_snapshot() does not write.
+// Unsupported for a newer format; Corrupt for everything else that Machine::take_snapshot() does
+// not write.
 Result<store::SnapshotManifest> parse_manifest(std::string_view bytes);
 
 store::Checkpoint checkpoint_of(const store::SnapshotManifest& manifest);

@@ -24,7 +24,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto machine = state::Machine::open(store, [](const state::Changes&, std::uint64_t) {});
   if (!machine) std::abort();
   const auto restored = (*machine)->restore(manifest);
-  if (!restored && restored.error().code != ErrorCode::Corrupt) std::abort();
+  if (!restored && restored.error().code != ErrorCode::Corrupt &&
+      restored.error().code != ErrorCode::Unsupported)
+    std::abort();
   if (store.rows() != before && store.rows() != checkpoint) std::abort();
   (*machine)->snapshot_stored(manifest);
   return 0;

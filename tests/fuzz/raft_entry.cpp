@@ -16,7 +16,8 @@ void try_entry(const std::string& bytes) {
   using namespace dkron;
   const auto views = raft::decode_entry(bytes);
   if (!views) {
-    if (views.error().code != ErrorCode::Corrupt) std::abort();
+    const ErrorCode code = views.error().code;
+    if (code != ErrorCode::Corrupt && code != ErrorCode::Unsupported) std::abort();
     return;
   }
   std::vector<raft::Command> commands;
