@@ -9,6 +9,7 @@
 #include "model/rows.h"
 #include "state/applier.h"
 #include "state/manifest.h"
+#include "state/stored_versions.h"
 #include "state/views.h"
 #include "store/keys.h"
 
@@ -58,7 +59,7 @@ Result<void> Machine::load() {
   // A row that cannot be read is reported as damage by the code that needs the rest of it.
   if (const auto cluster = read_cluster(store_.reader())) {
     cluster_version_ = cluster_version_of(*cluster);
-    if (auto supported = check_supported(cluster_version_); !supported) return supported;
+    if (auto known = check_stored_versions(*cluster, "the store"); !known) return known;
   }
   return requests_.load(store_.reader());
 }

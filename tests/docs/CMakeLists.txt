@@ -7,3 +7,4 @@ endfunction()
 
 dkron_docs_test(reference reference.py)
 dkron_docs_test(examples test_examples.py)
+dkron_docs_test(links links.py)

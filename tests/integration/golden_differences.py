@@ -60,6 +60,7 @@ TABLE = [Line(*line) for line in [
     ("output.*", "*", "*/output_truncated", "false", "true", "a list also tells of outputs of which only the end is stored"),
     ("*", "*", "*ags/cluster_id", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/run_journal", ABSENT, '"*"', OURS),
+    ("*", "*", "*ags/dkron_cv", ABSENT, '"*"', OURS),
     ("three.leader_leaves", "*", "*ags/draining", ABSENT, '"true"', OURS),
     ("three.leader_leaves", "*", "*ags/leaving", ABSENT, '"true"', OURS),
     ("leader.pretty", "*", "/id", ABSENT, '"*"', "the leader is shown as members are"),

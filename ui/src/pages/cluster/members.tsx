@@ -18,6 +18,7 @@ const HIDDEN_TAGS = new Set([
   'cluster_id',
   'run_journal',
   'recovery_epoch',
+  'dkron_cv',
 ]);
 
 function MemberRow({
