@@ -133,6 +133,9 @@ class Desk {
   std::shared_ptr<OpenSet<ServerRun>> runs_;
 };
 
+// The older family defines no messages, so nothing else makes the linker keep its descriptors.
+[[gnu::used]] const void* const kOldFamilyDescriptors = &::descriptor_table_types_2fdkron_2eproto;
+
 struct MethodHandler {
   const char* name;
   Desk::Handler handler;
