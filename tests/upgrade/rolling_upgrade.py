@@ -83,7 +83,7 @@ class RollingUpgrade(ClusterTest):
             self.assertIn("paused", self.request(server, "POST", "/v1/jobs", manual_job("probe"), 503).text)
             self.set_paused(server, False)
             self.request(server, "PUT", "/v1/calendars/probe", {"dates": DATES})
-            server.set_job("probe", not_on=["probe"])
+            server.set_job("probe", schedule="0 0 0 * * *", disabled=True, not_on=["probe"])
             self.assertEqual(leader.get("/v1/jobs/probe?consistent=true")["not_on"], ["probe"])
             self.request(server, "DELETE", "/v1/jobs/probe")
             self.request(server, "DELETE", "/v1/calendars/probe")
