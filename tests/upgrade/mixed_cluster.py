@@ -22,7 +22,7 @@ class SwitchableNode(Node):
     def command(self):
         _, *arguments = super().command()
         return [self.program, *arguments, "--tag=kind=worker", f"--tag=node={self.name}", "--drain-timeout=1s",
-                *self.program_flags]
+                "--enable-prometheus", *self.program_flags]
 
     def start_program(self, program, *flags):
         self.program, self.program_flags = program, flags

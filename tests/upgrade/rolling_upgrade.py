@@ -80,11 +80,12 @@ class RollingUpgrade(ClusterTest):
         leader = self.mixed.wait_leader()
         for server in self.mixed.servers:
             self.set_paused(server, True)
-            self.assertIn("paused", self.request(server, "POST", "/v1/jobs", manual_job("probe"), 503).text)
+            self.assertIn("paused", self.request(leader, "POST", "/v1/jobs", manual_job("probe"), 503).text)
             self.set_paused(server, False)
             self.request(server, "PUT", "/v1/calendars/probe", {"dates": DATES})
             server.set_job("probe", schedule="0 0 0 * * *", disabled=True, not_on=["probe"])
             self.assertEqual(leader.get("/v1/jobs/probe?consistent=true")["not_on"], ["probe"])
+            self.request(server, "DELETE", "/v1/calendars/probe", status=409)
             self.request(server, "DELETE", "/v1/jobs/probe")
             self.request(server, "DELETE", "/v1/calendars/probe")
             self.request(leader, "GET", "/v1/calendars/probe", status=404)
