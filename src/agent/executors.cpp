@@ -9,6 +9,8 @@ void add_builtin_executors(const config::Config& config, net::Loop& loop, proces
   registry->add(executor::shell_descriptor(loop, spawner,
                                            {config.shell.words_of_4_0, config.shell.env_allow}));
   registry->add(executor::http_descriptor(loop));
+  // Creating it takes descriptors and threads, and cannot fail gracefully if they have run out.
+  registry->get("http");
 }
 
 }  // namespace dkron::agent

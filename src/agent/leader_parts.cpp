@@ -23,9 +23,12 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .index = replica.index(),
       .raft = replica.raft(),
       .propose =
-          [&replica, &instruments = services.instruments](auto commands, auto done, bool linger) {
-            replica.propose(std::move(commands), instruments.measured_proposal(std::move(done)),
-                            linger);
+          [&replica, &instruments = services.instruments](auto commands, raft::ProposeCallback done,
+                                                          bool linger) {
+            // What a full disk refuses never reaches Raft, so it is not measured.
+            if (!replica.store().is_out_of_space())
+              done = instruments.measured_proposal(std::move(done));
+            replica.propose(std::move(commands), std::move(done), linger);
           },
       .peers = core.peers(),
       .client = core.client(),

@@ -82,9 +82,11 @@ Result<void> check_server_version(const std::string& name, const gossip::Tags& t
                                   state::ClusterVersion committed) {
   const bool is_our_server = tag_of(tags, "server") == "true" && !tag_of(tags, kLedgerTag).empty();
   if (!is_our_server || max_version_of(tags) >= committed) return {};
-  return invalid("server \"" + name + "\" supports only cluster version " +
-                 std::to_string(max_version_of(tags)) + ", but the cluster is at version " +
-                 std::to_string(committed) + ". Upgrade it, or raise its max-cluster-version");
+  // Conflict fails its join, so that its own log shows the reason too.
+  return fail(ErrorCode::Conflict,
+              "server \"" + name + "\" supports only cluster version " +
+                  std::to_string(max_version_of(tags)) + ", but the cluster is at version " +
+                  std::to_string(committed) + ". Upgrade it, or raise its max-cluster-version");
 }
 
 void log_server(gossip::MemberEvent::Type type, const std::string& name, const gossip::Tags& tags) {

@@ -56,13 +56,14 @@ void VersionKeeper::on_confirmation(state::ClusterVersion target, bool is_confir
   if (!is_confirmed) return check_later();
   if (--unconfirmed_ > 0) return;
   if (supported_by_all() < target) return check_later();  // An older server has appeared.
-  proposed_ = target;
+  const state::ClusterVersion before = std::exchange(proposed_, target);
   store::SetClusterVersionCommand command;
   command.set_version(target);
   services_.propose(state::make_command(state::Kind::SetClusterVersion, command),
-                    [this, round = round_](const auto& outcomes) {
+                    [this, before, round = round_](const auto& outcomes) {
                       if (round != round_) return;
                       if (!outcomes) {
+                        if (outcomes.error().code != ErrorCode::OutcomeUnknown) proposed_ = before;
                         log::warning("dkron: Could not raise the cluster version; retrying",
                                      {{"error", outcomes.error()}});
                       }

@@ -349,7 +349,8 @@ void LeaderControl::wait_for_run(const state::StartedRun& run, OnRun done) {
         post([answer, is_open = row && row->has_value()] { answer(is_open); });
       });
   if (!accepted) {
-    waiters_.refuse(run.group, {ErrorCode::Overloaded, "the workers are busy; the run goes on"});
+    waiters_.refuse(run.group,
+                    {ErrorCode::OutcomeUnknown, "the workers are busy; the run goes on"});
   }
 }
 

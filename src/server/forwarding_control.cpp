@@ -196,7 +196,7 @@ void ForwardingControl::run_and_wait(std::string name, state::RunOptions options
   const auto on_started = [this, started_by_index, done](const Result<state::StartedRun>& run) {
     if (!run) return done(run);
     services_.log.wait(*started_by_index, kRunCatchUpLimit, [this, run, done](bool is_applied) {
-      if (is_applied) return services_.wait_for_run(*run, done);
+      if (is_applied) return wait_for_run(*run, done);
       done(fail(ErrorCode::OutcomeUnknown,
                 "the run has started, but this server is lagging and cannot wait for it. Check the "
                 "job's executions on the leader"));
@@ -211,6 +211,35 @@ void ForwardingControl::run_and_wait(std::string name, state::RunOptions options
                           });
               },
               on_started);
+}
+
+struct ForwardingControl::RunWait {
+  OnRun done;  // Null once it has responded.
+  std::unique_ptr<Timer> timer;
+
+  void respond(Result<state::StartedRun> result) {
+    timer->cancel();
+    if (const OnRun callback = std::exchange(done, nullptr)) callback(std::move(result));
+  }
+};
+
+void ForwardingControl::wait_for_run(const state::StartedRun& run, OnRun done) {
+  const auto wait =
+      std::make_shared<RunWait>(RunWait{std::move(done), services_.loop.make_timer()});
+  watch_replication(wait);
+  services_.wait_for_run(
+      run, [wait](Result<state::StartedRun> result) { wait->respond(std::move(result)); });
+}
+
+// A server that is cut off from the log would never see the end of the run.
+void ForwardingControl::watch_replication(const std::shared_ptr<RunWait>& wait) {
+  wait->timer->start(kFailOverLimit, [this, weak = std::weak_ptr(wait)] {
+    const auto pending = weak.lock();
+    if (services_.is_replicating()) return watch_replication(pending);
+    pending->respond(fail(
+        ErrorCode::OutcomeUnknown,
+        "the run has started, but this server cannot wait for it: " + services_.why_no_leader()));
+  });
 }
 
 }  // namespace dkron::server

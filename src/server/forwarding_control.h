@@ -54,6 +54,8 @@ class ForwardingControl final : public state::Control {
     // See LeaderControl::check_may_wait() and wait_for_run().
     std::function<Result<void>()> check_may_wait;
     std::function<void(const state::StartedRun&, OnRun)> wait_for_run;
+    // False when this server has lost the leader, or cannot write its log.
+    std::function<bool()> is_replicating = [] { return true; };
   };
   explicit ForwardingControl(Services services) : services_(std::move(services)) {}
 
@@ -77,6 +79,9 @@ class ForwardingControl final : public state::Control {
   state::Repeatable identified(state::Repeatable repeatable) const;
 
   void run_and_wait(std::string name, state::RunOptions options, OnRun done);
+  struct RunWait;
+  void wait_for_run(const state::StartedRun& run, OnRun done);
+  void watch_replication(const std::shared_ptr<RunWait>& wait);
 
   template <class Done>
   struct Call {

@@ -33,7 +33,8 @@ class ForwardingTest : public testing::Test {
   ForwardingControl control_{
       {loop_, clock_, local_, client_, [this] { return leader_; }, [] { return true; },
        [] { return "no leader"; }, log_, [this] { return may_wait_; },
-       [this](const state::StartedRun&, auto done) { waiting_.push_back(std::move(done)); }}};
+       [this](const state::StartedRun&, auto done) { waiting_.push_back(std::move(done)); },
+       [this] { return !leader_.empty(); }}};
 };
 
 TEST_F(ForwardingTest, asks_the_next_leader_when_the_first_one_hangs) {
@@ -96,6 +97,16 @@ TEST_F(ForwardingTest, waits_for_a_run_on_its_own_log_whenever_the_leader_change
   EXPECT_EQ(client_.manual_runs.size(), 1U);
   waiting_.at(0)(state::StartedRun());
   EXPECT_EQ(answer_, ErrorCode::Ok);
+}
+
+TEST_F(ForwardingTest, stops_waiting_for_a_run_when_it_is_cut_off_from_the_log) {
+  control_.run_job("job", {.wait = true}, note());
+  client_.manual_runs.at(0).second(state::StartedRun());
+  loop_.pass(seconds(1));
+  stay_without_leader();
+  EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown);
+  waiting_.at(0)(state::StartedRun());
+  EXPECT_EQ(answer_, ErrorCode::OutcomeUnknown) << "it responded twice";
 }
 
 TEST_F(ForwardingTest, starts_no_run_that_it_could_not_wait_for) {

@@ -30,6 +30,7 @@ class WritePath {
     AppliedLog& log;
     const telemetry::Timings& timings;
     std::function<bool()> is_leader_near;  // See ForwardingControl.
+    std::function<bool()> is_replicating;
   };
   explicit WritePath(Services services)
       : timed_(services.leader, services.timings),
@@ -40,7 +41,8 @@ class WritePath {
                      std::bind_front(&LeaderLocator::why_no_leader, &services.locator),
                      services.log,
                      std::bind_front(&leader::LeaderControl::check_may_wait, &services.leader),
-                     std::bind_front(&leader::LeaderControl::wait_for_run, &services.leader)}),
+                     std::bind_front(&leader::LeaderControl::wait_for_run, &services.leader),
+                     std::move(services.is_replicating)}),
         entry_(forwarding_, services.gate) {}
 
   state::Control& for_clients() { return entry_; }
