@@ -123,7 +123,7 @@ class RollingUpgrade(ClusterTest):
                        f"{server.name} refuses {old.name}")
             self.assertIn("cluster version", server.members()[old.name]["refused"])
             server.wait_log(rf"Rejected server.*{old.name}")
-        name = f"hidden-from-{old.name}"
+        name = f"hidden-from-{old.process.pid}"
         self.mixed.wait_leader(servers).set_job(name)
         self.ticking.wait_new(TICKS_TO_RAISE)
         self.assertTrue(old.is_running(), old.log())
@@ -198,6 +198,11 @@ class RollingUpgrade(ClusterTest):
         for node in (self.followers[1], self.leader, self.agent):
             self.restart(node, CURRENT)
         self.wait_version_rises()
+
+        self.assertEqual(returning.stop(), 0)
+        self.assert_refused(returning.start_program(RELEASED))
+        self.assertEqual(returning.stop(), 0)
+        self.rejoin(returning, CURRENT)
 
         self.assertEqual(returning.stop(), 0)
         data.rename(new_data)
