@@ -29,8 +29,8 @@ inline gossip::Member member(const std::string& name, gossip::Tags more = {}) {
                        {"region", "global"},
                        {"rpc_addr", name + ":6868"},
                        {std::string(kLedgerTag), "4711"}};
-  for (auto& [key, value] : more) tags[key] = value;
-  member.meta = gossip::encode_tags(tags);
+  more.merge(tags);  // Keeps the values that `more` has.
+  member.meta = gossip::encode_tags(more);
   return member;
 }
 

@@ -20,7 +20,7 @@ struct Version1Request {
 // Nullopt when version 1 has no such write.
 std::optional<Version1Request> to_version_1_request(const state::Write& write);
 
-state::Write to_write(const v1::SetPausedRequest& request);
-state::Write to_write(const v1::ChangeCalendarRequest& request);
+state::Write to_write(const ::dkron::v1::SetPausedRequest& request);
+state::Write to_write(const ::dkron::v1::ChangeCalendarRequest& request);
 
 }  // namespace dkron::rpc

@@ -21,12 +21,12 @@ void expect_round_trip(const state::Write& write, const std::string& method) {
 TEST(Version1Writes, arrive_unchanged_over_the_old_methods) {
   store::SetPauseCommand pause;
   pause.set_paused(true);
-  expect_round_trip<v1::SetPausedRequest>(state::make_write(state::Kind::SetPause, pause),
-                                          "SetPaused");
-  expect_round_trip<v1::ChangeCalendarRequest>(
+  expect_round_trip<::dkron::v1::SetPausedRequest>(state::make_write(state::Kind::SetPause, pause),
+                                                   "SetPaused");
+  expect_round_trip<::dkron::v1::ChangeCalendarRequest>(
       state::to_write({"days", cron::Days({{1, 2}, {-5, -4}}), "me"}), "ChangeCalendar");
-  expect_round_trip<v1::ChangeCalendarRequest>(state::to_write({"days", std::nullopt, "me"}),
-                                               "ChangeCalendar");
+  expect_round_trip<::dkron::v1::ChangeCalendarRequest>(
+      state::to_write({"days", std::nullopt, "me"}), "ChangeCalendar");
 }
 
 TEST(Version1Writes, other_writes_have_no_old_method) {
