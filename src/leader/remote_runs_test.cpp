@@ -7,6 +7,7 @@ namespace dkron::leader {
 namespace {
 
 using namespace cluster::testing_support;
+using cluster::testing_support::ManualClock;
 
 class RemoteRunsTest : public testing::Test {
  protected:

@@ -9,6 +9,7 @@ namespace dkron::leader {
 namespace {
 
 using namespace cluster::testing_support;
+using cluster::testing_support::ManualClock;
 using runner::testing_support::at;
 using runner::testing_support::job_named;
 using runner::testing_support::kStart;

@@ -6,6 +6,7 @@ namespace dkron::server {
 namespace {
 
 using namespace cluster::testing_support;
+using cluster::testing_support::ManualClock;
 
 class ConsistentReadsTest : public testing::Test {
  protected:

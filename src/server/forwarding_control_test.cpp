@@ -8,6 +8,7 @@ namespace dkron::server {
 namespace {
 
 using namespace cluster::testing_support;
+using cluster::testing_support::ManualClock;
 
 class ForwardingTest : public testing::Test {
  protected:
