@@ -2,7 +2,7 @@
 //
 // While groups are watched, the thread `memory` adds up the resident memory of their processes and
 // all descendants, from /proc, every kInterval. Descendants that have left the group, which its
-// owner cannot reach, it ends by itself before it tells. Lives on the loop's thread, like its
+// owner cannot reach, it kills after the callback. Lives on the loop's thread, like its
 // callbacks.
 #pragma once
 
