@@ -2,7 +2,7 @@
 //
 // Every descriptor is opened with O_CLOEXEC. write_file_durably() is atomic: after a crash the path
 // holds the old content or the new one. Errors carry the path and strerror. All calls block; only
-// threads that may block call them (docs/architecture.md). Free functions, thread-safe.
+// threads that may block call them (docs/internals/architecture.md). Free functions, thread-safe.
 #pragma once
 
 #include <cstdint>

@@ -1,11 +1,11 @@
 // Node: one member of a Raft group, on a thread of its own; the only door to consensus.
 //
-// libraft (see docs/architecture.md and the .cpp files of this folder) stays behind this header.
-// The Node owns the raft thread and, on it, a libuv loop. open() starts both and returns when the
-// log is loaded and the state machine restored; a sole voter leads from then on. In a pristine
-// directory without Options::bootstrap the node stands outside of any group until found() or
-// adopt(); meanwhile all else is Unavailable. All calls may be made from any thread; callbacks run
-// through Options::post. Everything of StateMachine is called on the raft thread only.
+// libraft (see docs/internals/architecture.md and the .cpp files of this folder) stays behind this
+// header. The Node owns the raft thread and, on it, a libuv loop. open() starts both and returns
+// when the log is loaded and the state machine restored; a sole voter leads from then on. In a
+// pristine directory without Options::bootstrap the node stands outside of any group until found()
+// or adopt(); meanwhile all else is Unavailable. All calls may be made from any thread; callbacks
+// run through Options::post. Everything of StateMachine is called on the raft thread only.
 #pragma once
 
 #include <cstdint>

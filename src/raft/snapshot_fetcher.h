@@ -1,10 +1,11 @@
 // SnapshotFetcher: gets the files of the leader's snapshot before libraft may install it.
 //
-// libraft sends a snapshot as one message, so ours holds a manifest only (docs/architecture.md).
-// A manifest whose files are not here is held back: its message is dropped, as if it were lost, and
-// the files are fetched over a connection of their own by a thread of their own. The leader sends
-// the message again and again; once the files are here it passes. So this server never acknowledges
-// what it does not hold. Owned by Engine; raft thread only.
+// libraft sends a snapshot as one message, so ours holds a manifest only
+// (docs/internals/architecture.md). A manifest whose files are not here is held back: its message
+// is dropped, as if it were lost, and the files are fetched over a connection of their own by a
+// thread of their own. The leader sends the message again and again; once the files are here it
+// passes. So this server never acknowledges what it does not hold. Owned by Engine; raft thread
+// only.
 #pragma once
 
 #include <functional>

@@ -30,7 +30,9 @@ using OnWritten = std::function<void(Result<std::string>)>;
 
 template <class Message>
 Write make_write(Kind kind, const Message& message, std::string by = {}) {
-  return {kind, message.SerializeAsString(), {.by = std::move(by)}};
+  WriteOptions options;
+  options.by = std::move(by);
+  return {kind, message.SerializeAsString(), std::move(options)};
 }
 
 }  // namespace dkron::state

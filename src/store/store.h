@@ -2,8 +2,8 @@
 //
 // One column family and no write-ahead log: the raft log is the log, and each batch carries the
 // applied index, so after a kill what remains is a prefix of the applied entries
-// (docs/architecture.md). One writer thread (raft); get(), scan() and readers on any thread. Keys
-// and values are bytes; the key layout is in keys.h.
+// (docs/internals/architecture.md). One writer thread (raft); get(), scan() and readers on any
+// thread. Keys and values are bytes; the key layout is in keys.h.
 #pragma once
 
 #include <cstdint>
