@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/log.h"
+
 namespace dkron::agent {
 
 raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only) {
@@ -37,6 +39,11 @@ std::map<std::string, std::string> server_tags(const Core& core, const raft::Ide
 }
 
 void advertise_cluster(Core& core, server::Replica& replica) {
+  const state::ClusterVersion limit = core.config().max_cluster_version;
+  if (limit != 0 && limit < replica.cluster_version()) {
+    log::warning("agent: Ignoring max-cluster-version: the cluster version has already risen",
+                 {{"max_cluster_version", limit}, {"cluster_version", replica.cluster_version()}});
+  }
   replica.subscribe_to_raft([&core, &replica, advertised = std::uint64_t{0}]() mutable {
     const std::uint64_t cluster_id = replica.raft().identity().cluster_id;
     if (std::exchange(advertised, cluster_id) == cluster_id) return;

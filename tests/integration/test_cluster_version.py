@@ -65,6 +65,14 @@ class ClusterVersion(ClusterTest):
         self.assertEqual([(run["node_name"], run["success"]) for run in leader.executions("old-enough")],
                          [("worker", True)])
 
+    def test_a_limit_below_the_cluster_version_is_ignored_with_a_warning(self):
+        server = self.cluster(servers=1).start()["server1"]
+        eventually(lambda: version_at(server) == 2, "the version rises")
+        server.stop()
+        server.arguments.append(HOLD)
+        server.start().wait_log("Ignoring max-cluster-version")
+        self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], "2")
+
 
 class Forwarding(ClusterTest):
     def test_a_request_waits_for_a_long_run_across_a_failover(self):
