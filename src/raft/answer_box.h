@@ -2,6 +2,9 @@
 //
 // In order, and a few in each turn of that loop: a client who has its answer asks again, and the
 // next entry can form while the other answers of this one are still given.
+//
+// A response never overtakes a task that was posted before it was put here. The state machine posts
+// an entry's changes first, so the proposer's callback can rely on them.
 #pragma once
 
 #include <deque>
@@ -27,8 +30,9 @@ class AnswerBox : public std::enable_shared_from_this<AnswerBox> {
   void put(std::vector<Answer> answers, std::vector<Slice> done);
 
  private:
-  void post_turn();
-  void turn();
+  // `ready`: the number of responses that were here before the turn was posted.
+  void post_turn(std::size_t ready);
+  void turn(std::size_t ready);
 
   const Post post_;
   std::mutex mutex_;

@@ -44,12 +44,25 @@ TEST(AnswerBox, gives_a_few_answers_a_turn_in_order_and_then_lets_go_of_the_prop
   EXPECT_FALSE(memory.expired());
 
   box->put(answers_to(&told, first + 1, 2), {});
-  EXPECT_EQ(turns.tasks.size(), 1U) << "one turn brings both";
+  EXPECT_EQ(turns.tasks.size(), 1U) << "only one turn is posted at a time";
+  turns.run_one();
   turns.run_one();
   EXPECT_TRUE(turns.tasks.empty());
   EXPECT_TRUE(memory.expired());
   ASSERT_EQ(told.size(), AnswerBox::kAnswersInTurn + 3);
   EXPECT_TRUE(std::is_sorted(told.begin(), told.end()));
+}
+
+TEST(AnswerBox, a_response_does_not_overtake_a_task_that_was_posted_before_it) {
+  static constexpr int kChanges = -1;
+  Turns turns;
+  std::vector<int> order;
+  const auto box = std::make_shared<AnswerBox>(turns.post());
+  box->put(answers_to(&order, 0, 1), {});
+  turns.post()([&order] { order.push_back(kChanges); });
+  box->put(answers_to(&order, 1, 1), {});
+  while (!turns.tasks.empty()) turns.run_one();
+  EXPECT_EQ(order, (std::vector<int>{0, kChanges, 1}));
 }
 
 TEST(ProposalInbox, has_the_core_told_once_and_not_while_it_comes_by_itself) {
