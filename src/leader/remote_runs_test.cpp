@@ -62,6 +62,7 @@ class RemoteRunsTest : public testing::Test {
   std::vector<std::int64_t> unbegun_;
   Task stays_;
   int begun_ = 0;
+  state::Requirement needed_;
   RemoteRuns runs_{{loop_, clock_, peers_, client_,
                     [] {
                       return raft::Identity{"a", 7, 0};
@@ -76,7 +77,8 @@ class RemoteRunsTest : public testing::Test {
                     [this](const state::AttemptOpened& a, Task stays) {
                       unbegun_.push_back(a.group);
                       stays_ = std::move(stays);
-                    }}};
+                    },
+                    config::RunOffers{}, [this](const model::Job&) { return needed_; }}};
 };
 
 TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committed) {
@@ -96,6 +98,26 @@ TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committe
   EXPECT_EQ(runs_.size(), 0U);
   EXPECT_FALSE(last_run().is_open);
   EXPECT_TRUE(results_.empty());  // The node delivered it.
+}
+
+TEST_F(RemoteRunsTest, does_not_dispatch_a_run_to_a_node_that_is_too_old_for_it) {
+  needed_ = {2, "the sample executor"};
+  runs_.dispatch(first_order(100));
+  runs_.dispatch(attempt(101));  // From an earlier leader, so it may have started.
+  EXPECT_TRUE(client_.runs.empty());
+  ASSERT_EQ(results_.size(), 2U);
+  for (const Report& report : results_) {
+    EXPECT_FALSE(report.execution.success);
+    EXPECT_EQ(report.execution.output,
+              "the sample executor needs a newer dkron on this node; upgrade it");
+  }
+  EXPECT_FALSE(results_[0].execution.lost);
+  EXPECT_TRUE(results_[1].execution.lost);
+
+  peers_.apply(member("n1", {{"dkron_cv", "2"}}));
+  runs_.dispatch(first_order(102));
+  ASSERT_EQ(client_.runs.size(), 1U);
+  EXPECT_EQ(last_run().request.launch->required_version, 2U);
 }
 
 TEST_F(RemoteRunsTest, orders_many_runs_in_several_turns_of_the_loop) {

@@ -59,6 +59,34 @@ TEST_F(OwnRunsTest, ends_nothing_in_the_name_of_another_node) {
   EXPECT_TRUE(delivered_.back().success);
 }
 
+TEST_F(OwnRunsTest, refuses_a_run_that_needs_a_newer_version) {
+  struct Stream : rpc::RunStream {
+    void send(const model::Execution&) override {}
+    void finish(const Result<void>& status) override { end = status; }
+    bool is_open() const override { return !end; }
+    std::optional<Result<void>> end;
+  };
+  rpc::RunRequest request;
+  request.job.name = "backup";
+  request.job.executor = "shell";
+  request.job.executor_config = model::StringMap{{"command", "true"}};
+  request.execution.node_name = "node1";
+  request.execution.group = 1;
+  request.execution.attempt = 1;
+  request.launch.emplace().uid = 7;
+  request.launch->required_version = state::kMaxClusterVersion + 1;
+  const auto stream = std::make_shared<Stream>();
+  runs_->order(request, stream);
+  ASSERT_TRUE(stream->end && !*stream->end);
+  EXPECT_EQ(stream->end->error().code, ErrorCode::Conflict);
+  EXPECT_EQ(runs_->runs().active(), 0U);
+
+  request.launch->required_version = state::kMaxClusterVersion;
+  runs_->order(request, std::make_shared<Stream>());
+  wait_for_deliveries(1);
+  EXPECT_TRUE(delivered_.back().success);
+}
+
 TEST_F(OwnRunsTest, does_not_say_that_a_run_of_a_lost_journal_never_began) {
   const std::uint64_t journal = runs_->runs().journal_id();
   EXPECT_FALSE(runs_->stop({"node1", {7, 1, 1}, "by me", journal ^ 2}).value());
