@@ -31,5 +31,5 @@ if(DKRON_TESTS)
   set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
   set_tests_properties(ui.browser PROPERTIES
     TIMEOUT 900 LABELS "ui;cores=1.2" COST 200
-    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;DKRON_SCREENSHOTS=${CMAKE_CURRENT_BINARY_DIR}/screenshots")
+    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
 endif()

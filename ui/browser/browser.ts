@@ -6,7 +6,7 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from 'p
 import { expect } from 'vitest';
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-const SCREENSHOTS = process.env.DKRON_SCREENSHOTS ?? '/tmp/dkron-screenshots';
+const SCREENSHOTS = process.env.DKRON_SCREENSHOTS;
 const EXPECTED = /status of (4\d\d|503)/; // The browser's own lines on what a server refuses or does not have.
 
 export function launch(): Promise<Browser> {
@@ -16,6 +16,7 @@ export function launch(): Promise<Browser> {
   return chromium.launch({
     executablePath,
     args: [
+      '--disable-gpu', // An emulated GPU is slow on a busy machine.
       '--disable-quic',
       '--disable-background-networking',
       '--disable-component-update',
@@ -86,7 +87,9 @@ async function axeFindings(page: Page): Promise<string[]> {
   });
 }
 
+/** Saves a picture for people to look at, if DKRON_SCREENSHOTS names a directory. No test reads it. */
 export async function screenshot(page: Page, name: string) {
+  if (!SCREENSHOTS) return;
   mkdirSync(SCREENSHOTS, { recursive: true });
   await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
 }
