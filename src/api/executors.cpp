@@ -10,7 +10,9 @@ boost::json::object describe_executor(const executor::Descriptor& descriptor) {
   boost::json::array settings;
   for (const executor::Setting& setting : descriptor.settings) {
     settings.push_back(boost::json::object{{"name", setting.name},
+                                           {"label", setting.label},
                                            {"type", to_string(setting.type)},
+                                           {"use", to_string(setting.use)},
                                            {"description", setting.description},
                                            {"default", setting.default_value},
                                            {"secret", setting.is_secret}});

@@ -17,6 +17,11 @@ std::string_view to_string(Setting::Type type) {
   return "";
 }
 
+std::string_view to_string(Setting::Use use) {
+  if (use == Setting::Use::Required) return "required";
+  return use == Setting::Use::Common ? "common" : "rare";
+}
+
 void Registry::add(Descriptor descriptor) {
   const auto [entry, is_new] = entries_.try_emplace(descriptor.name);
   DK_ASSERT(is_new);

@@ -22,14 +22,20 @@ namespace dkron::executor {
 struct Setting {
   enum class Type { Text, MultilineText, Boolean, Integer, Duration };
 
+  // A form always shows required and common settings. The others are under "More settings".
+  enum class Use { Required, Common, Rare };
+
   std::string_view name;
+  std::string_view label;  // For forms.
   Type type = Type::Text;
+  Use use = Use::Rare;
   std::string_view description;
   std::string_view default_value{};  // Empty: none.
   bool is_secret = false;
 };
 
 std::string_view to_string(Setting::Type type);
+std::string_view to_string(Setting::Use use);
 
 struct Capabilities {
   // A run's environment variables reach the work, so they can carry the trace context.

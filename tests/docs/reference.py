@@ -89,6 +89,16 @@ def endpoints(document):
     return "".join(f"## Endpoints: {tag}\n\n" + "".join(texts) for tag, texts in sorted(sections.items()))
 
 
+def executors(described):
+    page = ""
+    for executor in described:
+        rows = [[f"`{setting['name']}`",
+                 "Required" if setting["use"] == "required" else setting["default"] and f"`{setting['default']}`",
+                 escape(setting["description"])] for setting in executor["settings"]]
+        page += f"## {executor['name']}\n\n" + table(["Setting", "Default", "Description"], rows)
+    return page
+
+
 def scrape_metrics(leader):
     here = {"test": leader.name}
     leader.set_job("fails", "false", tags=here)
@@ -128,7 +138,8 @@ def generate():
         for server in cluster.servers:
             server.arguments.append(f"--tag=test={server.name}")
         leader = cluster.start().wait_leader()
-        pages = {"api": endpoints(leader.get("/v1/openapi.json")), "metrics": metrics(scrape_metrics(leader))}
+        pages = {"api": endpoints(leader.get("/v1/openapi.json")), "metrics": metrics(scrape_metrics(leader)),
+                 "executors": executors(leader.get("/v1/executors"))}
     finally:
         cluster.close()
     return {**pages, "configuration": flag_table(help_of(["agent"]), ""), "cli": commands([])}

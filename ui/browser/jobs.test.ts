@@ -12,7 +12,7 @@ test('a job is created, run, and its output is read as text', async () => {
   await page.getByRole('button', { name: 'New job' }).click();
   await page.getByLabel('Name', { exact: true }).fill('hello');
   await page.getByLabel('Command').fill('echo "<b id=bad>hi</b>"; printf "\\033[31mred\\033[0m"');
-  await page.getByLabel('Run it in a shell').check();
+  await page.getByLabel('Run in a shell').check();
   await page.getByLabel('Schedule', { exact: true }).fill('0 30 2 * * 1-5');
   await page.getByText('At 02:30, on weekdays').waitFor();
   await page.getByRole('button', { name: 'Create the job' }).click();
@@ -24,6 +24,21 @@ test('a job is created, run, and its output is read as text', async () => {
   await page.getByLabel('Output').getByText('<b id=bad>hi</b>').waitFor();
   expect(await page.locator('#bad').count()).toBe(0);
   expect(await page.getByText('red', { exact: true }).getAttribute('class')).toBe('ansi-c1');
+  await finish(seen);
+});
+
+test('the form has a field for every setting that the server describes', async () => {
+  const seen = await open('/jobs/create');
+  const { page } = seen;
+  await page.getByText('More settings').click();
+  for (const { name, settings } of await server.call('GET', '/v1/executors')) {
+    await page.getByLabel('Executor', { exact: true }).fill(name);
+    for (const { label, secret } of settings) {
+      const field = page.getByLabel(label, { exact: true });
+      await field.waitFor();
+      expect((await field.getAttribute('type')) === 'password').toBe(secret);
+    }
+  }
   await finish(seen);
 });
 

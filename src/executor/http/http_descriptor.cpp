@@ -6,24 +6,34 @@ namespace dkron::executor {
 namespace {
 
 std::vector<Setting> http_settings() {
-  using Type = Setting::Type;
+  using enum Setting::Type;
+  using enum Setting::Use;
   return {
-      {"method", Type::Text, "The HTTP method. Required."},
-      {"url", Type::Text, "The URL to request. Required."},
-      {"headers", Type::Text, R"(Request headers, as a JSON array: ["Accept: text/plain"].)"},
-      {"body", Type::MultilineText, "The request body."},
-      {"bodyBase64", Type::Text, "The request body, encoded in base64."},
-      {"username", Type::Text, "The user name for basic authentication."},
-      {"password", Type::Text, "The password for basic authentication.", "", true},
-      {"timeout", Type::Integer, "The time limit of the request, in seconds.", "30"},
-      {"expectCode", Type::Text,
-       "The status codes that count as success, such as 200,204. By default, all do."},
-      {"expectBody", Type::Text, "A regular expression (RE2) that the response must contain."},
-      {"tlsRootCAsFile", Type::Text, "A PEM file of CA certificates used to verify the server."},
-      {"tlsCertificateFile", Type::Text, "A PEM file with the client certificate."},
-      {"tlsCertificateKeyFile", Type::Text, "A PEM file with the client certificate's key."},
-      {"tlsNoVerifyPeer", Type::Boolean, "Do not verify the server's certificate.", "false"},
-      {"debug", Type::Text, "When not empty, the output starts with these settings."},
+      {"method", "Method", Text, Required, "The request method, such as GET or POST."},
+      {"url", "URL", Text, Required, "The URL to request."},
+      {"expectCode", "Successful status codes", Text, Common,
+       "The status codes that count as success, such as 200,204 or 200-299 or 2xx. By default, all "
+       "do."},
+      {"expectBody", "Expected body", Text, Rare,
+       "A regular expression (RE2) that must match part of the response body."},
+      {"headers", "Headers", Text, Rare,
+       R"(Request headers as a JSON array, such as ["Accept: text/plain"].)"},
+      {"body", "Body", MultilineText, Rare, "The request body as text."},
+      {"bodyBase64", "Body in Base64", Text, Rare, "The request body, encoded in Base64."},
+      {"username", "User name", Text, Rare, "The user name for basic authentication."},
+      {"password", "Password", Text, Rare, "The password for basic authentication.", "", true},
+      {"timeout", "Timeout", Integer, Rare, "The time limit in seconds, without a unit.", "30"},
+      {"tlsRootCAsFile", "CA file", Text, Rare,
+       "A PEM file with the CA certificates used to verify the server. The default is the "
+       "system's."},
+      {"tlsCertificateFile", "Client certificate file", Text, Rare,
+       "A PEM file with a client certificate."},
+      {"tlsCertificateKeyFile", "Client key file", Text, Rare,
+       "A PEM file with the client certificate's unencrypted key."},
+      {"tlsNoVerifyPeer", "Skip TLS verification", Boolean, Rare,
+       "Do not verify the server's certificate.", "false"},
+      {"debug", "Debug", Text, Rare,
+       "Any value adds these settings to the output, with credentials masked."},
   };
 }
 

@@ -7,23 +7,34 @@ namespace dkron::executor {
 namespace {
 
 std::vector<Setting> shell_settings() {
-  using Type = Setting::Type;
+  using enum Setting::Type;
+  using enum Setting::Use;
   return {
-      {"command", Type::MultilineText, "The program and its arguments, quoted as in a shell."},
-      {"shell", Type::Boolean, "Run the command with /bin/sh -c.", "false"},
-      {"strict", Type::Boolean,
-       "Reject a command that contains an unquoted shell operator when shell is false.", "false"},
-      {"env", Type::Text, "Environment variables, as A=1,B=2 or as a JSON object."},
-      {"cwd", Type::Text, "The working directory."},
-      {"su", Type::Text, "Run as user or user:group. The node must run as root."},
-      {"payload", Type::Text, "Standard input, encoded in base64."},
-      {"timeout", Type::Duration, "The time limit of one attempt."},
-      {"kill_grace", Type::Duration, "The time between SIGTERM and SIGKILL."},
-      {"mem_limit", Type::Text, "The resident memory limit of all its processes, such as 512MB."},
-      {"success_codes", Type::Text, "The exit codes that count as success, such as 0,3.", "0"},
-      {"output", Type::Text, "merged records both streams; stdout discards stderr.", "merged"},
-      {"kill_children", Type::Boolean, "Kill the rest of the process group when the command exits.",
-       "false"},
+      {"command", "Command", MultilineText, Required,
+       "The program and its arguments. Quotes group words."},
+      {"shell", "Run in a shell", Boolean, Common,
+       "Use /bin/sh -c. Needed for pipes, redirection, variables and wildcards.", "false"},
+      {"strict", "Reject shell operators", Boolean, Rare,
+       "Reject the job if it contains a shell operator but does not run in a shell.", "false"},
+      {"env", "Environment", Text, Rare,
+       "Extra variables, as A=1,B=2. If a value contains a comma, use a JSON object."},
+      {"cwd", "Working directory", Text, Rare, "The working directory. The default is the node's."},
+      {"su", "Run as", Text, Rare, "Run as user or user:group. The node must run as root."},
+      {"payload", "Standard input", Text, Rare, "Standard input, encoded in Base64."},
+      {"timeout", "Timeout", Duration, Rare,
+       "The time limit for one attempt, such as 90s. By default, there is none."},
+      {"kill_grace", "Grace period", Duration, Rare,
+       "The time between SIGTERM and SIGKILL. The default is 10s on cancellation and none on "
+       "timeout."},
+      {"mem_limit", "Memory limit", Text, Rare,
+       "Kill the job if the resident memory of all its processes exceeds this size, such as 512MB. "
+       "It is checked once a second."},
+      {"success_codes", "Successful exit codes", Text, Rare,
+       "The exit codes that count as success, such as 0,3,10-20.", "0"},
+      {"output", "Streams to record", Text, Rare, "Set it to stdout to discard standard error.",
+       "merged"},
+      {"kill_children", "Kill child processes", Boolean, Rare,
+       "Kill what remains of the process group when the program exits.", "false"},
   };
 }
 

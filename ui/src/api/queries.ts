@@ -6,6 +6,7 @@ import type {
   Calendar,
   DayCount,
   Execution,
+  Executor,
   Job,
   JobVersion,
   KeyReport,
@@ -170,6 +171,14 @@ export function usePreview(job: Timed, count: number) {
     placeholderData: keepPreviousData,
   });
 }
+
+/** A server's executors do not change while it runs. */
+export const useExecutors = () =>
+  useQuery({
+    queryKey: ['executors'],
+    queryFn: ({ signal }) => get<Executor[]>('v1/executors', signal),
+    refetchInterval: false,
+  });
 
 export const useCalendars = () =>
   useQuery({ queryKey: ['calendars'], queryFn: ({ signal }) => get<Calendar[]>('v1/calendars', signal) });

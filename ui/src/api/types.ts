@@ -196,3 +196,18 @@ export interface KeyReport {
   keys: Record<string, number>;
   primary_keys: Record<string, number>;
 }
+
+export interface ExecutorSetting {
+  name: string;
+  label: string;
+  type: 'text' | 'multiline' | 'boolean' | 'integer' | 'duration';
+  use: 'required' | 'common' | 'rare';
+  description: string;
+  default: string;
+  secret: boolean;
+}
+
+export interface Executor {
+  name: string;
+  settings: ExecutorSetting[];
+}

@@ -70,7 +70,7 @@ export function TextField({
     value,
     className: mono ? 'mono' : '',
     spellCheck: false,
-    autoComplete: 'off',
+    autoComplete: rest.type === 'password' ? 'new-password' : 'off', // Browsers ignore 'off' for passwords.
     'aria-invalid': !!error,
     'data-focus': focus || undefined,
   };
