@@ -227,21 +227,9 @@ TEST_F(HttpClientTest, lets_no_text_start_a_header_of_its_own) {
   EXPECT_EQ(error_of(options), "net/http: invalid method \"GET /\\r\\n\"");
 }
 
-// A port on which nobody listens: it was free a moment ago.
-std::uint16_t free_port() {
-  test::LoopThread loop;
-  std::uint16_t port = 0;
-  loop.run([&] {
-    HttpServerOptions options;
-    options.host = "127.0.0.1";
-    options.port = 0;
-    port = (*HttpServer::listen(loop.loop(), options, nullptr))->port();
-  });
-  return port;
-}
-
 TEST_F(HttpClientTest, reports_a_refused_connection) {
-  const std::string host = "127.0.0.1:" + std::to_string(free_port());
+  const test::ReservedPort reserved;
+  const std::string host = reserved.address();
   FetchOptions options;
   options.url = "http://u:secret@" + host + "/";
   options.method = "POST";

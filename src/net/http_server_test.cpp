@@ -176,6 +176,8 @@ TEST_F(HttpServerTest, waits_out_a_lack_of_descriptors) {
 }
 
 TEST_F(HttpServerTest, stop_lets_requests_end_and_closes_the_rest) {
+  const test::ReservedPort reserved;
+  options_.port = reserved.number();
   start();
   RawClient idle(port_);
   RawClient used(port_);

@@ -166,7 +166,10 @@ TEST_F(PortTest, of_more_silent_clients_than_it_bears_the_oldest_is_closed) {
 }
 
 TEST_F(PortTest, dials) {
-  listen({});
+  const test::ReservedPort reserved;
+  Port::Options options;
+  options.port = reserved.number();
+  listen(options);
   const auto connection = dial_port();
   ASSERT_TRUE(connection) << connection.error().message;
   write_all_bytes(connection->get(), "D");

@@ -58,6 +58,29 @@ inline bool wait_for(int fd, short events) {
   return ::poll(&entry, 1, static_cast<int>(patience)) == 1;
 }
 
+// Reserves a port of 127.0.0.1 with a socket that is bound but does not listen. Connections are
+// refused, and the kernel assigns the port to no other socket. The test itself may listen on it.
+class ReservedPort {
+ public:
+  ReservedPort() : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof(address);
+    EXPECT_EQ(::bind(fd_.get(), reinterpret_cast<sockaddr*>(&address), size), 0);
+    EXPECT_EQ(::getsockname(fd_.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
+    const int on = 1;
+    EXPECT_EQ(::setsockopt(fd_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
+    number_ = ntohs(address.sin_port);
+  }
+  std::uint16_t number() const { return number_; }
+  std::string address() const { return "127.0.0.1:" + std::to_string(number_); }
+
+ private:
+  UniqueFd fd_;
+  std::uint16_t number_ = 0;
+};
+
 struct RawResponse {
   int status = 0;
   std::string head;

@@ -85,7 +85,8 @@ class RpcFailure : public test::RpcTest {
 };
 
 TEST_F(RpcFailure, nobody_there_is_unavailable) {
-  far_.run([&] { port_.reset(); });
+  const net::test::ReservedPort reserved;
+  address_ = reserved.address();
   const auto result = ask([&](Client& c, OnDone d) { test::set_paused(c, address_, true, d); });
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, ErrorCode::Unavailable) << result.error().message;
