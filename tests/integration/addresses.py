@@ -1,4 +1,4 @@
-"""Loopback addresses and ports that belong to one test process.
+"""Loopback addresses that belong to one test process.
 
 Linux routes all of 127.0.0.0/8 to the loopback interface. A process reserves a network 127.x.y.0/24 by keeping a UDP
 socket bound to its last address, so the reservation ends with the process. Nothing else binds an address of that
@@ -6,7 +6,6 @@ network, and a restarted node always gets its ports back. ui/browser/address.ts 
 """
 
 import errno
-import itertools
 import os
 import random
 import socket
@@ -14,8 +13,8 @@ import threading
 
 RESERVATION_HOST, RESERVATION_PORT = 254, 18945
 MAX_ATTEMPTS = 1000
-# Below the range from which the kernel picks ports for other programs.
-FIXED_PORTS = range(20000, 30000)
+# For use on an address from take_address(). They are below the range from which the kernel picks ports.
+GOSSIP_PORT, RPC_PORT, HTTP_PORT = 28946, 26868, 28080
 
 _reservations = []
 _hosts = {}  # Unused addresses by process ID: a forked test must not use those of its parent.
@@ -54,22 +53,3 @@ def take_address():
             prefix = take_network()
             hosts.extend(f"{prefix}{host}" for host in range(1, RESERVATION_HOST))
         return hosts.pop(0)
-
-
-def take_ports(count):
-    """Reserves ports of 127.0.0.1, for tests whose recorded input or output contains that address."""
-    candidates = random.SystemRandom().sample(FIXED_PORTS, MAX_ATTEMPTS)
-    free = (port for port in candidates if _reserve(f"127.0.0.{RESERVATION_HOST}", port) and _is_unused(port))
-    ports = list(itertools.islice(free, count))
-    if len(ports) < count:
-        raise AssertionError(f"fewer than {count} ports of 127.0.0.1 are free")
-    return ports
-
-
-def _is_unused(port):
-    with socket.socket() as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True

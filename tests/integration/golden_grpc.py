@@ -64,6 +64,35 @@ def decode(method, message):
     return tuple(sorted({line for line in kept if line.rpartition(".")[0] not in recent}))
 
 
+def read_varint(data, at):
+    """Returns the value and the offset after it."""
+    end = next(i for i in range(at, len(data)) if data[i] < 0x80) + 1
+    return sum((byte & 0x7f) << 7 * i for i, byte in enumerate(data[at:end])), end
+
+
+def varint(value):
+    return bytes([value]) if value < 0x80 else bytes([value & 0x7f | 0x80]) + varint(value >> 7)
+
+
+def replace_prefix(message, old, new):
+    """Replaces the prefix of string fields in an encoded message, and corrects the lengths of the enclosing fields."""
+    if message.startswith(old):
+        return new + message.removeprefix(old)
+    result, at = b"", 0
+    while old in message[at:]:
+        tag, start = read_varint(message, at)
+        if tag & 7 == 2:
+            length, start = read_varint(message, start)
+            end = start + length
+            value = replace_prefix(message[start:end], old, new)
+            result += varint(tag) + varint(len(value)) + value
+        else:
+            end = read_varint(message, start)[1] if tag & 7 == 0 else start + {1: 8, 5: 4}[tag & 7]
+            result += message[at:end]
+        at = end
+    return result + message[at:]
+
+
 def call(address, method, request):
     """The code's name, the text, and the answers' bytes."""
     with tempfile.TemporaryDirectory(prefix="dkron-grpc-") as directory:

@@ -1,5 +1,6 @@
 """The original's command line, replayed with the real program: test_golden_cli.py [PART OF AN ENTRY'S NAME]."""
 
+import json
 import os
 import pathlib
 import re
@@ -11,12 +12,13 @@ import time
 
 import golden
 import golden_cli
-from addresses import take_ports
+from addresses import GOSSIP_PORT, HTTP_PORT, RPC_PORT, take_address
 from cluster import Cluster
 from golden_cli_differences import DIFFERENCES
 from harness import BINARY, DEADLINE_S, Server, eventually, http
 
-PORT_NAMES = ("gossip-port-1", "rpc-port-1", "http-port-1")
+RECORDED_IP = "127.0.0.1"
+PORTS = {"gossip-port-1": str(GOSSIP_PORT), "rpc-port-1": str(RPC_PORT), "http-port-1": str(HTTP_PORT)}
 QUIET_S = 0.3  # For so long nothing more may come from an agent that is to stay as it is.
 
 
@@ -25,13 +27,22 @@ def environment(directory, entry):
     return {**variables, "HOME": str(directory / "home"), **entry.get("env", {})}
 
 
+def relocate(recorded, known):
+    """Returns a copy of recorded data with the test's own address in place of the recorded one."""
+    return json.loads(json.dumps(recorded).replace(RECORDED_IP, known["ip"]))
+
+
+def compare(expected, actual, known):
+    return golden_cli.compare(relocate(expected, known), actual, known)
+
+
 class Place:
-    """A working directory with the files of an entry, and ports of its own."""
+    """A working directory with the files of an entry, and its own loopback address."""
 
     def __init__(self, entry):
         self.entry = entry
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="dkron-golden-")).resolve()
-        self.known = dict(zip(PORT_NAMES, map(str, take_ports(3))))
+        self.known = {"ip": take_address(), **PORTS}
         self.known |= {"cwd": str(self.directory), "dir": str(self.directory), "home": str(self.directory / "home")}
         for name, text in entry.get("files", {}).items():
             path = self.directory / name
@@ -45,7 +56,7 @@ class Place:
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def command(self):
-        return [BINARY, *(golden.fill(a, self.known) for a in self.entry["argv"][1:])]
+        return [BINARY, *(golden.fill(a, self.known) for a in relocate(self.entry["argv"][1:], self.known))]
 
 
 def run_command(entry, known=None):
@@ -58,9 +69,9 @@ def run_command(entry, known=None):
         return actual, place.known
 
 
-def leads(port):
+def leads(ip):
     try:
-        return http("GET", f"http://127.0.0.1:{port}/health/ready", timeout=2).json.get("leader") == "node1"
+        return http("GET", f"http://{ip}:{HTTP_PORT}/health/ready", timeout=2).json.get("leader") == "node1"
     except (OSError, ValueError):
         return False
 
@@ -76,12 +87,12 @@ def run_agent(report, entry):
         def look():
             actual = {name: (place.directory / f".{name}").read_text() for name in streams}
             ended = process.poll()
-            return {**actual, "exit_code": ended, "started": ended is None and leads(place.known["http-port-1"])}
+            return {**actual, "exit_code": ended, "started": ended is None and leads(place.known["ip"])}
 
         actual = look()
         end = time.monotonic() + DEADLINE_S
         while time.monotonic() < end and actual["exit_code"] is None and \
-                golden_cli.compare(expected, actual, place.known):
+                compare(expected, actual, place.known):
             try:
                 process.wait(0.1)
             except subprocess.TimeoutExpired:
@@ -95,7 +106,7 @@ def run_agent(report, entry):
             actual = look()
         process.kill()
         process.wait()
-        report.add(entry, lambda wanted: golden_cli.compare(wanted, actual, place.known))
+        report.add(entry, lambda wanted: compare(wanted, actual, place.known))
 
 
 def check_command(report, entry, known=None):
@@ -109,7 +120,7 @@ def check_command(report, entry, known=None):
         found = re.search(r"[A-Za-z0-9+/]{22}==", actual["stdout"] + actual["stderr"])
         if found:
             known["base64-key"] = found[0]
-    report.add(entry, lambda wanted: golden_cli.compare(wanted, actual, known))
+    report.add(entry, lambda wanted: compare(wanted, actual, known))
 
 
 def check_steps(report, entry, known, alive, settle=lambda step: None):
@@ -125,14 +136,14 @@ def check_steps(report, entry, known, alive, settle=lambda step: None):
 
 
 def on_one_server(report, entries):
-    gossip, rpc, web = take_ports(3)
-    server = Server(arguments=[f"--bind-addr=127.0.0.1:{gossip}", f"--rpc-port={rpc}", f"--http-addr=127.0.0.1:{web}",
-                               f"--advertise-addr=127.0.0.1:{gossip}"]).start()
-    known = {"gossip-port-1": str(gossip), "rpc-port-1": str(rpc), "http-port-1": str(web)}
+    ip = take_address()
+    server = Server(ip=ip, arguments=[f"--bind-addr={ip}:{GOSSIP_PORT}", f"--advertise-addr={ip}:{GOSSIP_PORT}",
+                                      f"--rpc-port={RPC_PORT}", f"--http-addr={ip}:{HTTP_PORT}"]).start()
+    known = {"ip": ip, **PORTS}
 
     def alive():
         try:
-            server.wait_exit(5)
+            server.process.wait(DEADLINE_S)
         except subprocess.TimeoutExpired:
             return True
         return False
@@ -140,6 +151,17 @@ def on_one_server(report, entries):
     try:
         for entry in entries:
             check_steps(report, entry, known, alive)
+    finally:
+        server.close()
+
+
+def on_interface_address(report, entries):
+    """An address template for `lo` always yields 127.0.0.1, so this server binds ports that the kernel picks."""
+    server = Server(ip=RECORDED_IP)
+    try:
+        rpc_port = server.start().get("/v1/leader")["Tags"]["rpc_addr"].rpartition(":")[2]
+        for entry in entries:
+            check_command(report, entry, {"ip": server.ip, "rpc-port-1": rpc_port})
     finally:
         server.close()
 
@@ -174,12 +196,16 @@ def main():
         return golden.selected(golden.load("cli", name))
 
     single = take("raft_single")
+    templated = [e for e in single if "GetAllInterfaces" in " ".join(e.get("argv", []))]
+    single = [e for e in single if e not in templated]
     unreached = take("rpc_errors")
     served = [e for e in unreached if "-port-1>" in " ".join(e["argv"])]
     three = take("raft_three")
     tasks = []
     if three:
         tasks.append(lambda: on_three_servers(report, three))
+    if templated:
+        tasks.append(lambda: on_interface_address(report, templated))
     if single or served:
         tasks.append(lambda: on_one_server(report, served + single))
     tasks += [lambda e=e: run_agent(report, e) for e in take("agent_start")]

@@ -7,14 +7,13 @@ import time
 
 import golden
 import golden_grpc
-from addresses import take_ports
+from addresses import GOSSIP_PORT, HTTP_PORT, RPC_PORT, take_address
 from cluster import Cluster
 from golden_grpc_differences import ANYTHING, DIFFERENCES
-from harness import Server, eventually
+from harness import DEADLINE_S, Server, eventually
 
-PAUSE_S = 10.0
 RECORDED_GROUP = bytes.fromhex("8980a8b1e39fe7cb17")  # 1700000000000000009 as a varint.
-RECORDED_HTTP = b"127.0.0.1:25161"  # The API of the server that was recorded; as long as ours.
+RECORDED_HTTP = b"http://127.0.0.1:25161"  # The API of the server that was recorded.
 
 
 class Place:
@@ -46,7 +45,8 @@ def fields_of(step, answers, place):
 
 
 def ask(step, place, number):
-    request = own_run(bytes.fromhex(step["request"]["hex"]).replace(RECORDED_HTTP, place.http.encode()), number)
+    recorded = bytes.fromhex(step["request"]["hex"])
+    request = own_run(golden_grpc.replace_prefix(recorded, RECORDED_HTTP, f"http://{place.http}".encode()), number)
     address = place.leader if step.get("server") == "leader" else place.address
     code, text, answers = golden_grpc.call(address, step["method"], request)
     return code, text, fields_of(step, answers, place)
@@ -73,7 +73,7 @@ def run_entry(report, entry, place, number=0):
         wanted = step.get("stream") or ([step["response"]] if step.get("response") else [])
         step |= {"file": entry["file"], "name": step_name(entry, index),
                  "fields": fields_of(step, [bytes.fromhex(w["hex"]) for w in wanted], place)}
-        end = time.monotonic() + (PAUSE_S if waits else 0)
+        end = time.monotonic() + (DEADLINE_S if waits else 0)
         while True:
             answer = ask(step, place, number)
             judged = golden.judge(step, report.table, lambda expected: compare(expected, *answer))
@@ -83,7 +83,7 @@ def run_entry(report, entry, place, number=0):
         report.add(step, lambda expected: compare(expected, *answer))
     if "server_process_alive_after" in entry and place.process is not None:
         try:
-            place.process.wait(PAUSE_S if entry["file"] == "leave" else 0)
+            place.process.wait(DEADLINE_S if entry["file"] == "leave" else 0)
         except subprocess.TimeoutExpired:
             pass
         alive = place.process.poll() is None
@@ -92,15 +92,15 @@ def run_entry(report, entry, place, number=0):
 
 
 def on_own_server(report, entries, arguments=()):
-    gossip, rpc, web = take_ports(3)
-    server = Server(arguments=[f"--bind-addr=127.0.0.1:{gossip}", f"--rpc-port={rpc}", f"--http-addr=127.0.0.1:{web}",
-                               f"--advertise-addr=127.0.0.1:{gossip}", *arguments])
+    ip = take_address()
+    server = Server(ip=ip, arguments=[f"--bind-addr={ip}:{GOSSIP_PORT}", f"--advertise-addr={ip}:{GOSSIP_PORT}",
+                                      f"--rpc-port={RPC_PORT}", f"--http-addr={ip}:{HTTP_PORT}", *arguments])
     try:
         if arguments:
             server.launch().wait_log("monitoring leadership")
         else:
             server.start()
-        place = Place(f"127.0.0.1:{rpc}", f"127.0.0.1:{rpc}", f"127.0.0.1:{web}", {}, server.process)
+        place = Place(f"{ip}:{RPC_PORT}", f"{ip}:{RPC_PORT}", f"{ip}:{HTTP_PORT}", {}, server.process)
         for number, entry in enumerate(entries):
             run_entry(report, entry, place, number)
     finally:

@@ -8,7 +8,7 @@ import shutil
 import signal
 
 import cases
-from addresses import take_ports
+from addresses import GOSSIP_PORT, HTTP_PORT, RPC_PORT, take_address
 from harness import BINARY, Server, ServerTest, eventually, run_dkron
 
 PACKAGE = """\
@@ -41,17 +41,19 @@ serf-reconnect-timeout: 5s
 class Original(Server):
     """An agent that gets its settings from a file, or from the environment; only the ports are ours."""
 
-    def __init__(self, file=None, text="", environment=None):
-        super().__init__(environment=environment)
-        self.gossip, self.rpc, self.web = take_ports(3)
+    def __init__(self, file=None, text="", environment=None, ip=None):
+        # The address template always yields 127.0.0.1, which all tests share, so the kernel picks the ports there.
+        is_shared = "GetAllInterfaces" in text
+        super().__init__(environment=environment, ip="127.0.0.1" if is_shared else ip)
+        self.gossip, self.rpc, self.web = (0, 0, 0) if is_shared else (GOSSIP_PORT, RPC_PORT, HTTP_PORT)
         if file:
             path = self.directory / file
             path.parent.mkdir(exist_ok=True)
             path.write_text(text.replace("GOSSIP", str(self.gossip)))
 
     def command(self):
-        return [BINARY, "agent", f"--advertise-addr=127.0.0.1:{self.gossip}", f"--rpc-port={self.rpc}",
-                f"--http-addr=127.0.0.1:{self.web}", *self.arguments]
+        return [BINARY, "agent", f"--advertise-addr={self.ip}:{self.gossip}", f"--rpc-port={self.rpc}",
+                f"--http-addr={self.ip}:{self.web}", *self.arguments]
 
 
 class Settings(ServerTest):
@@ -71,7 +73,7 @@ class Settings(ServerTest):
 
     def test_the_file_of_a_chart(self):
         s = self.original("config/dkron.yaml", CHART)
-        s.arguments = [f"--bind-addr=127.0.0.1:{s.gossip}"]
+        s.arguments = [f"--bind-addr={s.ip}:{s.gossip}"]
         s.start()
         self.assertEqual(self.own_tags(s)["worker"], "cron")
         s.wait_log("unknown configuration key 'kubernetes'")
@@ -80,13 +82,16 @@ class Settings(ServerTest):
         s = self.original()
         s.arguments = ["--server", "--config=/etc/dkron/nobody-has-this.yaml", "--bootstrap-expect=1", '--tag="kind=worker"',
                        '--retry-join="provider=k8s label_selector=""app.kubernetes.io/instance=x"" namespace=""y"""',
-                       f"--bind-addr=127.0.0.1:{s.gossip}"]
+                       f"--bind-addr={s.ip}:{s.gossip}"]
         s.start()
         self.assertEqual(self.own_tags(s)["kind"], "worker")
-        s.set_job("long", "sleep 1")
+        seen = s.directory / "seen"  # The job cannot finish before the test has seen it running.
+        s.set_job("long", executor_config={"command": f'until [ -e "{seen}" ]; do sleep 0.05; done; sleep 1',
+                                           "shell": "true"})
         s.run("long", wait=False)
         eventually(lambda: s.get("/v1/busy"), "the job runs")
-        left = run_dkron("leave", "--rpc-addr", f"127.0.0.1:{s.rpc}")
+        seen.touch()
+        left = run_dkron("leave", "--rpc-addr", f"{s.ip}:{s.rpc}")
         self.assertEqual(left.returncode, 0, left.stderr)
         s.signal(signal.SIGTERM)  # Behind the hook, whether the node has gone or not.
         self.assertEqual(s.wait_exit(), 0)
@@ -106,10 +111,10 @@ class Settings(ServerTest):
         self.assertIn("not available yet", acl.stderr)
 
     def test_the_variables_of_a_container(self):
-        gossip = take_ports(1)[0]
-        s = self.original(environment={
+        ip = take_address()
+        s = self.original(ip=ip, environment={
             "DKRON_SERVER": "true", "DKRON_BOOTSTRAP_EXPECT": "1", "DKRON_NODE_NAME": '"box-0"',
-            "DKRON_BIND_ADDR": f"127.0.0.1:{gossip}", "DKRON_TAG": "role2=web zone=a", "DKRON_ENABLE_PROMETHEUS": "1",
+            "DKRON_BIND_ADDR": f"{ip}:{GOSSIP_PORT}", "DKRON_TAG": "role2=web zone=a", "DKRON_ENABLE_PROMETHEUS": "1",
             "DKRON_RETRY_JOIN": '"127.0.0.1:1", 127.0.0.1:2', "DKRON_DATA_DIR": ""}).start()
         self.assertEqual(s.get("/v1/leader")["Name"], "box-0")
         self.assertEqual(self.own_tags(s)["zone"], "a")
@@ -128,12 +133,12 @@ class Settings(ServerTest):
         self.assertEqual(s.wait_exit(), 0)
 
     def test_a_file_can_be_checked_without_a_start(self):
-        s = self.original("config/dkron.yml", PACKAGE)
+        s = self.original("config/dkron.yml", PACKAGE.replace("GOSSIP", str(GOSSIP_PORT)))  # The check binds nothing.
         check = lambda *more: run_dkron("agent", "--check-config", f"--config={s.directory / 'config/dkron.yml'}", *more)
         good = check("--advertise-addr=127.0.0.1")
         self.assertEqual((good.returncode, good.stdout.splitlines()[-1]), (0, "The settings are valid."), good.stderr)
         self.assertIn("warning: the tag 'dc' is set by dkron itself", good.stdout)
-        self.assertIn(f"127.0.0.1:{s.gossip} for gossip, 127.0.0.1:6868 for RPC", good.stdout)
+        self.assertIn(f"127.0.0.1:{GOSSIP_PORT} for gossip, 127.0.0.1:6868 for RPC", good.stdout)
         bad = check("--profile=moon")
         self.assertEqual((bad.returncode, bad.stdout), (1, ""))
         self.assertIn("unknown profile: moon", bad.stderr)
