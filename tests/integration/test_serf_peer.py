@@ -17,6 +17,7 @@ from cases import takes
 from harness import SEED
 from serf_agents import AgentKeys, Agents
 from serf_cluster import IS_SOAK, KEY, OTHER_KEY, ClusterTest, Refused, alive, sets_keys
+from serf_health import HealthMetrics
 from serf_trouble import Rubbish, Traffic, resident_kib
 
 # An agent hands the payload to the command with a line's end.
@@ -108,6 +109,7 @@ class Steps(ClusterTest):
         c.ask("event", name="from-c", payload=payload)
         for s, since in zip((s1, s2), mark):
             s.wait_line(r"Received event: user-event: from-c", since)
+        c.wait_event("user", name="from-c")
         # Whatever gossip repeated, each came once.
         for name in ("from-s1", "from-s2", "from-c"):
             self.assertEqual(len(c.find_events("user", name=name)), 1)
@@ -437,12 +439,18 @@ class Steps(ClusterTest):
 
     def test_20_s1_hears_our_nacks(self):
         def stays_well():
-            s1, s2, _ = self.trio("--profile=local", serf_arguments=("-profile=local",))
+            metrics = HealthMetrics()
+            self.addCleanup(metrics.close)
+            s1 = self.serf("s1", "-profile=local", config=metrics.config)
+            s2 = self.serf("s2", "-profile=local", join=s1)
+            c = self.peer("c", "--profile=local", join=[s1])
+            self.wait_all(alive("s1", "s2", "c"), s1, s2, c)
             s2.freeze()
             s1.wait_line("Suspect s2 has failed|EventMemberFailed: s2", deadline_s=FAILURE_S)
-            return s1.find("Suspect s2 has failed") and "health_score = 0" in s1.call("info")
+            return s1.find("Suspect s2 has failed") and metrics.score_after_failed_probe() == 0 and \
+                "health_score = 0" in s1.call("info")
 
-        # Without a nack it never does. It draws its relay by chance, and once in 38 probes finds none.
+        # Serf picks relays at random and asks none in 1 of 38 probes, so one of four probes must show the nack.
         self.assertTrue(any(stays_well() for _ in range(4)))
 
     @takes(45)
@@ -462,7 +470,7 @@ class Steps(ClusterTest):
         self.wait_all(alive("s1", "c"), s1, c)
 
     def assert_reaches(self, everyone, ask):
-        """Of many members a query may miss one, since it is only gossiped: nobody is missed three times."""
+        """Gossip may miss a member and state syncs carry no queries, so each member must answer one of three."""
         answered = set()
         for _ in range(3):
             answered |= set(ask())
