@@ -66,6 +66,7 @@ def _run_all(cases, prepare):
         if can_start:
             case, output = waiting.popleft(), tempfile.TemporaryFile() if len(cases) > 1 else None
             running[_start(case, output, prepare, deadline)] = Running(case, output, time.monotonic())
+            # This wait only spreads the CPU load. No case depends on it, so there is no event to wait for.
             threading.Event().wait(START_INTERVAL_S)
         pid, status, usage = os.wait4(-1, os.WNOHANG if can_start else 0)
         if pid in running:

@@ -86,7 +86,8 @@ class Program:
             if value:
                 return value
             # A condition that calls `serf` makes the agent log a line. Without a backoff this loop would start
-            # processes nonstop, and the starved members of all clusters would suspect each other.
+            # processes nonstop, and the starved members of all clusters would suspect each other. A log line
+            # cannot end this wait, because the condition itself causes one.
             threading.Event().wait(min(10 * (time.monotonic() - began), at_least_every_s))
             left = end - time.monotonic()
             if left <= 0:
