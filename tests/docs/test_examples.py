@@ -1,22 +1,50 @@
-"""Runs the examples of the README and the manual. tests/integration/pages.py describes the notation."""
+"""Runs the examples of the README and the manual. tests/integration/pages.py describes the notation.
+
+PageTest.follow skips `sh` blocks, whose commands need a setup of their own or do not exit. The tests here pick those
+commands with `shell_command`.
+"""
 
 import json
 import pathlib
 import re
+import shlex
+import socketserver
 import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 
 from harness import BINARY, ROOT, eventually, run_dkron  # noqa: E402
-from pages import BLOCK, PageTest, configure  # noqa: E402
+from pages import BLOCK, PageTest, configure, localize, systemctl  # noqa: E402
+from receivers import Receiver, Web, WebServer  # noqa: E402
+from test_news import Smtp  # noqa: E402
+
+# Unlike BLOCK, this also finds the indented blocks of a numbered list.
+ANY_BLOCK = re.compile(r"^ *```(\w+)[^\n]*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
 def blocks(page, kind):
     return [block for block in BLOCK.finditer((ROOT / page).read_text()) if block["kind"] == kind]
 
 
+def bodies(page, kind):
+    return [body for found, body in ANY_BLOCK.findall((ROOT / page).read_text()) if found == kind]
+
+
+def shell_commands(page):
+    return [line.strip() for body in bodies(page, "sh") for line in body.replace("\\\n", "").splitlines()]
+
+
+def shell_command(page, part):
+    """Returns the one command in the page's `sh` blocks that contains `part`."""
+    (command,) = [command for command in shell_commands(page) if part in command]
+    return command
+
+
 class Examples(PageTest):
+    def run_command(self, command, node, shown=""):
+        self.run_block(f"$ {command}\n" + (shown and shown + "\n"), node)
+
     def one_server(self, job=None):
         cluster = self.cluster(servers=1)
         server = cluster["server1"]
@@ -46,6 +74,49 @@ class Examples(PageTest):
                 # Disabled, so that no example runs or contacts the hosts that it names.
                 answer = server.call("POST", "/v1/jobs", {**base, **json.loads(block["body"]), "disabled": True})
                 self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]), (201, None), block["body"])
+
+    def test_notifications(self):
+        cluster, server = self.one_server()
+        mail = Receiver(self, socketserver.ThreadingTCPServer((server.ip, 0), Smtp))
+        web = Receiver(self, WebServer((server.ip, 0), Web))
+        web.server.statuses = {}
+        text = (ROOT / "docs/notifications.md").read_text()
+        for setting, value in (("mail-host", server.ip), ("mail-port", mail.port),
+                               ("webhook-endpoint", f"http://{server.ip}:{web.port}/dkron")):
+            text, count = re.subn(rf"(?m)^{setting}: .*$", f"{setting}: {value}", text)
+            self.assertEqual(count, 1, setting)
+        page = server.directory / "notifications.md"
+        page.write_text(text)
+
+        self.follow(page, cluster)
+        envelope, message = mail.get()
+        self.assertIn("RCPT TO:<ops@example.com>", envelope)
+        self.assertIn("Subject: " + re.search(r"with the subject `(.*?)`", text)[1], message)
+
+        systemctl("reload", server)  # The page adds the webhook after its last reload.
+        server.run("mail-test")
+        self.assertEqual(json.loads(web.get()[2]), {"text": "failure: mail-test on server1"})
+
+    def test_settings_are_valid(self):
+        path = self.cluster(servers=0).directory / "dkron.yml"
+        for page in ("operations/discovery", "operations/monitoring", "operations/security"):
+            for body in bodies(f"docs/{page}.md", "yaml"):
+                if "/etc/dkron" in body:  # test_security creates these files and uses the block.
+                    continue
+                path.write_text(body.replace("REPLACE_WITH_THE_OUTPUT_OF_KEYGEN", "A" * 22 + "=="))
+                # The check contacts none of the hosts and providers that the settings name.
+                result = run_dkron("agent", f"--config={path}", "--check-config")
+                self.assertEqual(result.returncode, 0, body + result.stderr)
+                self.assertNotIn("unknown", (result.stdout + result.stderr).lower(), body)
+
+    def test_several_nodes_on_one_machine(self):
+        cluster = self.cluster(servers=3)
+        example = shell_command("docs/operations/install.md", "dkron agent")
+        for node in cluster.servers:
+            command = example.replace("server2", node.name).replace("127.0.0.2", node.ip)
+            command = command.replace("--retry-join=127.0.0.1", f"--retry-join={cluster['server1'].ip}")
+            node.command = [BINARY, *shlex.split(command)[1:]].copy
+        cluster.start()
 
     def test_install(self):
         cluster = self.cluster(servers=3, agents=1)
@@ -93,7 +164,65 @@ class Examples(PageTest):
         self.follow("docs/operations/backup.md", cluster, {"the job is back": lambda: server.get("/v1/jobs/report")})
 
     def test_monitoring(self):
-        self.follow("docs/operations/monitoring.md", self.one_server()[0])
+        page = "docs/operations/monitoring.md"
+        cluster, server = self.one_server()
+        self.follow(page, cluster)
+        server.set_job("tick", schedule="@every 1s")
+        # The stream has no end, so grep stops at the first event. curl exits when it next writes.
+        stream = shell_command(page, "/v1/events")
+        self.run_command(f"grep -m1 '^event:' <({stream} 2>/dev/null)", server, "event: run_finished")
+
+    def test_upgrade(self):
+        """A restart stands in for installing a package. `./dev test upgrade` uses the released program."""
+        page = "docs/operations/upgrade.md"
+        cluster = self.cluster(servers=1)
+        server = cluster["server1"]
+        (hold,) = bodies(page, "yaml")
+        path = configure(server, hold)
+        server.arguments.append(f"--config={path}")
+        cluster.start()
+        for command in shell_commands(page):
+            if command.startswith("sudo apt install"):
+                systemctl("restart", server)
+                cluster.wait_leader()
+            else:
+                self.run_command(command, server)
+        self.assertEqual(server.get("/v1/cluster/version")["cluster_version"], 1)
+
+        path.write_text("log-level: info\n")
+        systemctl("restart", server)
+        server.wait_log("Raised the cluster version")
+
+    def test_peers_file_and_split_brain(self):
+        """integration.guide follows the main procedure of the page."""
+        page = "docs/operations/outage-recovery.md"
+        cluster = self.cluster(servers=3).start()
+        stale, recovered, third = cluster.servers
+        recovered.kill()
+        cluster.wait_leader().set_job("backup-db")
+        stale.get("/v1/jobs/backup-db?consistent=true")
+        stale.stop()
+        third.kill()
+        (peers,) = bodies(page, "json")
+        (recovered.directory / "data/raft/peers.json").write_text(localize(peers, recovered))
+        recovered.start()
+        cluster.wait_leader()
+        self.assertEqual(recovered.call("GET", "/v1/jobs/backup-db").status, 404)
+
+        self.run_command(shell_command(page, "recover plan") + " > plan.txt", stale)
+        entries = re.search(r"\d+\.\.\d+", (stale.directory / "plan.txt").read_text())[0]
+        self.run_command(shell_command(page, "--entries").replace("FIRST..LAST", entries), stale, "...backup-db...")
+        for part in ("snapshot save", "snapshot jobs"):
+            self.run_command(shell_command(page, part), stale)
+        recovered.get("/v1/jobs/backup-db")
+
+    def test_migration(self):
+        """A second dkron cluster stands in for Dkron 4, whose API it shares."""
+        page = "docs/migrating-from-dkron.md"
+        old, new = self.one_server("report")[1], self.one_server()[1]
+        for part, is_disabled in (("--disabled", True), ("curl", True), ("import jobs.json", False)):
+            self.run_command(shell_command(page, part).replace("old-server", old.ip), new)
+            self.assertEqual(new.get("/v1/jobs/report")["disabled"], is_disabled)
 
     def test_security(self):
         cluster, server = self.one_server()
