@@ -22,7 +22,8 @@ std::vector<Setting> http_settings() {
       {"bodyBase64", "Body in Base64", Text, Rare, "The request body, encoded in Base64."},
       {"username", "User name", Text, Rare, "The user name for basic authentication."},
       {"password", "Password", Text, Rare, "The password for basic authentication.", "", true},
-      {"timeout", "Timeout", Integer, Rare, "The time limit in seconds, without a unit.", "30"},
+      {"timeout", "Timeout", Integer, Rare,
+       "The time limit in seconds, without a unit. 0 means no limit.", "30"},
       {"tlsRootCAsFile", "CA file", Text, Rare,
        "A PEM file with the CA certificates used to verify the server. The default is the "
        "system's."},

@@ -28,7 +28,7 @@ std::vector<Setting> shell_settings() {
        "timeout."},
       {"mem_limit", "Memory limit", Text, Rare,
        "Kill the job if the resident memory of all its processes exceeds this size, such as 512MB. "
-       "It is checked once a second."},
+       "It is checked every 200 ms."},
       {"success_codes", "Successful exit codes", Text, Rare,
        "The exit codes that count as success, such as 0,3,10-20.", "0"},
       {"output", "Streams to record", Text, Rare, "Set it to stdout to discard standard error.",
