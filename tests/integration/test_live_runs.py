@@ -1,10 +1,12 @@
 """Runs while they last: events, growing output, ending them early, and what they are given by hand."""
 
 import base64
+import datetime
 import http.server
 import os
 import subprocess
 import threading
+import zoneinfo
 
 import cases
 from cluster import ClusterTest
@@ -307,15 +309,20 @@ class LiveRuns(ServerTest):
         preview = s.get("/v1/schedule/preview?schedule=0%200%203%20*%20*%20*&timezone=Europe/Berlin&count=200")
         self.assertEqual(len(preview["next"]), 200)
         self.assertTrue(all("T03:00:00+0" in at for at in preview["next"]))
-        self.assertEqual(len(preview["notes"]), 1)
-        self.assertIn("the clocks change", preview["notes"][0])
+        # The number of clock changes in 200 days depends on today's date.
+        today = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).isoformat()
+        offsets = [at[-6:] for at in (today, *preview["next"])]
+        self.assertEqual(len(preview["notes"]), sum(a != b for a, b in zip(offsets, offsets[1:])))
+        self.assertTrue(all("the clocks change" in note for note in preview["notes"]))
         for policy, then in (("skip", "it does not run then"), ("run_once_after_gap", "it runs at 03:00 instead")):
-            notes = s.get("/v1/schedule/preview?schedule=0%2030%202%20*%20*%20*&timezone=Europe/Berlin&count=366"
+            notes = s.get("/v1/schedule/preview?schedule=0%2030%202%20*%20*%20*&timezone=Europe/Berlin&count=380"
                           f"&dst_policy={policy}")["notes"]
-            gap, = [note for note in notes if "skip" in note]
+            self.assertTrue(any("the clocks change" in note for note in notes))
+            gap = next(note for note in notes if "skip" in note)
             self.assertRegex(gap, f"^on 20..-03-.. the clocks skip 02:00 to 03:00, in which it was due: {then}$")
-        s.set_job("tea", schedule="0 0 * * * *", jitter="10m")
-        shown = s.get("/v1/schedule/preview?schedule=0%200%20*%20*%20*%20*&name=tea&jitter=10m&load=true")
+        minute = (datetime.datetime.now().minute + 30) % 60  # The job must not run during the test.
+        s.set_job("tea", schedule=f"0 {minute} * * * *", jitter="10m")
+        shown = s.get(f"/v1/schedule/preview?schedule=0%20{minute}%20*%20*%20*%20*&name=tea&jitter=10m&load=true")
         self.assertEqual(parse_time(shown["next"][0]), parse_time(s.get("/v1/jobs/tea")["next"]))
         self.assertEqual(len(shown["load"]), 24 * 60)
         self.assertGreaterEqual(sum(shown["load"]), 24)
