@@ -43,10 +43,11 @@ Command http_command() {
 Command agent_command(std::vector<std::string> command_line) {
   Command command;
   command.name = "agent";
-  command.summary = "Start a node: a server, or an agent that only runs jobs";
+  command.summary = "Start a server or an agent";
   command.description =
-      "Starts a node of dkron: it executes runs and, with --server, keeps the state, schedules,\n"
-      "and serves the HTTP API and the web UI.";
+      "Starts a dkron node. Every node runs jobs. With --server, the node also stores the\n"
+      "cluster state, serves the HTTP API and the web UI, and schedules jobs when it is the\n"
+      "leader.";
   command.options = config::agent_options();
   command.run = [command_line =
                      std::move(command_line)](const config::Flags& flags) -> Result<int> {

@@ -23,7 +23,7 @@ using config::Type;
 
 inline constexpr Option kApiAddr{"api-addr", Type::String, "http://127.0.0.1:8080",
                                  "Address of a server's HTTP API (environment: DKRON_API_ADDR)"};
-inline constexpr Option kFormat{"format", Type::String, "table", "table or json"};
+inline constexpr Option kFormat{"format", Type::String, "table", "Output format: table or json"};
 inline constexpr std::array kPlainOptions{kApiAddr};
 
 ApiClient client_of(const Flags& flags);  // The flag, else the environment, else the default.

@@ -69,7 +69,7 @@ Result<int> delete_calendars(const Flags& flags) {
 Command calendar_command() {
   Command group;
   group.name = "calendar";
-  group.summary = "Show and change the dates that schedules can name";
+  group.summary = "Manage calendars of days that jobs include or exclude";
   group.is_ours = true;
   group.commands = {
       {"delete", "Delete calendars", "", "NAME...", kPlainOptions, delete_calendars, {}},
@@ -77,9 +77,8 @@ Command calendar_command() {
       {"list", "List calendars", "", "", kCalendarListOptions, list_calendars, {}},
       {"set",
        "Create or replace a calendar from a file",
-       "Creates or replaces a calendar. The file holds {\"dates\": [\"2026-12-25\", ...]} or what "
-       "a\n"
-       "calendar program exports (.ics); - reads standard input.",
+       "Creates or replaces a calendar. FILE is an iCalendar (.ics) file, or JSON such as\n"
+       "{\"dates\": [\"2026-12-25\", ...]}. Use - to read standard input.",
        "NAME FILE",
        kPlainOptions,
        set_calendar,

@@ -12,7 +12,7 @@ namespace {
 using config::Option;
 
 constexpr std::array kCompletionOptions{
-    Option{"no-descriptions", config::Type::Bool, "", "Without descriptions of the candidates"}};
+    Option{"no-descriptions", config::Type::Bool, "", "Omit descriptions from the completions"}};
 constexpr int kFiles = 0;  // What the shell does by itself.
 constexpr int kNoFiles = 4;
 
@@ -33,7 +33,7 @@ class Candidates {
 };
 
 int offer_flags(const std::vector<Option>& options, const Candidates& candidates) {
-  candidates.offer("--help", "Help about this command");
+  candidates.offer("--help", "Show help for this command");
   for (const Option& option : options) {
     if (option.is_flag) candidates.offer("--" + std::string(option.name), option.usage);
   }
@@ -59,9 +59,9 @@ int complete(const Command& root, std::vector<std::string> words, bool with_text
 Command script_command(const ShellScript& script) {
   Command command;
   command.name = script.shell;
-  command.summary = "Print the script for " + command.name;
-  command.description = "Prints the script that lets " + command.name +
-                        " complete dkron's commands and flags.\n" + script.how_to_load;
+  command.summary = "Generate the completion script for " + command.name;
+  command.description =
+      "Generates the completion script for " + command.name + ".\n" + script.how_to_load;
   command.options = kCompletionOptions;
   command.takes = Command::Arguments::None;
   command.run = [&script](const config::Flags& flags) -> Result<int> {
@@ -80,8 +80,8 @@ Command script_command(const ShellScript& script) {
 Command completion_command() {
   Command group;
   group.name = "completion";
-  group.summary = "Print a script that completes commands in a shell";
-  group.description = "Scripts that let a shell complete dkron's commands and flags.";
+  group.summary = "Generate a shell completion script";
+  group.description = "Generates a script that completes dkron's commands and flags in a shell.";
   for (const ShellScript& script : kShellScripts) group.commands.push_back(script_command(script));
   return group;
 }

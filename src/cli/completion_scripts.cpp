@@ -117,21 +117,25 @@ Register-ArgumentCompleter -Native -CommandName 'dkron' -ScriptBlock {
 
 const ShellScript kShellScripts[kShells] = {
     {"bash",
-     "In this shell:\n\n\tsource <(dkron completion bash)\n\nIn each new one:\n\n"
+     "To load completions in the current shell:\n\n\tsource <(dkron completion bash)\n\nTo load "
+     "them in every new shell:\n\n"
      "\tdkron completion bash > /etc/bash_completion.d/dkron",
      kBash},
     {"fish",
-     "In this shell:\n\n\tdkron completion fish | source\n\nIn each new one:\n\n"
+     "To load completions in the current shell:\n\n\tdkron completion fish | source\n\nTo load "
+     "them in every new shell:\n\n"
      "\tdkron completion fish > ~/.config/fish/completions/dkron.fish",
      kFish},
     {"powershell",
-     "In this shell:\n\n\tdkron completion powershell | Out-String | Invoke-Expression\n\n"
-     "In each new one: the same line in your profile.",
+     "To load completions in the current shell:\n\n\tdkron completion powershell | Out-String | "
+     "Invoke-Expression\n\n"
+     "To load them in every new shell, add that line to your profile.",
      kPowershell},
     {"zsh",
-     "In this shell:\n\n\tsource <(dkron completion zsh)\n\nIn each new one:\n\n"
+     "To load completions in the current shell:\n\n\tsource <(dkron completion zsh)\n\nTo load "
+     "them in every new shell:\n\n"
      "\tdkron completion zsh > \"${fpath[1]}/_dkron\"\n\n"
-     "zsh has to have been told once to complete: autoload -U compinit; compinit",
+     "If completion is not enabled yet, add this to ~/.zshrc: autoload -U compinit; compinit",
      kZsh},
 };
 

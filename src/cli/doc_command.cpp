@@ -15,8 +15,8 @@ namespace {
 
 using config::Option;
 
-constexpr std::array kDocOptions{Option{"dir", config::Type::String, "/tmp/dkrondoc/",
-                                        "Directory that the pages are written to"}};
+constexpr std::array kDocOptions{
+    Option{"dir", config::Type::String, "/tmp/dkrondoc/", "Directory to write the pages to"}};
 
 std::string slug_of(std::string path) {
   std::replace(path.begin(), path.end(), ' ', '_');
@@ -76,9 +76,10 @@ Result<void> write_pages(const Command& root, std::vector<std::string> words, co
 Command doc_command(const Command& root) {
   Command command;
   command.name = "doc";
-  command.summary = "Write a Markdown page for each command";
+  command.summary = "Generate a Markdown page for each command";
   command.description =
-      "Writes a Markdown page for each command, with a head that generators of web sites read.";
+      "Generates a Markdown page for each command, with front matter for static site\n"
+      "generators.";
   command.options = kDocOptions;
   command.run = [&root](const config::Flags& flags) -> Result<int> {
     const std::string directory = flags.get("dir", kDocOptions);

@@ -8,8 +8,8 @@ namespace dkron::cli {
 Command help_command(const Command& root) {
   Command command;
   command.name = "help";
-  command.summary = "Tell how a command is used";
-  command.description = "Tells how a command is used: dkron help [command].";
+  command.summary = "Show help for a command";
+  command.description = "Shows the usage and flags of a command.";
   command.arguments = "[command]";
   command.run = [&root](const config::Flags& flags) -> Result<int> {
     std::vector<std::string> words = flags.positional;

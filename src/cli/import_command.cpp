@@ -15,7 +15,7 @@ namespace dkron::cli {
 namespace {
 
 constexpr Option kDisabled{"disabled", Type::Bool, "",
-                           "Import the jobs disabled, so that they do not run in both clusters"};
+                           "Disable the imported jobs, so that they do not run in both clusters"};
 constexpr std::array kImportOptions{kApiAddr, kDisabled};
 constexpr std::size_t kExportLimitBytes = std::size_t{1024} * 1024 * 1024;
 constexpr std::string_view kImportPath = "/v1/jobs";
@@ -121,13 +121,14 @@ Result<int> import_jobs(const Flags& flags) {
 Command import_command() {
   Command command;
   command.name = "import";
-  command.summary = "Takes over the jobs of a Dkron cluster";
+  command.summary = "Import the jobs of a Dkron 4 cluster";
   command.description =
-      "Takes over the jobs of a Dkron cluster: SOURCE is the address of its HTTP API, a file with\n"
-      "what GET /v1/jobs answered there, or the data directory of a stopped server of Dkron 4 (of\n"
-      "several the one with the longest log: each is told). Jobs of the same name are replaced, "
-      "so\n"
-      "it can be repeated. Their definitions come along, their counters and executions do not.";
+      "Imports the jobs of a Dkron 4 cluster. SOURCE is the address of its HTTP API, a file\n"
+      "that holds its response to GET /v1/jobs, or the data directory of a stopped server. For\n"
+      "a data directory, the command prints the last log index. If the servers differ, import\n"
+      "from the one with the highest index.\n\n"
+      "Only job definitions are imported, not counters or executions. Jobs with the same name\n"
+      "are replaced, so you can repeat the import.";
   command.arguments = "SOURCE";
   command.options = kImportOptions;
   command.run = import_jobs;

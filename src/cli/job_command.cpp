@@ -10,12 +10,14 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kJobListOptions{kApiAddr, kFormat,
-                                     Option{"filter", Type::String, "", "Part of the job's name"},
-                                     Option{"limit", Type::Int, "1000", "Most jobs to show"}};
+constexpr std::array kJobListOptions{
+    kApiAddr, kFormat,
+    Option{"filter", Type::String, "",
+           "Show only jobs whose name or display name contains this text"},
+    Option{"limit", Type::Int, "1000", "Maximum number of jobs to show"}};
 constexpr std::array kExecutionsOptions{
-    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Most executions to show"},
-    Option{"output", Type::Bool, "", "Show what the executions printed"}};
+    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
+    Option{"output", Type::Bool, "", "Also show the output of each execution"}};
 
 // ---- list
 
@@ -123,42 +125,30 @@ Result<int> list_executions(const Flags& flags) {
 Command job_command() {
   Command group;
   group.name = "job";
-  group.summary = "List, define, run and delete jobs";
+  group.summary = "Manage and run jobs";
   group.is_ours = true;
   group.commands = {
       {"apply",
        "Create or replace jobs from JSON files",
-       "Creates or replaces jobs. A file holds one job or a list of jobs;"
-       " - reads standard input.",
+       "Creates or replaces jobs. Each FILE holds one job or a list of jobs in JSON. Use - to\n"
+       "read standard input.",
        "FILE...",
        kPlainOptions,
        apply_jobs,
        {}},
       {"cancel",
-       "End runs",
-       "Ends one run of a job, or all that are under way. Without a name those of\n"
-       "all jobs that the flags select.",
+       "Cancel runs",
+       "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
+       "NAME, cancels the runs that --all, --node or --where selects.",
        "[NAME [EXECUTION]]",
        cancel_options(),
        cancel_runs,
        {}},
       {"delete", "Delete jobs", "", "NAME...", kPlainOptions, delete_jobs, {}},
-      {"disable",
-       "Have jobs run no more by their schedule",
-       "",
-       "NAME...",
-       kPlainOptions,
-       disable_jobs,
-       {}},
-      {"enable",
-       "Have jobs run by their schedule again",
-       "",
-       "NAME...",
-       kPlainOptions,
-       enable_jobs,
-       {}},
+      {"disable", "Disable scheduled runs", "", "NAME...", kPlainOptions, disable_jobs, {}},
+      {"enable", "Enable scheduled runs", "", "NAME...", kPlainOptions, enable_jobs, {}},
       {"executions",
-       "Show the last executions of a job",
+       "List the recent executions of a job",
        "",
        "NAME",
        kExecutionsOptions,
@@ -167,15 +157,16 @@ Command job_command() {
       {"get", "Show a job as JSON", "", "NAME", kPlainOptions, get_job, {}},
       {"list", "List jobs", "", "", kJobListOptions, list_jobs, {}},
       {"logs",
-       "Show what a run has written",
-       "Shows the output of an execution, the newest one when none is named.",
+       "Show the output of an execution",
+       "Shows the output of an execution. If EXECUTION is omitted, shows the latest one.",
        "NAME [EXECUTION]",
        logs_options(),
        show_logs,
        {}},
       {"replay",
-       "Run a job again as one of its executions ran",
-       "Starts a run with the inputs and the due time that the execution had.",
+       "Replay an earlier execution",
+       "Starts a run with the inputs and the scheduled time of an earlier execution. The run\n"
+       "uses the job's current definition.",
        "NAME EXECUTION",
        replay_options(),
        replay_run,

@@ -11,15 +11,15 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::array kLogsOptions{
-    kApiAddr,
-    Option{"follow", Type::Bool, "", "Go on while this attempt lasts; status 1 when it failed"}};
+    kApiAddr, Option{"follow", Type::Bool, "",
+                     "Stream output until the attempt ends, and exit with status 1 if it fails"}};
 
 constexpr std::array kCancelOptions{
-    kApiAddr, Option{"all", Type::Bool, "", "The runs of all jobs"},
-    Option{"node", Type::String, "", "Only the runs on this node"},
+    kApiAddr, Option{"all", Type::Bool, "", "Cancel the runs of all jobs"},
+    Option{"node", Type::String, "", "Cancel only the runs on this node"},
     Option{"where", Type::String, "",
-           "Which jobs, as a filter of GET /v1/jobs (owner=ops, metadata[team]=web); may be given "
-           "several times"}};
+           "Select jobs with a filter of GET /v1/jobs.\n"
+           "For example, use owner=ops or metadata[team]=web. Can be repeated."}};
 
 // Of what was printed last, to find where the record goes on.
 constexpr std::size_t kRememberedBytes = 256;

@@ -12,14 +12,16 @@
 namespace dkron::cli {
 namespace {
 
-constexpr Option kRespectConcurrency{"respect-concurrency", Type::Bool, "",
-                                     "Refuse when the job does not let another run start now"};
-constexpr Option kWait{"wait", Type::Bool, "", "Wait for the end; status 1 when it failed"};
+constexpr Option kRespectConcurrency{
+    "respect-concurrency", Type::Bool, "",
+    "Apply the job's concurrency policy, and fail if it blocks the run"};
+constexpr Option kWait{"wait", Type::Bool, "",
+                       "Wait for the run to finish, and exit with status 1 if it fails"};
 constexpr std::array kReplayOptions{kApiAddr, kRespectConcurrency, kWait};
 constexpr std::array kRunOptions{
     kApiAddr,
     Option{"env", Type::String, "",
-           "Variable for this run, as NAME=VALUE; may be given several times"},
+           "Environment variable for this run, as NAME=VALUE. Can be repeated."},
     kRespectConcurrency, kWait};
 
 // For so long a server may be away that somebody waits at.

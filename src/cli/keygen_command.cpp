@@ -15,8 +15,10 @@ constexpr std::size_t kKeyBytes = 16;
 Command keygen_command() {
   Command command;
   command.name = "keygen";
-  command.summary = "Make a key for --encrypt";
-  command.description = "Prints a new random key for --encrypt, in the form that the flag expects.";
+  command.summary = "Generate a gossip encryption key";
+  command.description =
+      "Generates a random gossip encryption key and prints it in Base64, for use with\n"
+      "--encrypt.";
   command.run = [](const config::Flags&) -> Result<int> {
     std::printf("%s\n", encode_base64(random_bytes(kKeyBytes)).c_str());
     return 0;

@@ -98,15 +98,28 @@ std::function<Result<int>(const Flags&)> change(const std::string& method) {
 Command keys_command() {
   Command group;
   group.name = "keys";
-  group.summary = "Show and rotate the keys that encrypt gossip";
+  group.summary = "Manage gossip encryption keys";
   group.description =
-      "Shows and changes the keys that encrypt gossip, on all members at once. To rotate a key:\n"
-      "install the new one, use it, remove the old one. Talks to a node on this machine.";
+      "Lists and changes the gossip encryption keys on all members. To rotate a key, install\n"
+      "the new key, use it, and then remove the old key. Run these commands on a server: it\n"
+      "accepts them only over loopback.";
   group.commands = {
-      {"install", "Add a key on all members", "", "KEY", kKeysOptions, change("POST"), {}},
-      {"list", "Show the keys and how many members have them", "", "", kKeysOptions, list_keys, {}},
+      {"install", "Install a key on all members", "", "KEY", kKeysOptions, change("POST"), {}},
+      {"list",
+       "List the keys and the number of members that have each one",
+       "",
+       "",
+       kKeysOptions,
+       list_keys,
+       {}},
       {"remove", "Remove a key from all members", "", "KEY", kKeysOptions, change("DELETE"), {}},
-      {"use", "Encrypt with that key from now on", "", "KEY", kKeysOptions, change("PUT"), {}},
+      {"use",
+       "Make an installed key the primary key, which encrypts messages",
+       "",
+       "KEY",
+       kKeysOptions,
+       change("PUT"),
+       {}},
   };
   return group;
 }

@@ -7,8 +7,8 @@ int main(int argc, char** argv) {
   Command root;
   root.name = "dkron";
   root.description =
-      "Dkron runs jobs at given times on the machines of a cluster, as cron does on one machine.\n"
-      "When a machine fails, another one goes on without a run lost or doubled.";
+      "dkron runs jobs on a schedule across a cluster of machines. If the leader fails, another\n"
+      "server takes over, and no attempt is started twice.";
   root.shared = dkron::cli::kGlobalOptions;
   root.commands = {dkron::cli::acl_command(),
                    dkron::cli::agent_command(arguments),

@@ -15,11 +15,11 @@ namespace {
 
 constexpr Option kPeerId{"peer-id", Type::String, "", "Name of the server to remove"};
 constexpr Option kForceRemoval{"force", Type::Bool, "",
-                               "Do it although the server is alive, or the quorum is at risk"};
+                               "Proceed even if the server is alive or quorum would be lost"};
 constexpr Option kTo{"to", Type::String, "",
-                     "Name of the server that is to lead; by default any that is up to date"};
+                     "Name of the new leader. Defaults to any server that is up to date."};
 constexpr Option kNode{"node", Type::String, "",
-                       "Name of a dead node that is to leave, instead of the one that is called"};
+                       "Name of a failed node to remove instead of the node at --rpc-addr"};
 
 constexpr std::array kLeaveOptions{kCallOptions[0], kCallOptions[1], kCallOptions[2],
                                    kCallOptions[3], kNode,           kForceRemoval};
@@ -134,25 +134,27 @@ Command raft_subcommand(std::string name, std::string summary, std::span<const O
 
 Command leave_command() {
   Command command =
-      raft_subcommand("leave", "Take a node out of the cluster for good", kLeaveOptions, leave);
+      raft_subcommand("leave", "Remove a node from the cluster permanently", kLeaveOptions, leave);
   command.description =
-      "Takes a node out of the cluster for good and ends it: by default the one that answers at\n"
-      "--rpc-addr, with --node a dead one. A server gives up its vote. It is refused when the\n"
-      "servers that stay would be no majority. The answer comes at once: the node has left when\n"
-      "its process has ended. Let servers leave one after the other.";
+      "Removes the node at --rpc-addr from the cluster permanently. The node drains, leaves the\n"
+      "Raft configuration if it is a server, and exits. To remove a failed node, use --node.\n\n"
+      "The command returns immediately; the node has left when its process exits. A server\n"
+      "refuses to leave if the remaining servers would not have a quorum. Remove one server at\n"
+      "a time.";
   return command;
 }
 
 Command raft_command() {
   Command group;
   group.name = "raft";
-  group.summary = "Show and change the group of servers";
+  group.summary = "Manage the Raft configuration and leadership";
   group.shared = kCallOptions;
-  group.commands = {
-      raft_subcommand("list-peers", "List the servers of the group", kPeerListOptions, list_peers),
-      raft_subcommand("remove-peer", "Remove a server from the group", kRemoveOptions, remove_peer),
-      raft_subcommand("transfer-leadership", "Hand leadership to another server", kTransferOptions,
-                      transfer_leadership)};
+  group.commands = {raft_subcommand("list-peers", "List the servers in the Raft configuration",
+                                    kPeerListOptions, list_peers),
+                    raft_subcommand("remove-peer", "Remove a server from the Raft configuration",
+                                    kRemoveOptions, remove_peer),
+                    raft_subcommand("transfer-leadership", "Transfer leadership to another server",
+                                    kTransferOptions, transfer_leadership)};
   group.commands.back().is_ours = true;
   return group;
 }

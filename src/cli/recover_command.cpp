@@ -8,7 +8,7 @@ namespace dkron::cli {
 namespace {
 
 constexpr Option kEntries{"entries", Type::String, "",
-                          "Show these entries of the log in words: FIRST..LAST"};
+                          "Describe the log entries in this range, given as FIRST..LAST"};
 constexpr std::array kInspectOptions{kDataDir, kApiAddr, kFormat, kEntries};
 constexpr std::array kGuideOptions{kDataDir};
 
@@ -64,37 +64,40 @@ Result<int> inspect(const Flags& flags) {
 Command recover_command() {
   Command look;
   look.name = "inspect";
-  look.summary = "Shows what a server holds";
+  look.summary = "Inspect the data of a server";
   look.description =
-      "Shows what a server holds: who it is, its log and snapshots with their checksums, the\n"
-      "servers of the group, and what it knows to be committed. Changes nothing; the server may\n"
-      "run. With --format json it is the report that `dkron recover plan` reads.";
+      "Shows a server's identity, its Raft log and snapshots with their checksums, its Raft\n"
+      "configuration, and the entries that it knows to be committed. The command changes\n"
+      "nothing, and works while the server is running. With --format json, it prints the report\n"
+      "that `dkron recover plan` reads.";
   look.options = kInspectOptions;
   look.run = inspect;
   Command plan;
   plan.name = "plan";
-  plan.summary = "Says whether a majority is lost, and how to go on";
+  plan.summary = "Check whether quorum is lost, and make a recovery plan";
   plan.description =
-      "Compares what is left of the servers and says what to do. Each REPORT is the output of\n"
-      "`dkron recover inspect --format json`, a data directory, or the address of a server's\n"
-      "HTTP API. Changes nothing.";
+      "Compares the surviving servers and writes a recovery plan. Each REPORT is a file with\n"
+      "the output of `dkron recover inspect --format json`, a data directory, or the address of\n"
+      "a server's HTTP API. The command does not change any server.";
   plan.arguments = "REPORT...";
   plan.options = plan_options();
   plan.run = plan_recovery;
   Command apply;
   apply.name = "apply";
-  apply.summary = "Carries a plan out on this server";
+  apply.summary = "Apply a recovery plan to this server";
   apply.description =
-      "Makes the chosen server's state the beginning of a new group, or lets any other server of\n"
-      "the plan begin empty. What was there before stays in recovery.backup-<time>/.";
+      "Applies a recovery plan to this server, which must be stopped. The server that the plan\n"
+      "chose keeps its data and becomes a single-server cluster. Any other survivor is reset,\n"
+      "and copies the state from it. The replaced files are kept in recovery.backup-<time>/.";
   apply.options = apply_options();
   apply.run = apply_recovery;
   Command group;
   group.name = "recover";
-  group.summary = "Brings a cluster back that has lost its majority";
+  group.summary = "Recover a cluster that has lost quorum";
   group.description =
-      "Brings a cluster back that has lost its majority. Without a command it leads through all\n"
-      "of it with questions: run it on a server that is left, as the user of the service.";
+      "Recovers a cluster that has permanently lost quorum. Without a subcommand, runs\n"
+      "interactively. Run it on a surviving server, as root or as the user that runs the\n"
+      "service.";
   group.commands = {std::move(apply), std::move(look), std::move(plan)};
   group.options = kGuideOptions;
   group.run = guide_recovery;

@@ -7,20 +7,21 @@
 namespace dkron::cli {
 namespace {
 
-constexpr Option kOut{"out", Type::String, "recovery-plan.json", "File that gets the plan"};
-constexpr Option kUpTo{"up-to", Type::Int, "", "Drop the log's entries behind this index"};
+constexpr Option kOut{"out", Type::String, "recovery-plan.json", "File to write the plan to"};
+constexpr Option kUpTo{"up-to", Type::Int, "", "Discard log entries after this index"};
 constexpr Option kDropUncertain{"drop-uncertain", Type::Bool, "",
-                                "Drop entries of which nobody knows whether they were committed"};
+                                "Discard log entries that are not known to be committed"};
 constexpr Option kForcePlan{"force", Type::Bool, "",
-                            "Plan although a majority of the servers is left"};
-constexpr Option kPlan{"plan", Type::String, "recovery-plan.json", "File with the plan"};
+                            "Make a plan even if enough servers survive to form a quorum"};
+constexpr Option kPlan{"plan", Type::String, "recovery-plan.json", "File to read the plan from"};
 constexpr Option kAddress{"address", Type::String, "",
-                          "host:port of this server's RPC port, when it has changed"};
+                          "New RPC address (host:port) of this server, if it has changed"};
 constexpr Option kDryRun{"dry-run", Type::Bool, "",
-                         "Try it in a scratch directory, and say what the result would be"};
+                         "Apply the plan in a temporary directory and show the result"};
 
 constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForcePlan};
-constexpr Option kDespite{"force", Type::Bool, "", "Do it although a lost server answers"};
+constexpr Option kDespite{"force", Type::Bool, "",
+                          "Apply the plan even if a lost server is reachable"};
 constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite};
 
 Result<recover::PlanOptions> read_plan_options(const Flags& flags) {

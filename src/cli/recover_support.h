@@ -12,9 +12,10 @@
 
 namespace dkron::cli {
 
-inline constexpr Option kDataDir{"data-dir", Type::String, "",
-                                 "The server's data directory; by default the one that its "
-                                 "environment and configuration file name"};
+inline constexpr Option kDataDir{
+    "data-dir", Type::String, "",
+    "Data directory of the server.\n"
+    "Defaults to the data-dir setting in the environment or the configuration file."};
 
 // From --data-dir, else as `dkron agent` with the same --config would have it.
 Result<Path> data_directory(const Flags& flags);

@@ -18,12 +18,12 @@ namespace dkron::cli {
 // The environment (DKRON_RPC_ADDR ...) and the file of --config set them too.
 inline constexpr std::array kCallOptions{
     config::Option{"rpc-addr", config::Type::String, "{{ GetPrivateIP }}:6868",
-                   "gRPC address of the node. Address templates are understood."},
-    config::Option{"cert-file", config::Type::String, "",
-                   "Certificate of this caller (PEM), where TLS is on"},
-    config::Option{"key-file", config::Type::String, "", "Its private key"},
+                   "RPC address of the node. Accepts address templates."},
+    config::Option{"cert-file", config::Type::String, "", "Client certificate (PEM) for TLS"},
+    config::Option{"key-file", config::Type::String, "",
+                   "Private key (PEM) for the client certificate"},
     config::Option{"trusted-ca-file", config::Type::String, "",
-                   "Certificates of those whom the node is checked by"}};
+                   "CA certificates (PEM) used to verify the node"}};
 
 // The certificates that the node of this machine has for its calls, as flags, environment and
 // configuration file name them.

@@ -16,11 +16,10 @@ namespace {
 constexpr std::array kSaveOptions{
     kApiAddr,
     Option{"stale", Type::Bool, "",
-           "Take what the server has, also when there is no leader to ask whether that is all"},
-    Option{"data-dir", Type::String, "",
-           "Take the state on disk of a server that does not run, from this data directory"}};
+           "Save without contacting the leader. The latest changes may be missing."},
+    Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
 constexpr std::array kSnapshotInspectOptions{kFormat,
-                                             Option{"jobs", Type::Bool, "", "List the jobs, too"}};
+                                             Option{"jobs", Type::Bool, "", "Also list the jobs"}};
 
 using recover::ToldEntry;
 
@@ -237,35 +236,36 @@ std::string to_seconds_text(Instant time) {
 Command snapshot_command() {
   Command group;
   group.name = "snapshot";
-  group.summary = "Saves and restores the state of the cluster";
+  group.summary = "Save and restore snapshots of the cluster state";
   Command jobs = snapshot_subcommand(
-      "jobs", "Prints jobs of a snapshot as JSON",
-      "Prints the definitions of the jobs with these names, or of all, as `dkron job apply`\n"
-      "takes them. Needs no server.",
+      "jobs", "Print the jobs in a snapshot as JSON",
+      "Prints the definitions of the named jobs, or of all jobs, in the format that `dkron job\n"
+      "apply` accepts. Needs no running server.",
       {}, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
   group.commands = {
+      snapshot_subcommand("save", "Save a snapshot of the cluster state to a file",
+                          "Saves a point-in-time snapshot of the jobs, calendars, executions and "
+                          "ledgers to a file,\n"
+                          "and verifies the file.",
+                          kSaveOptions, save),
       snapshot_subcommand(
-          "save", "Saves the state of the cluster to a file",
-          "Saves jobs, their executions and their ledgers, as they are at one moment, to a file;\n"
-          "then reads the file again and checks it.",
-          kSaveOptions, save),
-      snapshot_subcommand("inspect", "Shows what a snapshot holds",
-                          "Shows where a snapshot comes from and what it holds. Needs no server.",
-                          kSnapshotInspectOptions, inspect_snapshot),
+          "inspect", "Show the contents of a snapshot",
+          "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",
+          kSnapshotInspectOptions, inspect_snapshot),
       std::move(jobs),
+      snapshot_subcommand("verify", "Check whether a snapshot can be restored",
+                          "Verifies the checksums of a snapshot, decodes all of its data, and "
+                          "checks that the data\n"
+                          "is consistent. Exits with status 1 if the snapshot cannot be restored. "
+                          "Needs no running\n"
+                          "server.",
+                          {}, verify),
       snapshot_subcommand(
-          "verify", "Checks whether a snapshot can be restored",
-          "Checks the sums of a snapshot, decodes everything in it, and looks whether it fits\n"
-          "together. Needs no server. Ends with status 1 when it could not be restored.",
-          {}, verify),
-      snapshot_subcommand(
-          "restore", "Makes the state of a snapshot that of the cluster",
-          "Replaces jobs, executions and ledgers of a running cluster by those of a snapshot, on "
-          "all\n"
-          "servers at the same moment. The servers stay the same. Before that it saves the "
-          "present\n"
-          "state beside FILE, shows what will change, and asks.",
+          "restore", "Restore the cluster state from a snapshot",
+          "Atomically replaces the jobs, calendars, executions and ledgers of a running cluster\n"
+          "with those in a snapshot. The set of servers does not change. The command first saves\n"
+          "the current state next to FILE, shows what will change, and asks for confirmation.",
           restore_options(), restore_snapshot)};
   group.is_ours = true;
   return group;

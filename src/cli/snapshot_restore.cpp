@@ -24,12 +24,15 @@ constexpr int kAgainPauseMs = 200;
 
 constexpr std::array kRestoreOptions{
     kApiAddr,
-    Option{"yes", Type::Bool, "", "Do not ask for a confirmation"},
+    Option{"yes", Type::Bool, "", "Do not ask for confirmation"},
     Option{"as-new-cluster", Type::Bool, "",
-           "Make the data directory of a new cluster instead; needs no server"},
-    Option{"disable-jobs", Type::Bool, "", "With all jobs disabled in it: for a look at a backup"},
-    Option{"data-dir", Type::String, "", "That directory, which must not exist"},
-    Option{"node-name", Type::String, "", "Name of the server that will use it"}};
+           "Create the data directory of a new cluster. Needs no running server."},
+    Option{"disable-jobs", Type::Bool, "",
+           "With --as-new-cluster, disable all jobs in the new cluster"},
+    Option{"data-dir", Type::String, "",
+           "With --as-new-cluster, the data directory to create. It must not exist."},
+    Option{"node-name", Type::String, "",
+           "With --as-new-cluster, the name of the server that will use the directory"}};
 
 // ---- The steps, see state/restore_step.h
 
