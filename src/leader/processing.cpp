@@ -43,7 +43,8 @@ Processing::Processing(net::Loop& loop, const store::Store& store, telemetry::Me
       store_(store),
       processors_(std::move(processors)),
       failures_(metrics.counters("dkron.processor_failures_total",
-                                 "Outputs that a processor could not take.", "processor")) {}
+                                 "Times a processor failed to handle the output of an execution.",
+                                 "processor")) {}
 Processing::~Processing() {
   *self_ = nullptr;
 }

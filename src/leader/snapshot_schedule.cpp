@@ -28,14 +28,16 @@ SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings
     : services_(std::move(services)),
       settings_(std::move(settings)),
       timer_(services_.loop.make_timer()),
-      age_(services_.metrics.gauge("dkron.snapshot_age_seconds",
-                                   "Age of the newest scheduled snapshot on this server; -1: "
-                                   "there is none.")),
-      size_(services_.metrics.gauge("dkron.snapshot_size_bytes", "Size of that snapshot.")),
+      age_(services_.metrics.gauge(
+          "dkron.snapshot_age_seconds",
+          "Age of the newest automatic snapshot on this server, or -1 if there is none.")),
+      size_(services_.metrics.gauge("dkron.snapshot_size_bytes",
+                                    "Size of the newest automatic snapshot on this server.")),
       is_good_(services_.metrics.gauge(
-          "dkron.snapshot_good", "1 when the last attempt gave a snapshot that was verified.")),
+          "dkron.snapshot_good",
+          "1 if the last automatic snapshot was saved and verified, otherwise 0.")),
       failures_(services_.metrics.counter("dkron.snapshot_failures_total",
-                                          "Scheduled snapshots that failed.")) {}
+                                          "Automatic snapshots that failed.")) {}
 
 void SnapshotSchedule::start() {
   stop();

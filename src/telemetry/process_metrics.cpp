@@ -74,8 +74,8 @@ void add_process_metrics(Metrics& metrics) {
   const auto open = metrics.gauge("process_open_fds", "Number of open file descriptors.");
   const auto limit = metrics.gauge("process_max_fds", "Maximum number of open file descriptors.");
   const auto threads = metrics.gauge("dkron.runtime.num_goroutines",
-                                     "Number of threads (name kept for dashboards).");
-  const auto heap = metrics.gauge("dkron.runtime.alloc_bytes", "Bytes of the heap in use.");
+                                     "Number of threads. The name is kept for Dkron 4 dashboards.");
+  const auto heap = metrics.gauge("dkron.runtime.alloc_bytes", "Heap memory in use, in bytes.");
   const auto system = metrics.gauge("dkron.runtime.sys_bytes", "Resident memory size in bytes.");
   metrics.on_collect([=] {
     const Memory memory = read_memory();

@@ -31,9 +31,8 @@ constexpr std::pair<std::string_view, std::string_view> kEvents[] = {{"join", "j
 
 GossipInstruments::GossipInstruments(telemetry::Metrics& metrics)
     : metrics_(metrics),
-      health_score_(
-          metrics.gauge("dkron.gossip_health_score",
-                        "0: this node hears the others well; 7: it is the one at fault.")),
+      health_score_(metrics.gauge("dkron.gossip_health_score",
+                                  "Gossip health of this node, from 0 (healthy) to 7 (degraded).")),
       reference_health_score_(metrics.gauge("dkron.memberlist.health.score")),
       user_events_(metrics.counter("dkron.serf.events")),
       queries_(metrics.counter("dkron.serf.queries")),
@@ -67,15 +66,16 @@ GossipInstruments::GossipInstruments(telemetry::Metrics& metrics)
       &Counters::bytes_in);
   add("dkron.gossip_sent_bytes_total", "Bytes of gossip packets sent.", &Counters::bytes_out);
   add("dkron.gossip_packets_dropped_total",
-      "Gossip packets that were broken, cut off, or encrypted with another key.",
+      "Gossip packets dropped because they were corrupt, truncated or encrypted with an unknown "
+      "key.",
       &Counters::packets_dropped);
   add("dkron.gossip_messages_dropped_total",
-      "Gossip messages that were malformed, or of a node that may not be a member.",
+      "Gossip messages dropped because they were malformed or came from a rejected node.",
       &Counters::messages_dropped);
-  add("dkron.gossip_suspicions_total", "Members suspected of having failed.",
+  add("dkron.gossip_suspicions_total", "Times a member was suspected of having failed.",
       &Counters::suspicions);
-  add("dkron.gossip_deaths_total", "Members declared failed.", &Counters::deaths);
-  add("dkron.gossip_refutations_total", "Times this node contradicted its own failure.",
+  add("dkron.gossip_deaths_total", "Times a member was declared failed.", &Counters::deaths);
+  add("dkron.gossip_refutations_total", "Times this node refuted a report that it had failed.",
       &Counters::refutations);
   add("dkron.memberlist.udp.sent", "", &Counters::bytes_out);
   add("dkron.memberlist.udp.received", "", &Counters::bytes_in);
@@ -93,7 +93,8 @@ GossipInstruments::GossipInstruments(telemetry::Metrics& metrics)
     serf_events_.push_back(metrics.counter("dkron.serf.member." + std::string(serf)));
   }
   for (const MemberStatus status : kShownStatuses) {
-    members_.push_back(metrics.gauge("dkron.members", "Members by status.",
+    members_.push_back(metrics.gauge("dkron.members",
+                                     "Number of members in the gossip pool, by status.",
                                      {{"status", std::string(to_string(status))}}));
   }
 }

@@ -56,10 +56,10 @@ const HttpWatch::Series& HttpWatch::series_of(const api::Answered& answered) {
   if (found == series_.end()) {
     Series series{
         metrics_.counter(
-            "dkron.http_requests_total", "Requests that were answered.",
+            "dkron.http_requests_total", "HTTP requests served.",
             {{"route", route}, {"method", method}, {"code", std::to_string(answered.status)}}),
         metrics_.histogram("dkron.http_request_duration_seconds",
-                           "Time until a request was answered.", duration_bounds(),
+                           "Time taken to respond to an HTTP request.", duration_bounds(),
                            {{"route", route}})};
     found = series_.emplace(key, series).first;
   }

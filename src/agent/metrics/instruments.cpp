@@ -18,54 +18,64 @@ std::string state_name(Role role) {
 }
 
 constexpr char kSkipped[] = "dkron.instants_without_run_total";
-constexpr char kSkippedHelp[] = "Due instants that were recorded without a run.";
+constexpr char kSkippedHelp[] = "Scheduled times recorded in the ledger without a run, by reason.";
 
 }  // namespace
 
 Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version)
     : metrics_(metrics),
       raft_(metrics),
-      runner_{metrics.counter("dkron.launches_total", "Runs launched for a due instant.",
+      runner_{metrics.counter("dkron.launches_total", "Runs launched for a scheduled time.",
                               {{"late", "false"}}),
-              metrics.counter("dkron.launches_total", "Runs launched for a due instant.",
+              metrics.counter("dkron.launches_total", "Runs launched for a scheduled time.",
                               {{"late", "true"}}),
-              metrics.counter("dkron.retries_total", "Further attempts of failed runs.")},
+              metrics.counter("dkron.retries_total", "Retries of failed attempts.")},
       scheduler_starts_(metrics.counter("dkron.scheduler.start")),
       jobs_added_(metrics.counters("dkron.scheduler.job_add", "", "job")),
       jobs_removed_(metrics.counters("dkron.scheduler.job_delete", "", "job")),
-      lost_(metrics.counter("dkron.executions_lost_total", "Executions whose end nobody saw.")),
+      lost_(metrics.counter("dkron.executions_lost_total",
+                            "Executions recorded as lost because their result is unknown.")),
       journal_stalls_(metrics.counter("dkron.run_journal_stalls_total",
                                       "Times the run journal could not be written.")),
-      journal_stalled_(
-          metrics.gauge("dkron.run_journal_stalled", "1 while the run journal cannot be written.")),
+      journal_stalled_(metrics.gauge("dkron.run_journal_stalled",
+                                     "1 while the run journal cannot be written, otherwise 0.")),
       succeeded_(metrics.counters("dkron.job.executions_succeeded_total",
                                   "Total number of successful job executions", "job_name")),
       failed_(metrics.counters("dkron.job.executions_failed_total",
                                "Total number of failed job executions", "job_name")),
-      lag_(metrics.histogram("dkron.schedule_lag_seconds",
-                             "Start of a run behind its scheduled instant.", kLagBounds)),
-      duration_(metrics.histogram("dkron.execution_duration_seconds", "Length of executions.",
-                                  kDurationBounds)),
-      is_leader_(metrics.gauge("dkron.is_leader", "1 while this server leads.")),
-      last_index_(metrics.gauge("dkron.raft.last_index", "Index of the last entry of the log.")),
-      commit_index_(metrics.gauge("dkron.raft.commit_index", "Index of the last committed entry.")),
-      applied_index_(metrics.gauge("dkron.raft.applied_index", "Index of the last applied entry.")),
+      lag_(metrics.histogram(
+          "dkron.schedule_lag_seconds",
+          "Delay between the scheduled time of a run and the start of its first attempt.",
+          kLagBounds)),
+      duration_(metrics.histogram("dkron.execution_duration_seconds",
+                                  "Duration of finished executions.", kDurationBounds)),
+      is_leader_(metrics.gauge("dkron.is_leader", "1 if this server is the leader, otherwise 0.")),
+      last_index_(
+          metrics.gauge("dkron.raft.last_index", "Index of the last entry in the Raft log.")),
+      commit_index_(
+          metrics.gauge("dkron.raft.commit_index", "Index of the last committed Raft log entry.")),
+      applied_index_(
+          metrics.gauge("dkron.raft.applied_index", "Index of the last applied Raft log entry.")),
       proposals_(metrics.counter("dkron.raft.apply")),
       commit_time_(metrics.timer("dkron.raft.commitTime")),
       last_contact_(metrics.timer("dkron.raft.leader.lastContact")),
       peers_(metrics.gauge("dkron.raft.peers")),
-      term_(metrics.gauge("dkron.raft.term", "Current term.")),
-      log_bytes_(
-          metrics.gauge("dkron.raft.log_bytes", "Bytes of the log since the last snapshot.")),
-      jobs_(metrics.gauge("dkron.jobs", "Jobs.")),
-      running_(metrics.gauge("dkron.executions_running", "Executions under way on this node.")),
-      waiting_(metrics.gauge(
-          "dkron.runs_waiting",
-          "Launched runs that wait for their process, or for the record of their end.")),
-      held_back_(
-          metrics.gauge("dkron.jobs_held_back", "Due jobs held back because too many runs wait.")),
+      term_(metrics.gauge("dkron.raft.term", "Current Raft term.")),
+      log_bytes_(metrics.gauge("dkron.raft.log_bytes",
+                               "Size of the Raft log since the last Raft snapshot, in bytes.")),
+      jobs_(metrics.gauge("dkron.jobs", "Number of jobs.")),
+      running_(
+          metrics.gauge("dkron.executions_running", "Number of executions running on this node.")),
+      waiting_(metrics.gauge("dkron.runs_waiting",
+                             "Number of attempts that are waiting to start, or for their "
+                             "result to be committed.")),
+      held_back_(metrics.gauge(
+          "dkron.jobs_held_back",
+          "Number of due jobs that are held back because too many runs are waiting.")),
       cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")) {
-  metrics.gauge("dkron.build_info", "1; the labels tell the version.", {{"version", version}})
+  metrics
+      .gauge("dkron.build_info", "Always 1. The version label holds the dkron version.",
+             {{"version", version}})
       .set(1);
   for (const auto role : {Role::Follower, Role::Candidate, Role::Leader})
     metrics.counter(state_name(role));

@@ -71,14 +71,15 @@ void JobInstruments::measure() {
 std::vector<Series> JobInstruments::read() {
   measure();
   Series cpu{Reading::Kind::Gauge, "dkron.job.cpu_usage",
-             "CPU seconds of the processes of running jobs."};
+             "CPU time used by the job's running processes on this node, in seconds."};
   Series bytes{Reading::Kind::Gauge, "dkron.job.mem_usage_bytes",
-               "Resident memory of the processes of running jobs."};
+               "Resident memory of the job's running processes on this node, in bytes."};
   Series length{Reading::Kind::Gauge, "dkron.job.execution_time_seconds",
-                "How long jobs have been running; 0 when they do not."};
-  Series done{Reading::Kind::Counter, "dkron.job.execution_done_count", "Ended processes of jobs."};
+                "How long the job has been running on this node, or 0 if it is not running."};
+  Series done{Reading::Kind::Counter, "dkron.job.execution_done_count",
+              "Finished processes of the job, by exit code."};
   Series code{Reading::Kind::Gauge, "dkron.job.exit_code",
-              "Exit code of the last process of jobs."};
+              "Exit code of the job's most recently finished process."};
   const std::lock_guard lock(mutex_);
   for (const auto& [job, use] : uses_) {
     cpu.values.push_back({{{"job_name", job}}, use.cpu_seconds});
