@@ -1,30 +1,32 @@
-# Settings of this node; `dkron agent --help` tells them all. Changes take effect with a restart, those of tags and
-# certificates with `systemctl reload dkron`.
+# Configuration of this node. `dkron agent --help` lists the settings. To apply changes to tags, the log level or
+# notifications, or to load renewed certificates, run `systemctl reload dkron`. Most other changes need a restart.
 
 data-dir: /var/lib/dkron
 
-# A server keeps the state and schedules; without it this node only runs jobs.
+# A server stores the cluster state and serves the API. Set this to false for an agent, which only runs jobs.
 server: true
 
-# How many servers form the cluster at its first start; the same on each of them. With 1 this server is a cluster by
-# itself, and can not join another one later: for a cluster, say 3 (or 5) before the first start.
+# Number of servers to wait for before bootstrapping a new cluster. Use the same value on every server.
+# With 1, this server bootstraps a single-server cluster and cannot join another cluster later.
+# For a cluster of several servers, set 3 or 5 before the first start.
 bootstrap-expect: 1
 
-# Nodes of the cluster, the same list on each; this node may be among them.
+# Addresses of nodes to join. The list can include this node, so you can use the same list on every node.
 # retry-join:
 #   - 10.0.0.1
 #   - 10.0.0.2
 #   - 10.0.0.3
 
-# The API has no authentication: whoever reaches it can run commands as this node's user.
+# The API has no authentication. Anyone who can reach it can run commands as the user that runs dkron.
 # http-addr: 127.0.0.1:8080
 
-# Encrypts gossip; made by `dkron keygen`, the same on all nodes.
+# Gossip encryption key. Generate it with `dkron keygen`, and use the same key on every node.
 # encrypt: ""
 
+# Jobs use tags to choose their nodes.
 # tags:
 #   kind: worker
 
-# A node that stops waits so long for its runs, and begins no others meanwhile. Those of the shell executor go on without it
-# anyway: with 1s a restart holds up nothing.
+# How long a stopping node waits for its running jobs. It accepts no new runs during that time.
+# Shell jobs keep running while the node restarts, so a value such as 1s makes restarts fast without interrupting them.
 # drain-timeout: 30s
