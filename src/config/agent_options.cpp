@@ -17,9 +17,8 @@ constexpr std::string_view kSynced = "the log is synced on every change";
 
 constexpr std::array kOptions = {
     Option{"advertise-addr", Type::String, "",
-           "Address to advertise to other nodes.\n"
-           "Defaults to the bind address. Accepts address templates such as {{\n"
-           "GetPrivateIP }}."},
+           "Address to advertise to other nodes. Defaults to the bind address.\n"
+           "Accepts address templates such as {{ GetPrivateIP }}."},
     Option{"advertise-rpc-port", Type::Int, "",
            "RPC port to advertise to other nodes. Defaults to rpc-port."},
     Option{"agent-run-max-retries", Type::Int, "",
@@ -120,8 +119,8 @@ constexpr std::array kOptions = {
            kAvailable, kSynced},
     Option{"raft-multiplier", Type::Int, "1",
            "Factor from 1 to 10 that scales the Raft timing.\n"
-           "At 1, the election timeout is 500 ms and the heartbeat interval is 100 ms. 0\n"
-           "selects the default."},
+           "At 1, the election timeout is 500 ms and the heartbeat interval is 100 ms.\n"
+           "0 selects the default."},
     Option{"region", Type::String, "global",
            "Region of this node. Jobs run only on nodes in the leader's region."},
     Option{"retry-interval", Type::String, "30s",
