@@ -22,7 +22,7 @@ Result<std::string> render(const std::string& setting) {
   auto text = config::render_address(setting);
   const bool has_host = !text || !(text->empty() || text->starts_with(':'));
   if (has_host || setting.find("{{") == setting.npos) return text;
-  return fail(ErrorCode::InvalidArgument, setting + " finds no address on this machine");
+  return fail(ErrorCode::InvalidArgument, setting + " matches no address on this machine");
 }
 
 Result<std::string> render_bind_address(const std::string& setting) {
@@ -41,7 +41,7 @@ Result<std::string> render_advertised(const std::string& setting,
   auto text = render(setting);
   if (text || !config::render_address(setting)) return text;
   warnings->push_back("advertise-addr: " + text.error().message +
-                      ", so other nodes are told that of bind-addr");
+                      "; advertising bind-addr instead");
   return "";
 }
 
@@ -81,8 +81,8 @@ Result<Addresses> resolve_addresses(const config::Config& config) {
   if (!advertised) return fail(advertised.error());
   if (is_cut_off && advertise_text->empty() && advertised->host == kLoopback) {
     addresses.warnings.push_back(
-        "this machine has no private address: other nodes are told 127.0.0.1, where only those of "
-        "this machine reach it; set bind-addr or advertise-addr");
+        "this machine has no private address, so the node advertises 127.0.0.1 and other machines "
+        "cannot reach it. Set bind-addr or advertise-addr");
   }
   addresses.http = *http;
   addresses.bind = *bind;
@@ -131,11 +131,10 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
   }
   const std::size_t size = gossip::encode_tags(tags).size();
   if (size <= gossip::kMaxMetaBytes) return {};
-  return fail(
-      ErrorCode::InvalidArgument,
-      "config: the tags are " + std::to_string(size - gossip::kMaxMetaBytes) +
-          " bytes too large: all of a node's tags, those of dkron itself among them, share " +
-          std::to_string(gossip::kMaxMetaBytes) + " bytes");
+  return fail(ErrorCode::InvalidArgument,
+              "config: the tags are too large: they take " + std::to_string(size) +
+                  " bytes including dkron's own, and the limit is " +
+                  std::to_string(gossip::kMaxMetaBytes) + ". Remove or shorten some tags");
 }
 
 Result<cluster::Membership::Options> membership_options(const config::Config& config,

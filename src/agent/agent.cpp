@@ -32,7 +32,7 @@ Result<void> check_config(const config::Config& config) {
     return invalid("agent: Can not setup serf, unknown profile: " + config.profile);
   }
   if (!model::is_valid_utf8(config.node_name))
-    return invalid("config: node-name is no text in UTF-8");
+    return invalid("config: node-name is not valid UTF-8");
   if (config.encrypt.empty()) return {};
   const auto key = decode_base64(config.encrypt);
   if (!key)
@@ -64,7 +64,7 @@ bool takes_effect_at_once(std::string_view setting) {
 
 // A signal handler: only what is safe in one.
 void exit_at_once(int) noexcept {
-  constexpr char kText[] = "agent: stopped by a second signal, nothing more is waited for\n";
+  constexpr char kText[] = "agent: Received a second signal; exiting immediately\n";
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kText, sizeof kText - 1);
   ::_exit(1);
 }
@@ -157,7 +157,7 @@ Result<int> Agent::run() {
 // A job may have killed its parent. The runs under way are taken up, but their outputs are broken
 // pipes, and how they end only their parent would have heard.
 Result<int> Agent::begin_anew(const rlimit& open_files) {
-  log::error("agent: the process that starts runs was killed, this program begins anew");
+  log::error("agent: The reaper process was killed; restarting");
   loop_.reset();
   std::vector<char*> arguments{program_invocation_name};
   for (std::string& argument : command_line_) arguments.push_back(argument.data());
@@ -173,7 +173,7 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   // From the first moment on: a signal during a long start is handled behind it.
   loop_->on_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [this](int signal) { on_signal(signal); });
   const auto on_fatal = [this](const Error& error) {
-    log::fatal("agent: the node cannot go on", {{"error", error}});
+    log::fatal("agent: Shutting down after a fatal error", {{"error", error}});
     exit_status_ = 1;
     loop_->stop();
   };
@@ -221,7 +221,7 @@ void Agent::reload() {
   auto loaded = load_checked(sources_);
   const auto reloaded = loaded ? daemon_->reload(loaded->config) : fail(loaded.error());
   if (!reloaded) {
-    log::error("agent: the configuration is kept, the new one is not valid",
+    log::error("agent: The new configuration is invalid; keeping the current one",
                {{"error", reloaded.error()}});
     return;
   }
@@ -233,9 +233,9 @@ void Agent::tell_changes(std::map<std::string, std::string> values) {
   for (const auto& [name, value] : values) {
     if (values_[name] == value) continue;
     if (takes_effect_at_once(name)) {
-      log::info("config: a new value is in use", {{"key", name}});
+      log::info("config: Applied a changed setting", {{"key", name}});
     } else {
-      log::warning("config: a new value takes effect with the next start", {{"key", name}});
+      log::warning("config: A changed setting requires a restart", {{"key", name}});
     }
   }
   values_ = std::move(values);
@@ -257,9 +257,9 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   }
   std::vector<std::string> lines{
       "configuration file: " + (loaded->file ? loaded->file->string() : "none"),
-      "node: " + config.node_name + (config.server ? ", a server" : ", an agent without API"),
+      "node: " + config.node_name + (config.server ? " (server)" : " (agent)"),
       "data directory: " + config.data_dir.string(),
-      "told to other nodes: " +
+      "advertised addresses: " +
           config::join_host_port(addresses->gossip.host, addresses->gossip.port) + " for gossip, " +
           addresses->rpc() + " for RPC"};
   if (config.server)

@@ -21,7 +21,7 @@ Result<void> AgentDaemon::open() {
                              [this](const std::string& name) { on_peer_change(name); }});
   if (opened) opened = core_.join();
   if (!opened) return opened;
-  log::info("agent: Running the agent's RPC", {{"address", core_.addresses().rpc()}});
+  log::info("agent: Running RPC server", {{"address", core_.addresses().rpc()}});
   return {};
 }
 
@@ -62,8 +62,10 @@ void AgentDaemon::look_for_servers() {
   if (std::exchange(is_alone_, is_alone) == is_alone) return;
   if (!is_alone) return alone_timer_->cancel();
   alone_timer_->start(core_.config().lost_run_limit, [this] {
-    log::info("agent: the servers of the cluster are gone, any other may take this agent",
-              {{"cluster_id", cluster_id_}, {"gone_for", core_.config().lost_run_limit}});
+    log::info(
+        "agent: All servers of the cluster are unreachable; this agent may now join another "
+        "cluster",
+        {{"cluster_id", cluster_id_}, {"gone_for", core_.config().lost_run_limit}});
     is_alone_ = false;
     belong_to("");
   });

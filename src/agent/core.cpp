@@ -246,7 +246,7 @@ std::map<std::string, std::string> Core::tags() const {
 void Core::refresh_tags() {
   if (membership_ == nullptr) return;
   if (auto set = membership_->set_tags(tags()); !set) {
-    log::error("agent: the new tags are not told to the other members", {{"error", set.error()}});
+    log::error("agent: Could not advertise the new tags", {{"error", set.error()}});
   }
 }
 
@@ -257,7 +257,7 @@ Result<void> Core::reload(const config::Config& config) {
   refresh_tags();
   if (tls_ == nullptr) return {};
   if (auto reloaded = tls_->reload(); !reloaded) {
-    log::error("agent: the certificates are kept, the new ones are not valid",
+    log::error("agent: The new certificates are invalid; keeping the current ones",
                {{"error", reloaded.error()}});
     return {};
   }
@@ -269,7 +269,7 @@ Result<void> Core::reload(const config::Config& config) {
 void Core::dump_metrics() {
   refresh_metrics();
   const bool accepted = workers_->try_post([this] { log::write_lines(metrics_.text()); });
-  if (!accepted) log::error("agent: the metrics cannot be written, too much waits for the workers");
+  if (!accepted) log::error("agent: Could not dump the metrics: the node is too busy");
 }
 
 // ---- Stop
@@ -299,7 +299,7 @@ void Core::keep_draining() {
     if (active == 0) {
       log::info("No jobs left. Exiting.");
     } else {
-      log::warning("Jobs are still running; the next start of this node watches them",
+      log::warning("Jobs are still running; this node will reattach to them when it restarts",
                    {{"runs", active}});
     }
     std::exchange(drained_, nullptr)(active);

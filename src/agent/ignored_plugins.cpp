@@ -45,8 +45,7 @@ std::string describe_ignored_plugins(const std::optional<Path>& config_file) {
   for (const std::string& plugin : find_plugins({settings / "plugins", program.parent_path()}))
     names += (names.empty() ? "" : ", ") + plugin;
   if (names.empty()) return "";
-  return "plugins are not available yet in this version, jobs that need these will not work: " +
-         names;
+  return "this version does not support plugins, so jobs that use these will fail: " + names;
 }
 
 }  // namespace dkron::agent

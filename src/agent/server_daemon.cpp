@@ -247,9 +247,9 @@ Result<std::unique_ptr<Daemon>> start_server(net::Loop& loop, DaemonOptions opti
   if (opened) return daemon;
   if (opened.error().code == ErrorCode::Corrupt) {
     log::error(
-        "agent: the data directory is damaged. When other servers lead, empty it and start again: "
-        "everything comes from them. Else `dkron recover` says what is damaged, and goes on with "
-        "what is whole");
+        "agent: The data directory is damaged. If the other servers have a leader, empty it and "
+        "start again to resync from them. Otherwise, run `dkron recover` to salvage the intact "
+        "data");
   }
   return fail(opened.error());
 }

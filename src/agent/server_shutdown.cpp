@@ -31,7 +31,9 @@ void ServerShutdown::leave(bool force, rpc::OnDone done) {
   is_forced_ |= force;
   if (is_stopping() && how_ == cluster::Stop::Leave) return done({});
   if (is_stopping())
-    return done(fail(ErrorCode::Conflict, "this server is going down already and keeps its vote"));
+    return done(fail(ErrorCode::Conflict,
+                     "this server is already shutting down and remains a voter. Remove it "
+                     "afterwards with `dkron leave --node`"));
   const auto decide = [this, done = std::move(done)](Result<void> allowed) {
     if (allowed && !is_stopping()) {
       log::info("agent: Called member stop, now stopping");
@@ -55,12 +57,12 @@ void ServerShutdown::transfer_leadership() {
   phase_ = Phase::TransferringLeadership;
   const bool is_leader = services_.replica.raft().status().role == raft::Status::Role::Leader;
   if (!is_leader || !leave_check_.has_successor()) return drain();
-  log::info("dkron: handing leadership over");
+  log::info("dkron: Transferring leadership");
   has_tried_transfer_ = true;
   phase_timer_->start(kTransferTimeout, [this] { drain(); });
   services_.hand_over.start("", [this](const Result<void>& transferred) {
     if (!transferred)
-      log::warning("dkron: no other server took the leadership", {{"error", transferred.error()}});
+      log::warning("dkron: Could not transfer leadership", {{"error", transferred.error()}});
     drain();
   });
 }
@@ -80,7 +82,7 @@ void ServerShutdown::keep_transferring_leadership() {
     if (!leave_check_.has_successor()) return keep_transferring_leadership();
     services_.hand_over.start("", [this](const Result<void>& transferred) {
       if (transferred) return;
-      log::debug("dkron: no other server took the leadership", {{"error", transferred.error()}});
+      log::debug("dkron: Could not transfer leadership", {{"error", transferred.error()}});
       keep_transferring_leadership();
     });
   });
@@ -108,13 +110,15 @@ void ServerShutdown::await_removal(int checks) {
   leave_check_.check(Draining::Counted, [this, checks](const Result<void>& allowed) {
     if (allowed) return remove_from_raft();
     if (services_.core.options().is_urged() || !services_.leaderless.is_leader_near()) {
-      log::warning("dkron: this server ends, and keeps its vote", {{"reason", allowed.error()}});
+      log::warning("dkron: Shutting down without leaving the Raft configuration",
+                   {{"reason", allowed.error()}});
       how_ = cluster::Stop::Pause;
       return close();
     }
     if (checks % kQuorumChecksPerWarning == 0) {
       log::warning(
-          "dkron: this server stays until its vote can be spared, or until `dkron leave --force`",
+          "dkron: Waiting until this server is safe to remove; `dkron leave --force` overrides "
+          "this",
           {{"reason", allowed.error()}});
     }
     removal_timer_->start(kQuorumPoll, [this, checks] { await_removal(checks + 1); });
@@ -137,11 +141,13 @@ void ServerShutdown::request_removal() {
     removal_timer_->start(kRemovalBackoff, [this] { request_removal(); });
   };
   const std::string leader = services_.locator.leader_address();
-  if (leader.empty()) return on_response(fail(ErrorCode::Unavailable, "no other server leads"));
+  if (leader.empty())
+    return on_response(fail(ErrorCode::Unavailable, "no other server is the leader"));
   services_.core.client().remove_peer(
       leader, services_.core.config().node_name, true, [on_response](const Result<void>& removed) {
         if (!removed && removed.error().code != ErrorCode::NotFound)
-          log::warning("dkron: this server's vote was not given up", {{"error", removed.error()}});
+          log::warning("dkron: Could not leave the Raft configuration",
+                       {{"error", removed.error()}});
         on_response(removed);
       });
 }

@@ -27,7 +27,8 @@ class SurvivorBackend final : public api::ClusterBackend,
   std::vector<api::Member> members() override { return {}; }
   api::GossipStatus gossip_status() override { return {}; }
   void manage_keys(gossip::KeyAction, const std::string&, OnKeyReport done) override {
-    done(fail(ErrorCode::Unavailable, "this server is no member while a recovery is not decided"));
+    done(fail(ErrorCode::Unavailable,
+              "this server does not join the gossip pool until the recovery has finished"));
   }
   void peers(OnPeers done) override { done(calls_.raft_configuration()); }
   model::ClusterVersions versions() const override { return {0, state::kMaxClusterVersion}; }
@@ -39,7 +40,7 @@ class SurvivorBackend final : public api::ClusterBackend,
   bool is_paused() const override { return false; }
 
   void busy(std::function<void(api::Busy)> done) override {
-    done({own_.runs().running(), "a recovery is not decided yet"});
+    done({own_.runs().running(), "a recovery is in progress"});
   }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t, std::uint64_t,
                    OnOutput done) override {

@@ -23,7 +23,7 @@ SurvivorDaemon::~SurvivorDaemon() {
 Result<void> SurvivorDaemon::open() {
   auto opened =
       core_.open_local({[](const rpc::RunResult&, const rpc::ServerService::OnResult& done) {
-                          done(fail(ErrorCode::Unavailable, "a recovery is not decided yet"));
+                          done(fail(ErrorCode::Unavailable, "a recovery is in progress"));
                         },
                         nullptr, nullptr, nullptr});
   if (!opened) return opened;
@@ -118,8 +118,8 @@ Result<void> SurvivorDaemon::carry_out(recover::Survivors::Decision decision) {
   const bool leads = decision == recover::Survivors::Decision::Lead;
   if (!leads) {
     log::warning(
-        "recovery: another server held as much or more, so this one begins empty and gets "
-        "everything from it");
+        "recovery: Resetting this server; it will resync from a survivor that is at least as up to "
+        "date");
     if (auto prepared = recover::prepare_empty(data); !prepared) return prepared;
   }
   if (auto decided = recover::decide(data); !decided) return decided;
@@ -146,7 +146,8 @@ void SurvivorDaemon::close(std::function<void()> closed) {
 void SurvivorDaemon::stop(Stop, std::function<void(std::size_t)> stopped) {
   close([this, stopped = std::move(stopped)] {
     if (auto removed = recover::give_up(order_.data_directory); !removed) {
-      log::warning("recovery: a scratch directory is left", {{"error", removed.error()}});
+      log::warning("recovery: Could not remove a temporary directory",
+                   {{"error", removed.error()}});
     }
     stopped(core_.own_runs().runs().active());
   });

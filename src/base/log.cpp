@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cerrno>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "base/ascii.h"
@@ -172,9 +173,12 @@ void write(Level level, std::string_view message, std::initializer_list<Field> f
   const Field node("node", s.node);
   std::vector<const Field*> sorted;
   sorted.reserve(fields.size() + 1);
-  const bool names_a_node = std::ranges::find(fields, node.key, &Field::key) != fields.end();
-  if (!s.node.empty() && !names_a_node) sorted.push_back(&node);
-  for (const Field& field : fields) sorted.push_back(&field);
+  if (!s.node.empty()) sorted.push_back(&node);
+  std::optional<Field> target;
+  for (const Field& field : fields) {
+    const bool is_target = !s.node.empty() && field.key == node.key;
+    sorted.push_back(is_target ? &target.emplace("target_node", field.value) : &field);
+  }
   std::stable_sort(sorted.begin(), sorted.end(),
                    [](const Field* a, const Field* b) { return a->key < b->key; });
   const std::string line = s.format == Format::Json ? json_line(level, message, sorted)

@@ -39,7 +39,9 @@ struct Field {
 struct Options {
   Level level = Level::Info;
   Format format = Format::Text;
-  std::string node;  // Field `node` on every line when not empty.
+  // If not empty, every line has it in the field `node`. A caller's own field `node`, which names
+  // the node that the line is about, is then written as `target_node`.
+  std::string node;
 };
 void configure(const Options& options);
 void set_level(Level level);

@@ -19,9 +19,9 @@ TEST(Log, writes_sorted_logfmt_and_quotes_what_is_not_plain) {
             "level=info msg=\"a message\" empty=\"\" job=\"a b\\n\\\"c\\\"\" node=node1 z=1\n");
 }
 
-TEST(Log, a_line_about_another_node_has_that_key_once) {
+TEST(Log, the_node_field_always_names_the_writer) {
   EXPECT_EQ(logged(log::Format::Text, {{"node", "other"}}),
-            "level=info msg=\"a message\" node=other\n");
+            "level=info msg=\"a message\" node=node1 target_node=other\n");
 }
 
 TEST(Log, writes_json) {

@@ -37,15 +37,15 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
   for (const auto& [name, peer] : services_.peers.all()) {
     if (!peer.is_server || peer.is_alive() || peer.cluster_id.empty() || peer.leaves_for_good)
       continue;
-    say("a cluster exists already, whose server " + name +
-        " is away; waiting for it. When it is lost for good, stop all servers that wait, and start "
-        "them again");
+    say("Not bootstrapping: server " + name +
+        " belongs to an existing cluster but is unreachable. If it is permanently lost, stop all "
+        "waiting servers and start them again");
     return std::nullopt;
   }
   for (const Peer* peer : services_.peers.alive_servers()) {
     if (!peer->has_journal() || !peer->cluster_id.empty()) {
-      say("a cluster exists already; waiting to be added by its leader (server " + peer->name +
-          " belongs to it)");
+      say("Not bootstrapping: server " + peer->name +
+          " belongs to an existing cluster; waiting for its leader to add this server");
       return std::nullopt;
     }
     if (peer->expect != 0 && peer->expect != expect) {
@@ -59,8 +59,8 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
   names.insert(names.end(), without_number.begin(), without_number.end());
   const auto expected = static_cast<std::size_t>(expect);
   if (names.size() < expected) {
-    say("waiting for servers: " + std::to_string(names.size()) + " of " + std::to_string(expected) +
-        " are there");
+    say("Waiting for servers to bootstrap: found " + std::to_string(names.size()) + " of " +
+        std::to_string(expected));
     return std::nullopt;
   }
   return names;
@@ -88,8 +88,8 @@ void Founder::on_promise(const std::string& from, const Result<void>& promised) 
   const bool is_late = services_.clock.steady() - asked_at_ > kFoundWithin;
   if (!promised || is_late) {
     is_asking_ = false;
-    say("the cluster is not founded yet, " + from +
-        " does not agree: " + (promised ? "the answer came late" : promised.error().message));
+    say("Bootstrap is postponed because " + from +
+        " has not agreed: " + (promised ? "its response came too late" : promised.error().message));
     return;
   }
   missing_promises_.erase(from);
@@ -108,23 +108,23 @@ void Founder::found() {
 
 Result<void> Founder::promise(const rpc::Founding& founding) {
   const auto no = [](std::string why) { return fail(ErrorCode::Conflict, std::move(why)); };
-  if (!services_.is_outside()) return no("this server is part of a cluster");
-  if (services_.joins_only) return no("this server waits for the cluster that it belongs to");
+  if (!services_.is_outside()) return no("this server already belongs to a cluster");
+  if (services_.joins_only) return no("this server is waiting to rejoin its cluster");
   const Peer* candidate = services_.peers.find(founding.candidate);
   if (candidate == nullptr || candidate->expect == 0)
-    return no("this server does not see yet that " + founding.candidate + " expects others");
+    return no("this server has not seen the bootstrap-expect of " + founding.candidate + " yet");
   const Duration now = services_.clock.steady();
   if (promised_until_ > now && promised_to_ != founding.candidate) {
-    return no("this server has promised to let " + promised_to_ + " found the cluster");
+    return no("this server has already agreed that " + promised_to_ + " bootstraps the cluster");
   }
   const auto& members = founding.members;
   if (std::find(members.begin(), members.end(), services_.own_name) == members.end()) {
-    return no("this server is not among the founders");
+    return no("this server is not among the initial servers");
   }
   const auto names = founders(services_.expect != 0 ? services_.expect : candidate->expect);
   if (!names) return no(said_);
   if (names->front() != founding.candidate) {
-    return no("this server would let " + names->front() + " found the cluster");
+    return no("this server expects " + names->front() + " to bootstrap the cluster");
   }
   promised_to_ = founding.candidate;
   promised_until_ = now + kPromiseHolds;

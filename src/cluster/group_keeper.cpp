@@ -36,7 +36,7 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
     if (!peer->cluster_id.empty() || !peer->has_journal()) return std::nullopt;
     step.kind = Kind::RemoveEmpty;
     step.address = peer->rpc_address;
-    step.reason = "it came back without its data";
+    step.reason = "it restarted without its data";
     return step;
   }
   if (peer != nullptr && peer->leaves_for_good) {
@@ -52,7 +52,7 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
   // The servers that are alive must be able to decide alone once it is out.
   const Voters rest = count_voters(view.raft, view.peers, view.own_name, server.node_name);
   if (server.is_voter && !rest.have_majority()) return std::nullopt;
-  step.reason = "it has been gone for " + format_duration(view.now - since);
+  step.reason = "it has been unreachable for " + format_duration(view.now - since);
   return step;
 }
 
@@ -157,7 +157,7 @@ void GroupKeeper::perform(const GroupStep& step) {
       return;
     }
     case Kind::Add:
-      log::info("dkron: adding a server to the group",
+      log::info("dkron: Adding server to the Raft configuration",
                 {{"server", step.server}, {"address", step.address}});
       services_.raft.add_server(step.server, step.address, std::move(done));
       return;
@@ -184,7 +184,7 @@ void GroupKeeper::on_done(const GroupStep& step, const Result<void>& done) {
   under_way_.erase(step.server);
   if (done) {
     if (step.kind == Kind::Promote)
-      log::info("dkron: a server votes now", {{"server", step.server}});
+      log::info("dkron: Promoted server to voter", {{"server", step.server}});
     // Such a server tells by its tags what it is now; the next step follows from that.
     if (step.kind == Kind::Adopt || step.kind == Kind::RemoveEmpty) {
       pauses_[step.server] = {services_.clock.steady() + kAgain, kAgain};
@@ -208,8 +208,9 @@ void GroupKeeper::on_done(const GroupStep& step, const Result<void>& done) {
 void GroupKeeper::report_strangers() {
   for (const Peer* peer : services_.peers.alive_servers()) {
     if (peer->has_journal() || !strangers_.insert(peer->name).second) continue;
-    log::error("dkron: a server of another product cannot be part of the group",
-               {{"server", peer->name}, {"address", peer->rpc_address}});
+    log::error(
+        "dkron: A Dkron 4 server cannot join the Raft configuration; see the migration guide",
+        {{"server", peer->name}, {"address", peer->rpc_address}});
   }
 }
 

@@ -34,8 +34,9 @@ void HandOver::transfer(Waiting next) {
   }
   const Peer* named = services_.peers.find(next.node_name);
   if (named != nullptr && named->is_draining) {
-    return next.done(fail(ErrorCode::Conflict,
-                          "the server " + next.node_name + " is going down, so it cannot lead"));
+    return next.done(
+        fail(ErrorCode::Conflict,
+             "server " + next.node_name + " is shutting down, so it cannot become the leader"));
   }
   successor.node_name = std::move(next.node_name);
   services_.transfer(std::move(successor), std::move(next.done));

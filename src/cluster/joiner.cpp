@@ -84,15 +84,15 @@ void Joiner::rejoin(std::size_t first) {
         if (!joined) return rejoin(last);
         // Agents only. With a pause, or each of a thousand would exchange states with all others.
         if (is_alone()) return rejoin_again(last % options_.remembered.size());
-        log::info("agent: rejoined the members of before", {{"addresses", *joined}});
+        log::info("agent: Rejoined previously known members", {{"addresses", *joined}});
       });
 }
 
 // Behind a loss of power the machines may be up before their network is.
 void Joiner::rejoin_again(std::size_t first) {
-  if (++rejoin_rounds_ == 1) log::info("agent: the cluster of before is not found yet");
+  if (++rejoin_rounds_ == 1) log::info("agent: Cannot reach previously known members; retrying");
   if (rejoin_rounds_ == kRejoinRounds)
-    return log::warning("agent: the members of before are looked for no longer");
+    return log::warning("agent: Gave up trying to reach previously known members");
   rejoin_pause_ = std::clamp(2 * rejoin_pause_, kLeastLook, kLongestRejoinPause);
   rejoin_timer_->start(rejoin_pause_, [this, first] {
     if (is_alone()) rejoin(first);
@@ -102,7 +102,7 @@ void Joiner::rejoin_again(std::size_t first) {
 void Joiner::join_once() {
   find(options_.once, [this](const Found& found) {
     for (const std::string& error : found.errors) {
-      log::warning("agent: an address to join was not found", {{"error", error}});
+      log::warning("agent: Could not resolve a join address", {{"error", error}});
     }
     if (found.endpoints.empty()) return rejoin_later(Duration(0));
     service_.serf().join(
@@ -145,7 +145,7 @@ void Joiner::stay_joined() {
     if (!is_alone()) return stay_joined();
     join_configured([this](const Result<std::size_t>&) {
       if (!is_alone()) {
-        log::info("agent: was alone, and joined the cluster again");
+        log::info("agent: Rejoined the cluster after being isolated");
       }
       stay_joined();
     });
@@ -201,7 +201,7 @@ void Joiner::find(const std::vector<std::string>& texts, const OnFound& on_found
       });
   if (is_posted) return;
   loop_.post([alive, on_found] {
-    if (!alive.expired()) on_found({{}, {"too much work waits to look up addresses"}});
+    if (!alive.expired()) on_found({{}, {"the node is too busy to resolve addresses"}});
   });
 }
 

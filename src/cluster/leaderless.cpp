@@ -13,10 +13,10 @@ std::string gone_text(const PeerTable& peers, const raft::Server& server, Durati
   std::string text = server.node_name + " (" + server.address + ") ";
   if (peer == nullptr) return text + "has not been seen since this server started";
   if (peer->is_alive())
-    return text + (peer->cluster_id.empty() ? "is there, but without its data" : "does not answer");
-  text += "is " + std::string(gossip::to_string(peer->status));
+    return text + (peer->cluster_id.empty() ? "is running without its data" : "is unresponsive");
   const Duration gone = now - peer->gone_since;
-  return text + " for " + format_duration(gone - gone % seconds(1));
+  text += peer->status == gossip::MemberStatus::Failed ? "failed " : "shut down ";
+  return text + format_duration(gone - gone % seconds(1)) + " ago";
 }
 
 }  // namespace
@@ -26,29 +26,34 @@ std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
   if (status.role == raft::Status::Role::Outside) {
     const bool is_alone = peers.alive_servers().size() <= 1;
     return std::string(
-               "no leader: this server is part of no cluster yet; it waits for "
-               "bootstrap-expect servers, or to be added by a leader") +
-           (is_alone ? ". It sees no other server: --bootstrap-expect=1 founds a cluster of one, "
-                       "--retry-join finds a cluster that is there"
-                     : "");
+               "no leader: this server has not joined a cluster yet, so it has no quorum. ") +
+           (is_alone
+                ? "It sees no other servers. Run `dkron agent --server` with --retry-join to join "
+                  "a cluster, or with --bootstrap-expect=1 to start a single-server cluster"
+                : "It is waiting for bootstrap-expect servers, or for a leader to add it. Check "
+                  "the other servers with `dkron raft list-peers`");
   }
   if (status.configuration.empty()) {
-    return "no leader: this server has been told its cluster and waits for the leader's log";
+    return "no leader: this server is waiting for the leader's log and cannot tell whether quorum "
+           "is lost. Check another server with `dkron raft list-peers`";
   }
   const bool is_listed =
       std::any_of(status.configuration.begin(), status.configuration.end(),
                   [&own_name](const raft::Server& s) { return s.node_name == own_name; });
-  if (!is_listed) return "no leader: this server is not part of the raft group any more";
+  if (!is_listed)
+    return "no leader: this server was removed from the Raft configuration and cannot tell whether "
+           "quorum is lost. Check another server with `dkron raft list-peers`";
   const Voters voters = count_voters(status, peers, own_name);
-  std::string text = "no leader: " + std::to_string(voters.total / 2 + 1) + " of " +
-                     std::to_string(voters.total) + " voting servers are needed, " +
-                     std::to_string(voters.alive) + " are there";
-  if (voters.have_majority()) return text + "; an election is under way";
+  if (voters.have_majority()) {
+    return "no leader: quorum is available (" + describe(voters) +
+           ") and an election is in progress. Retry shortly, or check `dkron raft list-peers`";
+  }
   std::string missing;
   for (const raft::Server& server : voters.missing) {
     missing += (missing.empty() ? "" : ", ") + gone_text(peers, server, now);
   }
-  return text + "; missing: " + missing;
+  return "no leader: quorum lost (" + describe(voters) + "): " + missing +
+         ". Start the missing servers, or run `dkron recover` if they are permanently lost";
 }
 
 Leaderless::Leaderless(Services services)
@@ -64,7 +69,8 @@ void Leaderless::look() {
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
   if (status.has_leader) {
-    if (said_at_) log::info("dkron: there is a leader again", {{"leader", status.leader_name}});
+    if (said_at_)
+      log::info("dkron: The cluster has a leader again", {{"leader", status.leader_name}});
     services_.periods.begin(services_.clock.wall());
     since_.reset();
     said_at_.reset();

@@ -51,10 +51,8 @@ Result<void> LeaveCheck::verdict(std::size_t responding) const {
   Voters others = count_voters(status, services_.peers, name, name);
   others.alive = std::min(others.alive, responding);
   if (!is_voter || others.total == 0 || others.have_majority()) return {};
-  return fail(ErrorCode::Conflict, "the cluster would lose its quorum: of the other " +
-                                       std::to_string(others.total) + " voting servers " +
-                                       std::to_string(others.alive) +
-                                       " are alive; bring them back or remove the dead ones first");
+  return fail(ErrorCode::Conflict, "the cluster would lose quorum (" + describe(others) +
+                                       "). Start or remove the missing servers first");
 }
 
 bool LeaveCheck::has_successor() const {

@@ -18,7 +18,7 @@ std::unique_ptr<MemberMemory> MemberMemory::open(TaskLoop& loop, Workers& worker
   // A stop for an update writes no leave: the node is to come back to its cluster by itself.
   auto snapshot = gossip::Snapshot::open(path, gossip::AfterLeave::Forget);
   if (!snapshot) {
-    log::warning("agent: the members of before are not remembered",
+    log::warning("agent: Could not read the list of previously known members",
                  {{"file", path.string()}, {"error", snapshot.error()}});
   }
   return std::unique_ptr<MemberMemory>(
@@ -68,14 +68,14 @@ void MemberMemory::write() {
     for (const auto& [name, event] : news) snapshot->record(event);
     if (!news.empty()) snapshot->record(clocks);
     if (const Result<> left = forgets ? snapshot->leave() : Result<>(); !left) {
-      log::warning("agent: the members of before are still remembered", {{"error", left.error()}});
+      log::warning("agent: Could not clear the list of known members", {{"error", left.error()}});
     }
     const Result<> flushed = snapshot->flush();
     post([this, alive, flushed] {
       if (alive.expired()) return;
       is_writing_ = false;
       if (!flushed) {
-        log::warning("agent: the members are not written down, again later",
+        log::warning("agent: Could not save the list of known members; retrying",
                      {{"error", flushed.error()}});
       }
       if (must_forget_) return write();
@@ -86,7 +86,7 @@ void MemberMemory::write() {
   is_writing_ = workers_.try_post(std::move(task));
   // Dropped with the task: what is alive then is recorded with the next change.
   if (is_writing_) return;
-  log::debug("agent: too much waits for the workers to write the members down");
+  log::debug("agent: Postponed saving the list of known members: the node is busy");
   if (forgotten_) loop_.post(std::exchange(forgotten_, {}));
 }
 

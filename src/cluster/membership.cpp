@@ -63,18 +63,18 @@ Result<gossip::Standing> check_tags(const std::string& name, const gossip::Tags&
   // Both may be at work, and one of them is about to stop (meeting.h).
   if (recover::is_outdated(our_epoch, their_epoch)) {
     return before_recovery("member \"" + name +
-                           "\" has gone through a recovery that this server has not; the servers "
-                           "find out which side goes on");
+                           "\" is from a later recovery epoch than this server; one side of this "
+                           "split brain will shut down");
   }
   if (recover::is_outdated(their_epoch, our_epoch)) {
     return before_recovery(
         "member \"" + name +
-        "\" holds data from before the recovery, and is kept out; it joins with an empty data "
-        "directory. What only it has, `dkron recover plan` with the reports of both tells");
+        "\" has data from before the recovery. To check for changes that only it has, run `dkron "
+        "recover plan DIR URL` on it. To let it join, empty its data directory");
   }
   return before_recovery(recover::made_apart_text(name) +
-                         "One of them stops; compare what both hold before a data directory is "
-                         "emptied (dkron recover plan)");
+                         "One side will shut down. Compare them with `dkron recover plan DIR URL` "
+                         "before you empty a data directory");
 }
 
 // Servers of Dkron 4 keep no run journal. They never join Raft, so their version does not matter.
@@ -135,12 +135,10 @@ Result<std::unique_ptr<Membership>> Membership::start(net::Loop& loop, net::Work
   options.join.remembered = self->memory_->remembered(options.gossip.serf.name);
   self->others_before_ = options.join.remembered.size();
   events.on_name_lost = [self](const gossip::Endpoint& rival) {
-    self->handlers_.on_fatal(
-        {ErrorCode::Conflict,
-         "another node answers to the name \"" + self->serf().local().name + "\" at " +
-             rival.to_string() +
-             ", and the members know it there: give each node a name of its own "
-             "(--node-name)"});
+    self->handlers_.on_fatal({ErrorCode::Conflict, "another node is already using the name \"" +
+                                                       self->serf().local().name + "\" at " +
+                                                       rival.to_string() +
+                                                       ". Give each node a unique --node-name"});
   };
   auto service = gossip::Service::start(loop, clock, std::move(options.gossip), std::move(events));
   if (!service) return fail(service.error());
@@ -189,8 +187,8 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
   } else {
     remember_refused(name, tags, checked.error(),
                      checked.error().code == ErrorCode::Conflict
-                         ? "agent: a member of another cluster was refused"
-                         : "agent: a member with data of another time was refused");
+                         ? "agent: Rejected member: it belongs to another cluster"
+                         : "agent: Rejected member: recovery epoch mismatch");
     // This server might lead others of its time, and launch what the cluster launches as well.
     const std::uint64_t cluster_id = number_in_tag(own_tags_, kClusterIdTag);
     const std::uint64_t own_epoch = epoch_of(own_tags_);
@@ -247,7 +245,7 @@ std::vector<raft::Server> Membership::refused_servers() const {
 Result<> Membership::set_tags(gossip::Tags tags) {
   own_tags_ = tags;
   return serf().set_tags(std::move(tags), [](const Result<>& told) {
-    if (!told) log::warning("agent: not every member may know the new tags yet");
+    if (!told) log::warning("agent: The new tags may not have reached every member yet");
   });
 }
 
@@ -292,7 +290,7 @@ void Membership::stop_joining() {
 void Membership::leave(Stop how, std::function<void()> done) {
   stop_joining();
   serf().leave([this, how, done = std::move(done)](const Result<>& left) {
-    if (!left) log::warning("agent: the others may not know that this node left");
+    if (!left) log::warning("agent: The leave message may not have reached the other members");
     if (how == Stop::Pause) return done();
     memory_->forget(done);
   });

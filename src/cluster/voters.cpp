@@ -21,4 +21,10 @@ Voters count_voters(const raft::Status& status, const PeerTable& peers, std::str
   return voters;
 }
 
+std::string describe(const Voters& voters) {
+  return std::to_string(voters.alive) + " of " + std::to_string(voters.total) +
+         (voters.total == 1 ? " voter" : " voters") + " reachable, " +
+         std::to_string(voters.total / 2 + 1) + " required";
+}
+
 }  // namespace dkron::cluster

@@ -25,4 +25,7 @@ struct Voters {
 Voters count_voters(const raft::Status& status, const PeerTable& peers, std::string_view own_name,
                     std::string_view without = {});
 
+// For example, "1 of 3 voters reachable, 2 required".
+std::string describe(const Voters& voters);
+
 }  // namespace dkron::cluster

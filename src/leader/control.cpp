@@ -18,7 +18,7 @@ using state::OnJob;
 
 Result<void> LeaderControl::admit() const {
   if (is_stopping_) return fail(ErrorCode::Unavailable, "the server is shutting down");
-  if (!services_.is_leader()) return fail(ErrorCode::Unavailable, "no leader");
+  if (!services_.is_leader()) return fail(ErrorCode::Unavailable, "this server is not the leader");
   return {};
 }
 
@@ -90,8 +90,8 @@ void LeaderControl::give_up_overdue() {
     const auto pending = std::move(pending_.front());
     pending_.pop_front();
     answer(*pending, fail(ErrorCode::OutcomeUnknown,
-                          "the outcome is not known: the write was not confirmed within 10 s and "
-                          "may still happen"));
+                          "the outcome is unknown: the write was not confirmed within 10s and may "
+                          "still be applied"));
   }
   if (!pending_.empty()) arm_give_up();
 }
@@ -171,11 +171,11 @@ void LeaderControl::submit(state::Write write, state::OnWritten done) {
   if (auto admitted = admit(); !admitted) return done(fail(admitted.error()));
   const state::CommandInfo* info = state::find_command(write.kind);
   if (info == nullptr || !info->is_client_write()) {
-    return done(invalid("the leader accepts no write of kind " +
+    return done(invalid("the leader does not accept writes of kind " +
                         std::to_string(static_cast<unsigned>(write.kind))));
   }
   if (write.options.only_if.kind != state::Condition::Kind::None)
-    return done(invalid("only writes of jobs can have a condition"));
+    return done(invalid("only writes to jobs can be conditional"));
   submit(*info, {std::move(write), std::move(done)});
 }
 
@@ -255,9 +255,9 @@ void LeaderControl::run_job(std::string name, state::RunOptions options, OnRun d
 
 Result<void> LeaderControl::check_may_wait() const {
   if (!waiters_.is_full()) return {};
-  return fail(ErrorCode::Overloaded,
-              std::to_string(RunWaiters::kLimit) +
-                  " requests wait for the end of a run already; nothing was started");
+  return fail(ErrorCode::Overloaded, std::to_string(RunWaiters::kLimit) +
+                                         " requests are already waiting for runs to finish, so the "
+                                         "run was not started; retry later");
 }
 
 Result<void> LeaderControl::check_inputs(const model::Job& job,
@@ -335,7 +335,8 @@ void LeaderControl::wait_for_run(const state::StartedRun& run, OnRun done) {
                      "or too many requests are waiting. Check the job's executions"));
   }
   if (!waiters_.follow(run, done)) {
-    return done(fail(ErrorCode::Conflict, "the first request with this key waits for the run yet"));
+    return done(fail(ErrorCode::Conflict,
+                     "an earlier request with this idempotency key is still waiting for the run"));
   }
   // It may have ended before anybody listened.
   const auto answer = [this, run](bool is_open) {
@@ -349,8 +350,8 @@ void LeaderControl::wait_for_run(const state::StartedRun& run, OnRun done) {
         post([answer, is_open = row && row->has_value()] { answer(is_open); });
       });
   if (!accepted) {
-    waiters_.refuse(run.group,
-                    {ErrorCode::OutcomeUnknown, "the workers are busy; the run goes on"});
+    waiters_.refuse(run.group, {ErrorCode::OutcomeUnknown,
+                                "the server is too busy to wait for the run, which continues"});
   }
 }
 

@@ -166,7 +166,9 @@ void LeaderControl::look_up(std::function<Result<T>(const store::Reader&)> look,
                                                            post = services_.runner.loop.poster()] {
     post([shared, found = look(store.reader())]() mutable { (*shared)(std::move(found)); });
   });
-  if (!accepted) (*shared)(fail(ErrorCode::Overloaded, "too many requests wait for the store"));
+  if (!accepted)
+    (*shared)(
+        fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
 }
 
 }  // namespace dkron::leader

@@ -63,11 +63,12 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
   const executor::Descriptor* executor = services_.executors.find(job.executor);
   if (executor != nullptr) {
     const auto plan = executor->check_plan(job.executor_config.value_or(model::StringMap()));
-    if (!plan) warnings.push_back("its runs will fail: " + plan.error().message);
+    if (!plan) warnings.push_back("every run will fail: " + plan.error().message);
   } else if (!job.executor.empty()) {
-    warnings.push_back("no node has the executor " + job.executor + ": its runs will fail");
+    warnings.push_back("the executor " + job.executor +
+                       " is not available, so every run will fail");
   } else {
-    warnings.emplace_back("it has no executor: its runs will fail");
+    warnings.emplace_back("the job has no executor, so every run will fail");
   }
   if (job.next.is_zero()) {
     const auto schedule = model::parse_schedule(job, services_.runner.server_zone);
@@ -75,15 +76,15 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
                                       schedule->kind() == cron::Schedule::Kind::After);
     const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
     if (has_calendars && !job.disabled && !job.is_child() && schedule && !schedule->never_fires())
-      warnings.emplace_back("its calendars leave no day of its schedule");
-    if (schedule && schedule->never_fires()) warnings.emplace_back("its schedule never comes due");
+      warnings.emplace_back("the job's calendars exclude every day of its schedule");
+    if (schedule && schedule->never_fires()) warnings.emplace_back("the schedule never fires");
     if (is_once && schedule->instant() < services_.runner.clock.wall())
-      warnings.emplace_back("the time of its schedule has passed");
+      warnings.emplace_back("the scheduled time is in the past");
   }
   if (!job.expires_at.is_zero() && job.expires_at < services_.runner.clock.wall())
-    warnings.emplace_back("its expires_at has passed");
+    warnings.emplace_back("expires_at is in the past");
   if (has_unusable_webhook(job))
-    warnings.emplace_back("its notify_webhook is no http or https URL: nobody will be told");
+    warnings.emplace_back("notify_webhook is not an http or https URL, so it will not be called");
   for (const auto& [name, settings] : job.processors) {
     if (const auto checked = services_.check_processor(name, settings); !checked)
       warnings.push_back(checked.error().message);
@@ -109,7 +110,7 @@ void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable
   for (const model::Job& job : jobs) {
     if (auto valid = validate(job); !valid) return done(fail(valid.error()));
   }
-  make_set_commands(std::move(jobs), true, "the restore of a backup",
+  make_set_commands(std::move(jobs), true, "a restore from backup",
                     [this, repeatable, done = std::move(done)](const Result<Commands>& commands) {
                       if (!commands) return done(fail(commands.error()));
                       store::TransactionCommand all;

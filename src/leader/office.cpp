@@ -61,7 +61,7 @@ void Office::initialise_cluster() {
       {state::make_command(state::Kind::InitCluster, command)},
       [](const Result<std::vector<raft::Outcome>>& outcomes) {
         if (!outcomes)
-          log::warning("dkron: the cluster id was not recorded", {{"error", outcomes.error()}});
+          log::warning("dkron: Could not record the cluster ID", {{"error", outcomes.error()}});
       },
       false);
 }

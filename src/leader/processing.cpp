@@ -74,7 +74,7 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
       [failures = failures_, name = execution->job_name](const std::string& processor,
                                                          const Error& error) {
         failures.add(processor);
-        log::error("agent: a processor failed",
+        log::error("agent: A processor failed",
                    {{"processor", processor}, {"job_name", name}, {"error", error}});
       },
       [self = self_, key, began_at = system_clock().steady(),
@@ -87,7 +87,7 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
 
 void Processing::on_late(const Key& key) {
   if (slow_.insert(key.second.uid).second) {
-    log::error("agent: the processors of a job take too long, its outputs are recorded as they are",
+    log::error("agent: The job's processors timed out; storing its output unchanged",
                {{"job_name", items_.at(key).execution->job_name}});
   }
   answer(key, std::nullopt);

@@ -82,9 +82,9 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   if (services_.peers.is_alive(opened.node)) ++waiting_sum_;
   if (size_++ == 0) look_timer_->start(kLookEvery, [this] { look(); });
   if (is_one_too_many) {
-    return fail_unbegun(attempt, "not begun: the node " + opened.node +
-                                     " is a member, but begins none of the " +
-                                     std::to_string(before.waiting) + " runs that wait for it");
+    return fail_unbegun(attempt, "not started: node " + opened.node +
+                                     " is unresponsive and already has " +
+                                     std::to_string(before.waiting) + " runs waiting");
   }
   to_order_.emplace_back(opened.node, key);
   order_next();
@@ -149,13 +149,13 @@ bool RemoteRuns::may_order_original(Attempt& attempt) {
     answered(attempt);  // No answer will come.
     if (attempt.trouble.empty())
       attempt.trouble =
-          "an agent of Dkron 4 cannot be asked about a run of an earlier leader, which may go on "
-          "there";
+          "the leader changed, and a Dkron 4 agent cannot report on an earlier run; it may still "
+          "be running";
     if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
     return false;
   }
   if (attempt.opened.inputs == nullptr) return true;
-  fail_unbegun(attempt, "an agent of Dkron 4 cannot give a run its inputs");
+  fail_unbegun(attempt, "a Dkron 4 agent cannot pass inputs to a run; upgrade the agent");
   return false;
 }
 
@@ -216,13 +216,13 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
   // Otherwise the node delivers the result by itself, or has done so.
   if (!attempt->troubled_since) {
     attempt->troubled_since = services_.clock.steady();
-    log::debug("agent: the stream of a run ended", {{"job_name", attempt->last.job_name},
-                                                    {"node", node},
-                                                    {"error", end ? Error{} : end.error()}});
+    log::debug("agent: A run's stream ended", {{"job_name", attempt->last.job_name},
+                                               {"node", node},
+                                               {"error", end ? Error{} : end.error()}});
   }
-  attempt->trouble = end                ? "the node ended the run's stream without a result"
+  attempt->trouble = end                ? "the node closed the run's stream without a result"
                      : may_have_started ? std::string(kBrokenStream) + end.error().message
-                                        : "the node was not reached: " + end.error().message;
+                                        : "the node is unreachable: " + end.error().message;
   if (may_offer_again(*attempt)) return order_later(*attempt);
   log::error("grpc: AgentRun failed after all retry attempts", {{"job", attempt->last.job_name},
                                                                 {"node", node},
@@ -348,19 +348,19 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (attempt.is_waiting && attempt.stop_because.empty() && !is_gone &&
       now - attempt.ordered_at >= services_.lost_after) {
     attempt.stop_because =
-        "the node did not begin it within " + format_duration(services_.lost_after);
+        "the node did not start the run within " + format_duration(services_.lost_after);
   }
   if (!attempt.stop_because.empty()) tell_to_stop(attempt);
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {
     // Nobody waits for a node to come back only to hear that it is to end something.
     add_orphan(attempt.opened, attempt.stop_because);
-    return give_up(attempt,
-                   attempt.stop_because + "; the node " + attempt.opened.node + " is gone");
+    return give_up(attempt, attempt.stop_because + "; node " + attempt.opened.node + " is down");
   }
   if (!is_gone && !attempt.stop_because.empty() && !peer->has_journal()) {
-    return give_up(attempt, attempt.stop_because +
-                                "; an agent of Dkron 4 cannot end a run, which may go on there");
+    return give_up(
+        attempt,
+        attempt.stop_because + "; a Dkron 4 agent cannot cancel a run, so it may still be running");
   }
   if (is_gone) offer_elsewhere(attempt);
   // Who left in good order still finishes what it runs.
@@ -373,15 +373,15 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (!attempt.troubled_since || now - *attempt.troubled_since < services_.lost_after) return;
   // A stream to a node that gossip lost keeps nothing alive: it may hang in a dead connection.
   if (is_gone && !is_finishing) {
-    give_up(attempt, "the node " + attempt.opened.node + " is gone");
+    give_up(attempt, "node " + attempt.opened.node + " is down");
   } else if (attempt.stream == nullptr || attempt.is_waiting) {
-    give_up(attempt, attempt.trouble.empty() ? "the node did not answer" : attempt.trouble);
+    give_up(attempt, attempt.trouble.empty() ? "the node did not respond" : attempt.trouble);
   }
 }
 
 void RemoteRuns::give_up(Attempt& attempt, const std::string& why) {
   log::warning(
-      "agent: a run is given up as lost",
+      "agent: Marking run as lost",
       {{"job_name", attempt.last.job_name}, {"node", attempt.opened.node}, {"reason", why}});
   model::Execution execution = attempt.last;
   execution.success = false;
@@ -491,14 +491,14 @@ void RemoteRuns::on_change(const state::AttemptFinished& change) {
   // When its node comes back it may still be running there, beside the retry.
   const Attempt* attempt = find(execution.node_name, key);
   if (execution.lost && change.has_retry && attempt != nullptr)
-    add_orphan(attempt->opened, "it was taken for lost and is tried again");
+    add_orphan(attempt->opened, "the run was marked as lost and is being retried");
   erase(execution.node_name, key);
 }
 
 void RemoteRuns::on_change(const state::AttemptMoved& change) {
   const Attempt* attempt = find(change.node, {change.uid, change.group, change.attempt});
   if (attempt == nullptr) return;
-  log::info("agent: a run that never came to its node, which is gone, is another one's",
+  log::info("agent: Reassigning run: node failed before it started",
             {{"job_name", attempt->last.job_name}, {"node", change.node}});
   erase(change.node, {change.uid, change.group, change.attempt});
 }

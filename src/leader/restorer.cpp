@@ -22,7 +22,7 @@ namespace {
 
 Result<raft::Command> rows_command(const RestoreStep& step) {
   if (step.rows.size() > RestoreStep::kPageLimitBytes) {
-    return fail(ErrorCode::TooLarge, "a page of a snapshot has at most " +
+    return fail(ErrorCode::TooLarge, "a snapshot page must not exceed " +
                                          std::to_string(RestoreStep::kPageLimitBytes) + " bytes");
   }
   store::RestoreRowsCommand command;
@@ -44,11 +44,11 @@ Result<void> check_rows(const store::Reader& now, std::uint64_t id, std::uint64_
   if (!restore) return fail(restore.error());
   if (restore->finished_id() == id) return {};
   if (restore->id() != id || restore->pages() != pages) {
-    return fail(ErrorCode::Conflict,
-                restore->id() != id
-                    ? "this restore was given up, or another one has taken its place"
-                    : "of the snapshot's pages " + std::to_string(restore->pages()) +
-                          " have come, not " + std::to_string(pages));
+    return fail(ErrorCode::Conflict, restore->id() != id
+                                         ? "this restore was aborted, or replaced by another one"
+                                         : "wrong number of snapshot pages: received " +
+                                               std::to_string(restore->pages()) + ", expected " +
+                                               std::to_string(pages));
   }
   const store::GenerationReader beside(now, restore->generation());
   const auto report = state::check_state(beside, TimeZone::local());
@@ -83,7 +83,8 @@ void Restorer::propose(raft::Command command, OnOutcome done) {
 
 void Restorer::take(const RestoreStep& step, OnDone done) {
   if (step.id == 0 || (step.kind == RestoreStep::Kind::Rows && step.page == 0)) {
-    return done(fail(ErrorCode::InvalidArgument, "restores and their pages have numbers above 0"));
+    return done(fail(ErrorCode::InvalidArgument,
+                     "the restore ID and the page number must be greater than 0"));
   }
   switch (step.kind) {
     case RestoreStep::Kind::Begin: {
@@ -138,7 +139,8 @@ void Restorer::check(std::uint64_t id, std::uint64_t pages, OnDone done) {
           }
         });
       });
-  if (!accepted) done(fail(ErrorCode::Overloaded, "too many requests wait for the store"));
+  if (!accepted)
+    done(fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
 }
 
 // Every launch that is in the log before this command is of an instant up to `decided_until`: of

@@ -63,7 +63,7 @@ struct RunNews::Errand {
   Errand& operator=(const Errand&) = delete;
   ~Errand() {
     if (is_over) return;
-    log::error("notifier: a notification is dropped",
+    log::error("notifier: Dropped a notification: the queue is full",
                {{"notification", notification.what}, {"job_name", job_name}});
   }
 
@@ -90,7 +90,7 @@ RunNews::~RunNews() {
 
 void RunNews::set(config::Notifications settings) {
   for (const std::string& fault : notify::find_faults(settings))
-    log::error("notifications: a template is wrong", {{"error", fault}});
+    log::error("notifications: Invalid template", {{"error", fault}});
   is_silent_ = is_silent(settings);
   settings_ = std::make_shared<const config::Notifications>(std::move(settings));
 }
@@ -120,15 +120,15 @@ void RunNews::on_change(const state::AttemptOpened& change) {
   run.node_name = change.node;
   run.group = change.group;
   run.scheduled_at = change.scheduled_at;
-  run.output = "It was due at " + format_rfc3339(change.scheduled_at) + " and is launched " +
-               format_duration(lag) + " later.";
+  run.output = "The run was scheduled for " + format_rfc3339(change.scheduled_at) +
+               " and was launched " + format_duration(lag) + " late.";
   tell(job.uid, News::Late, std::move(run));
 }
 
 void RunNews::on_change(const state::RunTooLong& change) {
   model::Execution run = change.execution;
-  run.output = "It was launched at " + format_rfc3339(Instant::from_unix_nanos(run.group)) +
-               " and still runs.";
+  run.output = "The run was launched at " + format_rfc3339(Instant::from_unix_nanos(run.group)) +
+               " and is still running.";
   tell(change.uid, News::TooLong, std::move(run));
 }
 
@@ -138,10 +138,10 @@ void RunNews::on_change(const state::InstantsSkipped& change) {
   run.job_name = change.job_name;
   run.scheduled_at = change.first;
   const std::string reason(state::reason_name(change.reason));
-  run.output = "Nothing ran for what was due at " + format_rfc3339(change.first);
+  run.output = "No run was launched for the scheduled time " + format_rfc3339(change.first);
   if (change.last != change.first) {
-    run.output += " and up to " + format_rfc3339(change.last) + " (" +
-                  std::to_string(change.count) + " times)";
+    run.output +=
+        " through " + format_rfc3339(change.last) + " (" + std::to_string(change.count) + " times)";
   }
   run.output += ": " + reason + ".";
   notify::Report report;
@@ -179,7 +179,8 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
       [this, errand, uid, report = std::move(report), settings = settings_]() mutable {
         const Result<bool> is_there =
             report.job.uid != 0 ? Result<bool>(true) : complete(store_.reader(), uid, &report);
-        if (!is_there) log::error("notifier: a run cannot be read", {{"error", is_there.error()}});
+        if (!is_there)
+          log::error("notifier: Could not read the run", {{"error", is_there.error()}});
         errand->is_over = true;
         if (!is_there || !*is_there) return;
         send_all(notify::tell(*settings, std::move(report)), errand->job_name);

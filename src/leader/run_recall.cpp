@@ -35,8 +35,10 @@ void RunRecall::start(OnDone done) {
   for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);
   if (unanswered_ == 0) return finish();
   patience_timer_->start(kPatience, [this] {
-    log::warning("dkron: not every node has told what it runs since before the recovery",
-                 {{"missing", unanswered_}});
+    log::warning(
+        "dkron: Some nodes did not report their runs after the recovery; those runs may be "
+        "launched again",
+        {{"missing", unanswered_}});
     finish();
   });
 }
@@ -88,8 +90,7 @@ void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
   if (runs) {
     take({node, journal}, *runs);
   } else {
-    log::info("dkron: a node does not tell what it runs",
-              {{"node", node}, {"error", runs.error()}});
+    log::info("dkron: Could not list a node's runs", {{"node", node}, {"error", runs.error()}});
   }
   if (done_ == nullptr) return restore([] {});
   if (unanswered_ == 0) finish();
@@ -147,8 +148,7 @@ void RunRecall::propose(std::map<Run, store::ManualRunCommand> runs, std::functi
     model::set_time(command.mutable_now(), services_.runner.clock.wall());
     commands.push_back(state::make_command(state::Kind::ManualRun, command));
   }
-  log::warning("dkron: the nodes have told of runs that only lost servers knew",
-               {{"runs", runs.size()}});
+  log::warning("dkron: Recovered executions from nodes", {{"runs", runs.size()}});
   services_.runner.propose(
       std::move(commands),
       [turn = turn_, this, done = std::move(done)](const auto&) {

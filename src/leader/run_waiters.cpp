@@ -41,8 +41,8 @@ void RunWaiters::refuse(std::int64_t group, const Error& error) {
 void RunWaiters::give_up(const std::string& why) {
   for (auto& [group, waiter] : std::exchange(waiting_, {})) {
     // Never Unavailable: whoever passed the order on would give it again.
-    waiter.done(fail(ErrorCode::OutcomeUnknown,
-                     why + (waiter.uid == 0 ? "; the run may still happen" : "; the run goes on")));
+    waiter.done(fail(ErrorCode::OutcomeUnknown, why + (waiter.uid == 0 ? "; the run may still start"
+                                                                       : "; the run continues")));
   }
 }
 

@@ -79,7 +79,7 @@ void SnapshotSchedule::save() {
           archive::remove_old_snapshots(settings.directory, settings.keep, file->path);
           const auto handed = hand_over(settings.command, file->path, kCommandLimit);
           if (!handed) {
-            log::warning("agent: the command for snapshots failed",
+            log::warning("agent: snapshot-command failed",
                          {{"file", file->path.string()}, {"error", handed.error()}});
           }
         }
@@ -94,12 +94,12 @@ void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
   is_good_.set(saved ? 1 : 0);
   if (!saved) {
     failures_.add();
-    log::warning("agent: no snapshot was saved", {{"error", saved.error()}});
+    log::warning("agent: Could not save the automatic snapshot", {{"error", saved.error()}});
     return save_in(kAgain);
   }
   newest_at_ = saved->at;
   size_.set(static_cast<double>(saved->size_bytes));
-  log::info("agent: a snapshot was saved and verified", {{"size_bytes", saved->size_bytes}});
+  log::info("agent: Saved and verified an automatic snapshot", {{"size_bytes", saved->size_bytes}});
   save_in(settings_.interval - (services_.clock.wall() - saved->at));
 }
 

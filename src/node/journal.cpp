@@ -178,7 +178,7 @@ void FileJournal::run() {
     } else if (!is_last) {
       stall(result.error());
     } else {
-      log::error("journal: records are lost, they could not be written up to the end",
+      log::error("journal: Lost records that could not be written before shutdown",
                  {{"error", result.error()}, {"records", items.size()}});
       answer(result);
     }
@@ -213,13 +213,13 @@ void FileJournal::answer(const Result<void>& result) {
 
 void FileJournal::stall(const Error& error) {
   if (std::exchange(is_stalled, true)) return;
-  log::error("journal: cannot write; runs wait with their start until it can", {{"error", error}});
+  log::error("journal: Cannot write; new runs wait until writing succeeds", {{"error", error}});
   if (on_stall) post([on_stall = on_stall] { on_stall(true); });
 }
 
 void FileJournal::go_on() {
   if (!std::exchange(is_stalled, false)) return;
-  log::info("journal: writes again", {{"records", items.size()}});
+  log::info("journal: Writing succeeded again", {{"records", items.size()}});
   if (on_stall) post([on_stall = on_stall] { on_stall(false); });
 }
 
@@ -230,7 +230,7 @@ Result<void> FileJournal::write_items() {
     const auto replaced = replace(frames(std::exchange(item->replacement, nullptr)()));
     is_rewrite_queued = false;
     if (!replaced) {
-      log::warning("journal: cannot be rewritten now", {{"error", replaced.error()}});
+      log::warning("journal: Could not compact the file", {{"error", replaced.error()}});
       continue;
     }
     // What was appended before is part of the replacement.
@@ -342,8 +342,8 @@ Result<std::unique_ptr<Journal>> Journal::open(const Path& path, Post post, cons
   auto records = parse_frames(bytes, &valid_bytes);
   if (!records) {
     return fail(ErrorCode::Corrupt, path.string() + ": " + records.error().message +
-                                        ". To start without it, move the file away: runs that were "
-                                        "under way on this node then end as lost");
+                                        ". To start without it, move the file away. Runs that were "
+                                        "in progress on this node are then recorded as lost");
   }
   auto journal = std::make_unique<FileJournal>();
   journal->path = path;

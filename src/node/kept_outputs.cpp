@@ -49,7 +49,7 @@ void KeptOutputs::take(const Path& file, std::string_view note, Instant now) {
     clean(now);
     return;
   }
-  if (!kept) log::warning("node: a long output is not kept", {{"error", kept.error()}});
+  if (!kept) log::warning("node: Could not keep a run's full output", {{"error", kept.error()}});
   ::unlink(file.c_str());
 }
 

@@ -74,8 +74,7 @@ struct EndedRun {
 };
 
 // The output of a run whose result is told again.
-inline constexpr std::string_view kOutputGoneText =
-    "the output of this run was lost with the servers that had it";
+inline constexpr std::string_view kOutputGoneText = "the output of this run was lost in an outage";
 
 // Of a run that was canceled before its order came. Whoever canceled it may have died before the
 // end was recorded.
@@ -83,7 +82,7 @@ inline constexpr std::string_view kBarredText = "canceled before it began";
 
 // The end of a run that was ordered for an earlier journal of the node.
 inline constexpr std::string_view kJournalLost =
-    "the node lost its run journal since this run was launched, and with it what became of it";
+    "the node lost its run journal after this run was launched, so the result is unknown";
 
 class NodeRuns {
  public:

@@ -13,12 +13,12 @@ namespace dkron::node {
 
 // The last line of an output of which a part is missing.
 inline constexpr std::string_view kOutputGapText =
-    "node: a part of this output is missing, because the disk was full when it was written";
+    "node: part of this output is missing because the disk was full";
 
 // The last line of an output that was still open NodeRuns::kOutputGrace behind the end of its run.
 inline constexpr std::string_view kOutputHeldText =
-    "node: 5s after its end a process that this run left behind still holds the output open; what "
-    "it writes from now on is not recorded";
+    "node: a background process still has the output open 5s after the run finished; further "
+    "output is not recorded";
 
 // The stored output: error line, the last bytes of the spool file, trailer; at most
 // executor::kOutputLimitBytes, of which the error line is never cut.

@@ -151,11 +151,13 @@ void OwnRuns::read_output(const node::RunKey& key, std::uint64_t offset, std::ui
         part.text = node::read_part(path, model::OutputPart::kLimitBytes, &part.offset);
         post([shared, part = std::move(part)] { (*shared)(part); });
       });
-  if (!is_taken) (*shared)(fail(ErrorCode::Overloaded, "too many requests wait for the disk"));
+  if (!is_taken)
+    (*shared)(
+        fail(ErrorCode::Overloaded, "too many requests are waiting for the disk; retry later"));
 }
 
 Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
-  if (is_stopping_) return fail(ErrorCode::Unavailable, "the node is going down");
+  if (is_stopping_) return fail(ErrorCode::Unavailable, "the node is shutting down");
   if (request.job.name.empty()) return fail(ErrorCode::InvalidArgument, "the job has no name");
   node::RunOrder order;
   order.key.group = request.execution.group;
@@ -181,7 +183,7 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
                                          "; upgrade this node");
   }
   if (launch.uid == 0 || (launch.uid & kForeignBit) != 0) {
-    return fail(ErrorCode::InvalidArgument, "the launch names no job");
+    return fail(ErrorCode::InvalidArgument, "the launch has no job ID");
   }
   // One that was recovered apart from a cluster at work has given way to it.
   const auto& is_alive = options_.is_epoch_alive;
@@ -192,14 +194,13 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   // Either may be over in a moment, so these leaders are to ask again.
   if (count < known) {
     return fail(ErrorCode::Unavailable,
-                "this leader is from before a recovery that the cluster has gone through: its "
-                "servers have to be stopped");
+                "this leader is from an earlier recovery epoch; stop its servers");
   }
   // Of two that were recovered apart only one is obeyed until the other side has stopped.
   if (count == known && launch.recovery_epoch < recovery_epoch_) {
     return fail(ErrorCode::Unavailable,
-                "this node runs what another recovery of the same cluster orders: this leader has "
-                "to be stopped, or every job runs twice");
+                "split brain: this node follows the leader of another recovery of the same "
+                "cluster. Stop this leader, or every job will run twice");
   }
   recovery_epoch_ = launch.recovery_epoch;
   order.key.uid = launch.uid;
@@ -262,7 +263,7 @@ void OwnRuns::deliver_next() {
 void OwnRuns::on_delivered(const node::RunKey& key, const Result<rpc::RunResultAnswer>& answer) {
   on_the_way_.erase(key);
   if (!answer && answer.error().code != ErrorCode::NotFound) {
-    log::debug("agent: a result was not taken yet", {{"error", answer.error()}});
+    log::debug("agent: Could not deliver a result; retrying", {{"error", answer.error()}});
     deliver_again_later();
     return;
   }

@@ -35,7 +35,7 @@ void RunCheck::ask() {
         if (!unwanted) return;  // Another server is asked next.
         is_settled_ = true;
         for (const auto& [run, why] : *unwanted) {
-          log::info("agent: a run that counts as over is ended", {{"reason", why}});
+          log::info("agent: Stopping a run that the cluster considers finished", {{"reason", why}});
           services_.own.stop(run, why);
         }
       });

@@ -22,7 +22,7 @@ namespace {
 
 void unlink_quietly(const Path& file) {
   if (::unlink(file.c_str()) != 0 && errno != ENOENT) {
-    log::warning("node: cannot remove an output file", {{"file", file.string()}});
+    log::warning("node: Could not remove an output file", {{"file", file.string()}});
   }
 }
 
@@ -94,7 +94,7 @@ void SpoolKeeper::Impl::take_away(std::vector<Output> outputs) {
     } else if (held.size() < kHeldLimit) {
       held.push_back(std::move(output));
     } else {
-      log::warning("node: too many outputs of ended runs are still written to",
+      log::warning("node: Too many finished runs have background processes that still write output",
                    {{"file", output.file.string()}});
       let_go(output);
     }

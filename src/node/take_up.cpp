@@ -129,7 +129,7 @@ void NodeRuns::settle_taken_up(const RunKey& key, Run& run) {
   }
   if (run.handle == nullptr) return settle(key, run, lost_result(executor::kLostText));
   watch_time(key, &run);
-  log::info("node: taking up a run that an earlier agent has started",
+  log::info("node: Reattaching to a run that was started before the restart",
             {{"job_name", run.order.job_name}, {"pid", run.work.process.pid}});
 }
 

@@ -59,7 +59,7 @@ void CommitMark::open(const Path& directory) {
     file_ = std::move(*file);
     written_ = read_commit_mark(directory).index;  // A start begins with less than that.
   } else {
-    log::warning("raft: what is committed is not noted beside the log", {{"error", file.error()}});
+    log::warning("raft: Could not record the commit index", {{"error", file.error()}});
   }
 }
 

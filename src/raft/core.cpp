@@ -23,9 +23,7 @@ std::optional<Error> Core::refusal() const {
   if (fatal_) return Error{ErrorCode::Unavailable, "this server stopped: " + fatal_->message};
   if (is_stopping_) return shutting_down();
   if (is_started_) return std::nullopt;
-  return Error{ErrorCode::Unavailable,
-               "this server is part of no cluster yet: none was founded here, and none has taken "
-               "it in"};
+  return Error{ErrorCode::Unavailable, "this server has not bootstrapped or joined a cluster yet"};
 }
 
 void Core::take_proposals() {
@@ -240,7 +238,8 @@ void Core::close_raft() {
   changes_.close(shutting_down());
   if (stop_ == Stop::Orderly && is_started_ && !fatal_) {
     auto written = environment_.write_acknowledged(raft_.last_stored);
-    if (!written) log::error("raft last index not recorded", {{"error", written.error()}});
+    if (!written)
+      log::error("raft: Could not record the last log index", {{"error", written.error()}});
   }
   environment_.stop();
   if (!has_raft_) {

@@ -132,14 +132,14 @@ bool Core::may_install(const struct raft_message& message) {
   Result<bool> may =
       manifest ? environment_.may_install(leader, *manifest) : fail(manifest.error());
   if (!may && seldom_.may_log(may.error().message, options_.clock->steady())) {
-    log::error("raft snapshot of the leader cannot be taken",
+    log::error("raft: Cannot accept the leader's snapshot",
                {{"leader", leader.node_name}, {"error", may.error()}});
   }
   return may && *may;
 }
 
 int Core::set_fatal(Error error) {
-  log::error("raft node stops", {{"error", error}});
+  log::error("raft: Stopping after a fatal error", {{"error", error}});
   fatal_ = std::move(error);
   return RAFT_SHUTDOWN;  // on_turn() does the rest.
 }

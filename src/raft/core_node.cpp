@@ -21,9 +21,9 @@ Result<void> check_server(const std::string& node_name, const std::string& addre
     return bad("the node name must not be empty");
   }
   if (!find_host_port(address))
-    return bad("\"" + address + "\" is no address of the form host:port");
+    return bad("\"" + address + "\" is not an address of the form host:port");
   if (server_address(node_name, address).size() > kAddressLimitBytes) {
-    return bad("node name and address together exceed " + std::to_string(kAddressLimitBytes) +
+    return bad("the node name and address together exceed " + std::to_string(kAddressLimitBytes) +
                " bytes");
   }
   return {};
@@ -37,7 +37,7 @@ void CoreNode::propose(std::vector<Command> commands, ProposeCallback callback, 
       return answer(
           std::move(callback),
           fail(ErrorCode::TooLarge, "a command of " + std::to_string(command.payload.size()) +
-                                        " bytes does not fit into a raft entry of " +
+                                        " bytes does not fit into a Raft entry of " +
                                         std::to_string(kEntryLimitBytes) + " bytes"));
     }
     bytes += size;
@@ -47,8 +47,9 @@ void CoreNode::propose(std::vector<Command> commands, ProposeCallback callback, 
   std::atomic<std::size_t>& queued_bytes = shared().queued_bytes;
   if (queued_bytes.fetch_add(bytes) + bytes > kQueueLimitBytes) {
     queued_bytes -= bytes;
-    return answer(std::move(callback),
-                  fail(ErrorCode::Overloaded, "too many commands wait for the raft log"));
+    return answer(
+        std::move(callback),
+        fail(ErrorCode::Overloaded, "too many writes are queued for the Raft log; retry later"));
   }
   auto proposal = std::make_shared<Proposal>();
   proposal->commands = std::move(commands);

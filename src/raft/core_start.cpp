@@ -67,7 +67,7 @@ Result<void> Core::start() {
   if (begin_ != CoreSetup::Begin::Outside) {
     return start_raft(begin_ == CoreSetup::Begin::Found);
   }
-  log::info("raft: this server is part of no group yet");
+  log::info("raft: This server is not part of a cluster yet");
   publish_status();
   return {};
 }
@@ -91,11 +91,11 @@ void Core::begin_to_belong(StoredIdentity stored, const Node::OnDone& done) {
     const bool is_same = !stored.is_founding && present.cluster_id == stored.identity.cluster_id &&
                          present.recovery_epoch == stored.identity.recovery_epoch;
     if (is_same) return answer({});
-    return answer(fail(ErrorCode::Conflict, "this server is part of the cluster " +
-                                                std::to_string(present.cluster_id) + " already"));
+    return answer(fail(ErrorCode::Conflict, "this server already belongs to cluster " +
+                                                std::to_string(present.cluster_id)));
   }
   if (stored.identity.cluster_id == 0) {
-    return answer(fail(ErrorCode::InvalidArgument, "a cluster id is never 0"));
+    return answer(fail(ErrorCode::InvalidArgument, "the cluster ID must not be 0"));
   }
   if (auto written = environment_.write_identity(stored); !written) {
     return answer(fail(written.error()));
@@ -123,7 +123,7 @@ Result<void> Core::start_raft(bool is_founding) {
   // From here on a leader may shorten the tail that the last end had recorded.
   if (auto removed = environment_.remove_acknowledged(); !removed) return removed;
   if (raft_.configuration.n == 0) {
-    log::info("raft: this server waits to be added by the leader of its cluster",
+    log::info("raft: Waiting for the leader to add this server",
               {{"cluster_id", shared_.identity.get().cluster_id}});
   }
   snapshots_.update();
@@ -172,7 +172,7 @@ Result<void> Core::bootstrap() {
   if (auto written = environment_.write_identity({identity, false}); !written) {
     return written;
   }
-  log::info("raft group founded", {{"cluster_id", identity.cluster_id}});
+  log::info("raft: Bootstrapped a new cluster", {{"cluster_id", identity.cluster_id}});
   return {};
 }
 

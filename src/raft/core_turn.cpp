@@ -74,11 +74,10 @@ void Core::watch_stalls() {
   stall_timer_->start(stall_watch_.period(), [this] { watch_stalls(); });
   const bool leads = is_started_ && !fatal_ && !is_closing_ && raft_state(&raft_) == RAFT_LEADER;
   if (!stall_watch_.turn(leads, options_.clock->steady())) return;
-  log::error(
-      "raft: this server leads, but its main loop does not turn; the leadership goes to another",
-      {{"waited", options_.stall_limit}});
+  log::error("raft: The leader's main loop is stalled; transferring leadership",
+             {{"waited", options_.stall_limit}});
   changes_.transfer_leadership({}, [](const Result<void>& result) {
-    if (!result) log::error("raft: the leadership stays here", {{"error", result.error()}});
+    if (!result) log::error("raft: Could not transfer leadership", {{"error", result.error()}});
   });
 }
 

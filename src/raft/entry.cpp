@@ -30,7 +30,7 @@ std::size_t header_size(std::string_view bytes) {
 }
 
 tl::unexpected<Error> damaged(std::string_view what) {
-  return fail(ErrorCode::Corrupt, "raft entry: " + std::string(what));
+  return fail(ErrorCode::Corrupt, "damaged Raft entry: " + std::string(what));
 }
 
 }  // namespace
@@ -95,13 +95,13 @@ Result<std::vector<CommandView>> decode_entry(std::string_view bytes) {
 
   std::vector<CommandView> commands(count);
   for (CommandView& command : commands) {
-    if (rest.size() < kCommandHeaderBytes) return damaged("a command is cut");
+    if (rest.size() < kCommandHeaderBytes) return damaged("a command is truncated");
     command.kind = load<std::uint16_t>(rest.data());
     command.version = load<std::uint16_t>(rest.data() + 2);
     const std::size_t size = load<std::uint32_t>(rest.data() + 4);
     command.request_id = load<std::uint64_t>(rest.data() + 8);
     rest.remove_prefix(kCommandHeaderBytes);
-    if (rest.size() < size) return damaged("a payload is cut");
+    if (rest.size() < size) return damaged("a payload is truncated");
     command.payload = rest.substr(0, size);
     rest.remove_prefix(size);
   }

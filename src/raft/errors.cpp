@@ -6,7 +6,7 @@ namespace dkron::raft {
 
 Error start_error(int code, std::string_view detail, const Path& directory) {
   const std::string text(detail.empty() ? std::string_view(raft_strerror(code)) : detail);
-  const std::string where = "raft log in " + directory.string() + ": " + text;
+  const std::string where = "Raft log in " + directory.string() + ": " + text;
   // Of a file that ends too early.
   if (detail.find("short read") != detail.npos) return {ErrorCode::Corrupt, where};
   switch (code) {
@@ -31,7 +31,9 @@ Error refused_error(int code) {
       return {ErrorCode::Overloaded, "the disk is full on a majority of the servers"};
     case RAFT_SHUTDOWN:
     case RAFT_CANCELED: return {ErrorCode::Unavailable, "this server is shutting down"};
-    default: return {ErrorCode::Unavailable, std::string("raft refused: ") + raft_strerror(code)};
+    default:
+      return {ErrorCode::Unavailable,
+              std::string("Raft rejected the request: ") + raft_strerror(code)};
   }
 }
 

@@ -43,14 +43,14 @@ FileFetch::FileFetch(TransferSocket& socket, const SnapshotTarget& target, std::
 
 Result<void> FileFetch::run() {
   logged_at_ = system_clock().steady();
-  log::info("raft snapshot: fetching the files",
+  log::info("raft: Downloading snapshot",
             {{"from", peer_}, {"files", target_.files.size()}, {"bytes", total_bytes_}});
   for (std::uint32_t number = 0; number < target_.files.size(); ++number) {
     if (auto fetched = fetch_file(number); !fetched) return fetched;
   }
   if (auto removed = remove_others(); !removed) return removed;
   if (auto synced = fsync_directory(target_.directory); !synced) return synced;
-  log::info("raft snapshot: the files are here",
+  log::info("raft: Downloaded snapshot",
             {{"from", peer_}, {"bytes", total_bytes_}, {"downloaded", downloaded_bytes_}});
   return {};
 }
@@ -109,11 +109,12 @@ Result<void> FileFetch::download(std::uint32_t number, const FileSum& sum) {
     auto is_right = download_once(number, sum, fd->get(), part);
     if (!is_right) return fail(is_right.error());
     if (*is_right) break;
-    log::warning("raft snapshot: a file arrived with a wrong checksum",
+    log::warning("raft: A snapshot file arrived with a wrong checksum",
                  {{"from", peer_}, {"file", file.name}, {"attempt", attempt}});
     if (::ftruncate(fd->get(), 0) != 0) return fail_errno(part.string(), errno);
     if (attempt == kAttempts) {
-      return fail(ErrorCode::Corrupt, "the file " + file.name + " never has the right checksum");
+      return fail(ErrorCode::Corrupt,
+                  "the file " + file.name + " had a wrong checksum on every attempt");
     }
   }
   if (::fsync(fd->get()) != 0) return fail_errno(part.string(), errno);
@@ -135,7 +136,7 @@ Result<bool> FileFetch::download_once(std::uint32_t number, const FileSum& sum, 
   }
   const std::uint64_t before = have_bytes_;
   if (offset > 0) {
-    log::info("raft snapshot: going on in the middle of a file",
+    log::info("raft: Resuming the download of a snapshot file",
               {{"file", target_.files[number].name}, {"offset", offset}});
     have_bytes_ += offset;
   }
@@ -166,7 +167,7 @@ void FileFetch::count(std::uint64_t bytes) {
   const Duration now = system_clock().steady();
   if (now - logged_at_ < kLogPause) return;
   logged_at_ = now;
-  log::info("raft snapshot: fetching the files",
+  log::info("raft: Downloading snapshot",
             {{"from", peer_}, {"have", have_bytes_}, {"bytes", total_bytes_}});
 }
 

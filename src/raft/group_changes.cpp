@@ -25,9 +25,9 @@ Error change_error(int status) {
       return {ErrorCode::Unavailable, "the server did not catch up in time; try again"};
     case RAFT_DUPLICATEID:
     case RAFT_DUPLICATEADDRESS:
-      return {ErrorCode::Conflict, "another server has the same raft id or address"};
+      return {ErrorCode::Conflict, "another server has the same Raft ID or address"};
     case RAFT_BADID:
-    case RAFT_NOTFOUND: return {ErrorCode::NotFound, "there is no such server in the group"};
+    case RAFT_NOTFOUND: return {ErrorCode::NotFound, "the server is not in the Raft configuration"};
     default: return lost_error(status);
   }
 }
@@ -117,7 +117,8 @@ void GroupChanges::promote(std::string node_name, Node::OnDone done) {
 void GroupChanges::push(std::unique_ptr<Change> change) {
   if (!leads()) return answer(change->done, fail(not_leader()));
   if (queue_.size() >= Node::kWaitingChanges) {
-    return answer(change->done, fail(ErrorCode::Overloaded, "too many changes of the group wait"));
+    return answer(change->done, fail(ErrorCode::Overloaded,
+                                     "too many changes to the Raft configuration are pending"));
   }
   queue_.push_back(std::move(change));
 }
@@ -274,7 +275,7 @@ std::optional<Result<void>> GroupChanges::advance_promotion(Promotion& promotion
   const struct raft_server* server = find_server(promotion.id);
   // It may be about to be added, by a change that was ordered before.
   if (server == nullptr && !current_ && queue_.empty()) {
-    return fail(ErrorCode::NotFound, promotion.node_name + " is no server of the group");
+    return fail(ErrorCode::NotFound, promotion.node_name + " is not in the Raft configuration");
   }
   if (server == nullptr) return std::nullopt;
   if (server->role == RAFT_VOTER) return Result<void>();
@@ -291,7 +292,7 @@ std::optional<Result<void>> GroupChanges::advance_promotion(Promotion& promotion
   }
   if (promotion.target != 0 && match_index >= promotion.target) return Result<void>();
   if (now - promotion.progressed_at < kCatchUpPause) return std::nullopt;
-  return fail(ErrorCode::Unavailable, promotion.node_name + " makes no progress (it has entry " +
+  return fail(ErrorCode::Unavailable, promotion.node_name + " is not catching up (it has entry " +
                                           std::to_string(match_index) + " of " +
                                           std::to_string(raft_last_index(&raft_)) + "); try again");
 }
@@ -330,7 +331,7 @@ int GroupChanges::step_add() {
     status = raft_add(&raft_, &change.change, change.id, address.c_str(), on_done);
   } else if (name_of(*server) != change.node_name) {
     finish_current(fail(ErrorCode::Conflict,
-                        "the raft id of " + change.node_name + " is taken by " + name_of(*server)));
+                        "the Raft ID of " + change.node_name + " is taken by " + name_of(*server)));
     return 0;
   } else if (server->role == RAFT_SPARE) {
     status = assign(RAFT_STANDBY);
@@ -391,11 +392,12 @@ unsigned GroupChanges::other_voters(std::uint64_t id) const {
 std::optional<Error> GroupChanges::check_remove(std::uint64_t id) const {
   const struct raft_server* server = find_server(id);
   if (server == nullptr) {
-    return Error{ErrorCode::NotFound, "there is no server " + std::to_string(id) + " in the group"};
+    return Error{ErrorCode::NotFound,
+                 "server " + std::to_string(id) + " is not in the Raft configuration"};
   }
   if (other_voters(id) > 0) return std::nullopt;
   return Error{ErrorCode::Conflict,
-               "removing " + name_of(*server) + " would leave the group without a voter"};
+               "removing " + name_of(*server) + " would leave the cluster without a voter"};
 }
 
 int GroupChanges::step_transfer() {
@@ -409,7 +411,7 @@ int GroupChanges::step_transfer() {
     self->current_->is_waiting = false;
     self->current_->transferred_at = self->clock_.steady();
   };
-  log::info("raft leadership is handed over", {{"to", change.node_name}});
+  log::info("raft: Transferring leadership", {{"to", change.node_name}});
   const int status = raft_transfer(&raft_, &change.transfer, change.id, on_done);
   change.is_waiting = status == 0;
   return status;
@@ -419,13 +421,14 @@ std::optional<Error> GroupChanges::choose_successor(Change& change) const {
   if (change.id != 0) {
     const struct raft_server* server = find_server(change.id);
     if (server == nullptr) {
-      return Error{ErrorCode::NotFound, change.node_name + " is no server of the group"};
+      return Error{ErrorCode::NotFound, change.node_name + " is not in the Raft configuration"};
     }
     if (change.id == raft_.id) {
-      return Error{ErrorCode::InvalidArgument, change.node_name + " leads already"};
+      return Error{ErrorCode::InvalidArgument, change.node_name + " is already the leader"};
     }
     if (server->role == RAFT_VOTER) return std::nullopt;
-    return Error{ErrorCode::Conflict, change.node_name + " has no vote, so it cannot lead"};
+    return Error{ErrorCode::Conflict,
+                 change.node_name + " is not a voter, so it cannot become the leader"};
   }
   // Of those that were heard of within an election timeout, the one with the longest log.
   const Duration since = clock_.steady() - milliseconds(raft_.election_timeout);
@@ -447,7 +450,7 @@ std::optional<Error> GroupChanges::choose_successor(Change& change) const {
     change.node_name = std::move(name);
   }
   if (change.id != 0) return std::nullopt;
-  return Error{ErrorCode::Unavailable, "there is no other voter to lead"};
+  return Error{ErrorCode::Unavailable, "there is no other voter to transfer leadership to"};
 }
 
 // One step of the change has ended; an addition may have another.
@@ -465,7 +468,7 @@ void GroupChanges::watch_transfer() {
   if (change.transferred_at == Duration(0)) return;
   if (leads()) {
     finish_current(fail(ErrorCode::Unavailable,
-                        change.node_name + " did not take over; this server leads on"));
+                        change.node_name + " did not take over; the leader is unchanged"));
     return;
   }
   raft_id leader = 0;
@@ -473,13 +476,15 @@ void GroupChanges::watch_transfer() {
   raft_leader(&raft_, &leader, &address);
   if (leader != 0 && change.is_removal) {
     return finish_current(
-        fail(ErrorCode::Unavailable, "of two voters the one that leads cannot be removed, so " +
-                                         change.node_name + " leads now: try again"));
+        fail(ErrorCode::Unavailable,
+             "the leader of two voters cannot be removed, so leadership was transferred to " +
+                 change.node_name + "; try again"));
   }
   if (leader != 0) return finish_current({});
   const Duration waited = clock_.steady() - change.transferred_at;
   if (waited < milliseconds(raft_.election_timeout) * kTransferLimit) return;
-  finish_current(fail(ErrorCode::OutcomeUnknown, "this server leads no longer, but no other does"));
+  finish_current(fail(ErrorCode::OutcomeUnknown,
+                      "this server stepped down, but no other server has been elected yet"));
 }
 
 void GroupChanges::finish_current(const Result<void>& result) {

@@ -148,12 +148,11 @@ int Guards::load(struct raft_io* io, raft_term* term, raft_id* voted_for,
   if (last_index < acknowledged_index_) {
     tripped_ =
         Error{ErrorCode::Corrupt,
-              "the raft log ends at index " + std::to_string(last_index) +
+              "the Raft log ends at index " + std::to_string(last_index) +
                   ", but this server had acknowledged entries up to index " +
                   std::to_string(acknowledged_index_) + ": entries " +
                   std::to_string(last_index + 1) + " to " + std::to_string(acknowledged_index_) +
-                  " are lost there. The segments as they were found are in the newest unclean-* "
-                  "directory"};
+                  " are missing. A copy of the log segments is in the newest unclean-* directory"};
     free_loaded(*snapshot, *entries, *n_entries);
     *snapshot = nullptr;
     *entries = nullptr;
@@ -262,7 +261,7 @@ bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
   raft_configuration_close(&message->install_snapshot.conf);
   raft_free(message->install_snapshot.data.base);
   ++dropped_installs_;
-  log::debug("raft snapshot of the leader dropped for now",
+  log::debug("raft: Postponed the leader's snapshot",
              {{"leader", message->server_address}, {"own_is_written", is_snapshotting_}});
   return false;
 }

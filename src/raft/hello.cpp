@@ -38,7 +38,7 @@ std::string encode_hello(const Hello& hello) {
 Result<std::size_t> hello_size(std::string_view head) {
   const bool is_snapshot = head.starts_with(kSnapshotMagic);
   if (head.size() < kHelloHeadBytes || (!is_snapshot && !head.starts_with(kMessagesMagic))) {
-    return fail(ErrorCode::Corrupt, "this is no raft connection");
+    return fail(ErrorCode::Corrupt, "not a Raft connection");
   }
   const std::size_t address_size = load<std::uint8_t>(head.data() + 32);
   if (address_size == 0) return fail(ErrorCode::Corrupt, "the sender has no address");
@@ -48,7 +48,7 @@ Result<std::size_t> hello_size(std::string_view head) {
 Result<Hello> decode_hello(std::string_view bytes) {
   auto size = hello_size(bytes);
   if (!size) return fail(size.error());
-  if (bytes.size() != *size) return fail(ErrorCode::Corrupt, "the hello has a wrong length");
+  if (bytes.size() != *size) return fail(ErrorCode::Corrupt, "the handshake has the wrong length");
   Hello hello;
   hello.cluster_version = std::max<std::uint64_t>(load<std::uint8_t>(bytes.data() + 7), 1);
   hello.cluster_id = load<std::uint64_t>(bytes.data() + 8);
@@ -59,7 +59,7 @@ Result<Hello> decode_hello(std::string_view bytes) {
     hello.manifest_id = load<std::uint64_t>(bytes.data() + bytes.size() - kManifestIdBytes);
   }
   if (hello.sender_address.find('\0') != std::string::npos) {
-    return fail(ErrorCode::Corrupt, "the sender's address holds a zero byte");
+    return fail(ErrorCode::Corrupt, "the sender's address contains a NUL byte");
   }
   return hello;
 }
@@ -74,10 +74,10 @@ Result<void> check_hello(const Hello& hello, const Identity& ours,
   if (hello.recovery_epoch != ours.recovery_epoch) {
     const std::uint64_t own_count = recovery_count(ours.recovery_epoch);
     const std::uint64_t count = recovery_count(hello.recovery_epoch);
-    const char* const who = count < own_count   ? "the sender holds data from before the recovery"
-                            : count > own_count ? "this server holds data from before the recovery"
-                                                : "this server and the sender went through "
-                                                  "different recoveries of the same cluster";
+    const char* const who = count < own_count ? "the sender has data from an earlier recovery epoch"
+                            : count > own_count
+                                ? "this server has data from an earlier recovery epoch"
+                                : "this server and the sender were recovered separately";
     return fail(ErrorCode::Conflict, std::string(who) + " (recovery epochs " +
                                          std::to_string(ours.recovery_epoch) + " here, " +
                                          std::to_string(hello.recovery_epoch) + " there)");
@@ -90,11 +90,12 @@ Result<void> check_hello(const Hello& hello, const Identity& ours,
   }
   const std::string name = split_server_address(hello.sender_address).node_name;
   if (hello.sender_id != server_id(name)) {
-    return fail(ErrorCode::Conflict, "the sender's id " + std::to_string(hello.sender_id) +
-                                         " is not the one of its name \"" + name + "\"");
+    return fail(ErrorCode::Conflict, "the sender's ID " + std::to_string(hello.sender_id) +
+                                         " does not match its name \"" + name + "\"");
   }
   if (name == ours.node_name) {
-    return fail(ErrorCode::Conflict, "the sender bears this server's own name \"" + name + "\"");
+    return fail(ErrorCode::Conflict,
+                "the sender has the same name as this server: \"" + name + "\"");
   }
   return {};
 }

@@ -19,11 +19,11 @@ Result<void> Histories::compare(const Standpoint& leader) const {
   if (found->second == leader.history) return {};
   return fail(
       ErrorCode::Conflict,
-      "this server and the leader hold different data, though both have the log up to index " +
+      "this server and the leader have different data, although both have the log up to index " +
           std::to_string(leader.applied) +
-          ": a data directory was replaced by an older copy. This server stops, and keeps "
-          "what it has. See what each one holds (`dkron recover inspect`, the list of jobs); "
-          "then empty the data directory of whoever is to give way, and start it again");
+          ": a data directory was replaced by an older copy. This server is stopping and keeps its "
+          "data. Compare the two with `dkron recover inspect` and `dkron job list`. Then empty the "
+          "data directory of the one that you want to discard, and start it again");
 }
 
 }  // namespace dkron::raft

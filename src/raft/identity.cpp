@@ -26,7 +26,7 @@ Result<StoredIdentity> parse(std::string_view text) {
   boost::system::error_code error;
   const boost::json::value value = boost::json::parse(text, error);
   const boost::json::object* object = error ? nullptr : value.if_object();
-  if (object == nullptr) return fail(ErrorCode::Corrupt, "this is no JSON object");
+  if (object == nullptr) return fail(ErrorCode::Corrupt, "not a JSON object");
   const boost::json::value* name = object->if_contains("node_name");
   if (name == nullptr || !name->is_string() || name->get_string().empty()) {
     return fail(ErrorCode::Corrupt, "node_name must be a string");
@@ -70,8 +70,8 @@ Result<void> check_not_of_dkron4(const Path& raft_directory) {
   const std::string directory = raft_directory.parent_path().string();
   return fail(ErrorCode::Conflict,
               directory +
-                  " holds the data of a Dkron 4 server (raft/raft.db), which this program keeps as "
-                  "it is. Start with another --data-dir, and then bring the jobs: `dkron import " +
+                  " contains the data of a Dkron 4 server (raft/raft.db) and was not changed. "
+                  "Start with another --data-dir, and then import the jobs with `dkron import " +
                   directory + "`");
 }
 
@@ -85,11 +85,12 @@ Result<std::optional<StoredIdentity>> read_identity(const Path& raft_directory,
   if (stored_name != node_name) {
     return fail(ErrorCode::Conflict,
                 "the data directory " + path.parent_path().string() + " belongs to the node \"" +
-                    stored_name + "\", but this node is called \"" + node_name +
+                    stored_name + "\", but this node is named \"" + node_name +
                     "\". Either start it with --node-name " + stored_name +
-                    ", or give the directory to the new name with a raft/peers.json that lists it "
-                    "(elsewhere in the cluster: dkron raft remove-peer --peer-id " +
-                    stored_name + ")");
+                    ", or rename the server with a raft/peers.json that lists the new name. If "
+                    "other servers have a leader, empty the directory instead and run `dkron raft "
+                    "remove-peer --peer-id " +
+                    stored_name + "`");
   }
   return found;
 }

@@ -14,7 +14,7 @@ void IncomingConnection::start(unsigned limit_ms) {
   timer_.data = this;
   ++holds_;
   const auto on_timeout = [](uv_timer_t* t) noexcept {
-    static_cast<IncomingConnection*>(t->data)->refuse("no hello within the time limit");
+    static_cast<IncomingConnection*>(t->data)->refuse("the handshake timed out");
   };
   uv_timer_start(&timer_, on_timeout, limit_ms, 0);
   stream_->data = this;
@@ -29,7 +29,7 @@ void IncomingConnection::start(unsigned limit_ms) {
 void IncomingConnection::on_read(uv_stream_t* stream, ssize_t count, const uv_buf_t*) noexcept {
   auto* self = static_cast<IncomingConnection*>(stream->data);
   if (count < 0) {
-    self->refuse("closed before the hello was complete");
+    self->refuse("the connection was closed during the handshake");
   } else {
     self->on_bytes(static_cast<std::size_t>(count));
   }
@@ -51,7 +51,7 @@ void IncomingConnection::on_bytes(std::size_t count) {
   const Result<void> checked = handlers_.check(*hello);
   const bool is_answered = send_answer(checked);
   if (!checked) return refuse(hello->sender_address + ": " + checked.error().message);
-  if (!is_answered) return refuse(hello->sender_address + ": the answer cannot be sent");
+  if (!is_answered) return refuse(hello->sender_address + ": the response could not be sent");
   is_over_ = true;
   end_timer();
   handlers_.on_stream(*hello, std::exchange(stream_, nullptr));

@@ -119,10 +119,10 @@ Result<void> clear_unfinished_founding(const Path& directory) {
   if (!names) return fail(names.error());
   for (const std::string& name : *names) {
     if (name.starts_with("metadata") || name == kFirstSegment) continue;
-    return fail(ErrorCode::Corrupt,
-                "identity.json says that a group is being founded, but there "
-                "is a raft log already: " +
-                    (directory / name).string());
+    return fail(
+        ErrorCode::Corrupt,
+        "identity.json says that bootstrap is in progress, but a Raft log already exists: " +
+            (directory / name).string());
   }
   for (const std::string& name : *names) {
     if (::unlink((directory / name).c_str()) != 0) return fail_errno(name, errno);
@@ -142,8 +142,8 @@ Result<std::uint64_t> read_acknowledged(const Path& directory) {
   }
   if (*content != acknowledged_text(index)) {
     return fail(ErrorCode::Corrupt, path.string() +
-                                        " is damaged. It says how long the raft log was; when you "
-                                        "trust the log, delete the file and start again");
+                                        " is damaged. It records the length of the Raft log. If "
+                                        "you trust the log, delete this file and start again");
   }
   return index;
 }

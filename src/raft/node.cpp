@@ -55,7 +55,7 @@ void NodeImpl::stop(Core::Stop how) {
 Result<void> check_options(const Options& options) {
   if (auto checked = check_server(options.node_name, options.address); !checked) return checked;
   if (options.multiplier < 1 || options.multiplier > 10) {
-    return fail(ErrorCode::InvalidArgument, "the raft multiplier must lie between 1 and 10");
+    return fail(ErrorCode::InvalidArgument, "raft-multiplier must be between 1 and 10");
   }
   return {};
 }
@@ -81,26 +81,27 @@ Result<void> inspect_identity(CoreSetup& setup) {
   if (!stored) return fail(stored.error());
   if (auto checked = check_not_of_dkron4(options.directory); !checked) return checked;
   if (!*stored && !*pristine) {
-    return fail(ErrorCode::Corrupt,
-                (options.directory.parent_path() / "identity.json").string() +
-                    " is missing, which says whose data this is: put it back from a copy");
+    return fail(
+        ErrorCode::Corrupt,
+        (options.directory.parent_path() / "identity.json").string() +
+            " is missing. It identifies the node and its cluster; restore it from a backup");
   }
   const bool is_empty = *pristine || (*stored && (*stored)->is_founding);
   if (is_empty && setup.acknowledged_index > 0) {
-    return fail(
-        ErrorCode::Corrupt,
-        "there is no raft log in " + options.directory.string() +
-            ", but this server had the entries up to index " +
-            std::to_string(setup.acknowledged_index) +
-            ". With other servers alive: empty this server's data directory and start it "
-            "again. Without them `dkron snapshot save FILE --data-dir DIRECTORY` gets the "
-            "state that is left, and `dkron snapshot restore` begins a new cluster with it");
+    return fail(ErrorCode::Corrupt,
+                "there is no Raft log in " + options.directory.string() +
+                    ", but this server had the entries up to index " +
+                    std::to_string(setup.acknowledged_index) +
+                    ". If the other servers have a leader, empty this server's data directory and "
+                    "start it again. Otherwise, salvage the state with `dkron snapshot save FILE "
+                    "--data-dir DIRECTORY` and create a new cluster from it with `dkron snapshot "
+                    "restore --as-new-cluster`");
   }
   if (!is_empty && !has_metadata(options.directory)) {
     return fail(ErrorCode::Corrupt,
                 "metadata1 and metadata2 are missing in " + options.directory.string() +
-                    ", which say in what elections this server has voted: put one back from a "
-                    "copy, or empty the data directory when other servers lead");
+                    ". They record this server's votes. Restore one from a backup, or empty the "
+                    "data directory if the other servers have a leader");
   }
   if (!*stored && !options.bootstrap) {
     setup.identity.node_name = options.node_name;
@@ -134,8 +135,10 @@ Result<CoreSetup> inspect(Options options, const StateMachine& machine) {
   setup.options = std::move(options);
   if (auto inspected = inspect_identity(setup); !inspected) return fail(inspected.error());
   auto saved = save_open_segments(setup.options.directory, system_clock().wall());
-  if (!saved) log::warning("raft segments not copied", {{"error", saved.error()}});
-  if (saved && *saved) log::info("raft was not closed in order; its open segments were copied");
+  if (!saved)
+    log::warning("raft: Could not back up the open log segments", {{"error", saved.error()}});
+  if (saved && *saved)
+    log::info("raft: Unclean shutdown detected; backed up the open log segments");
   auto lengthened = lengthen_open_segments(setup.options.directory);
   if (!lengthened) return fail(lengthened.error());
   return setup;

@@ -27,7 +27,7 @@ Result<void> fill(struct raft_configuration* to, const std::vector<Server>& serv
       raft_configuration_close(to);
       return fail(ErrorCode::InvalidArgument,
                   "the server " + server.node_name +
-                      " cannot be part of a group: " + raft_strerror(status));
+                      " cannot be added to the Raft configuration: " + raft_strerror(status));
     }
   }
   return {};
@@ -85,7 +85,7 @@ std::uint64_t find_certain_index(const LogContents& contents, std::uint64_t comm
 Result<std::vector<std::string>> find_log_files(const Path& directory) {
   std::error_code error;
   if (!std::filesystem::exists(directory, error)) {
-    return fail(ErrorCode::NotFound, "there is no directory " + directory.string());
+    return fail(ErrorCode::NotFound, "the directory " + directory.string() + " does not exist");
   }
   return list_log_files(directory);
 }
@@ -96,8 +96,9 @@ tl::unexpected<Error> copy_error(const Path& file, const Path& to, const std::er
   const std::uintmax_t size_bytes = std::filesystem::file_size(file, ignored);
   const auto space = std::filesystem::space(to, ignored);
   if (ignored || space.available >= size_bytes) return fail_errno(file.string(), error.value());
-  return fail(ErrorCode::Io, "there is no room for a copy of " + file.string() + " (" +
-                                 std::to_string(size_bytes / 1'000'000) + " MB) in " + to.string());
+  return fail(ErrorCode::Io, "there is not enough disk space for a copy of " + file.string() +
+                                 " (" + std::to_string(size_bytes / 1'000'000) + " MB) in " +
+                                 to.string());
 }
 
 Result<void> copy_files(const std::vector<std::string>& names, const Path& from, const Path& to) {
@@ -137,7 +138,8 @@ Result<LoggedSnapshot> read_snapshot(const std::string& name, const Path& direct
   if (auto opened = files.open(scratch, directory); !opened) return fail(opened.error());
   OfflineFiles::Loaded loaded;
   if (!files.load(&loaded)) return fail(ErrorCode::Corrupt, files.io().errmsg);
-  if (loaded.snapshot == nullptr) return fail(ErrorCode::Corrupt, "libraft does not take it");
+  if (loaded.snapshot == nullptr)
+    return fail(ErrorCode::Corrupt, "the Raft library cannot load it");
   LogContents contents;
   if (auto taken = take_snapshot(*loaded.snapshot, &contents); !taken) return fail(taken.error());
   return std::move(*contents.snapshot);
@@ -305,7 +307,7 @@ Result<void> write_fresh_log(const Path& directory, std::uint64_t term,
   OfflineFiles::Loaded loaded;
   if (auto read = files.load(&loaded); !read) return read;
   if (loaded.snapshot != nullptr || loaded.count != 0) {
-    return fail(ErrorCode::Conflict, directory.string() + " holds a log already");
+    return fail(ErrorCode::Conflict, directory.string() + " already contains a log");
   }
   int status = io.start(
       &io, 1'000'000, [](struct raft_io*) noexcept {},

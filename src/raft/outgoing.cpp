@@ -34,8 +34,8 @@ void OutgoingConnection::start(unsigned limit_ms) {
   ++holds_;
   const auto on_timeout = [](uv_timer_t* t) noexcept {
     auto* self = static_cast<OutgoingConnection*>(t->data);
-    self->give_up(unavailable(self->stream_ == nullptr ? "it cannot be reached in time"
-                                                       : "it does not answer the hello"));
+    self->give_up(unavailable(self->stream_ == nullptr ? "the connection timed out"
+                                                       : "the handshake timed out"));
   };
   uv_timer_start(&timer_, on_timeout, limit_ms, 0);
 }
@@ -49,7 +49,7 @@ void OutgoingConnection::on_dialed(Result<UniqueFd> connection) {
   if (is_over_) return;
   if (!connection) return give_up({ErrorCode::Unavailable, connection.error().message});
   stream_ = open_stream(loop_, std::move(*connection));
-  if (stream_ == nullptr) return give_up(unavailable("what was dialed is no stream socket"));
+  if (stream_ == nullptr) return give_up(unavailable("the connection is not a stream socket"));
   send_hello();
 }
 
@@ -131,7 +131,7 @@ void OutgoingConnection::read_answer() {
 void OutgoingConnection::on_read(uv_stream_t* stream, ssize_t count, const uv_buf_t*) noexcept {
   auto* self = static_cast<OutgoingConnection*>(stream->data);
   if (count < 0) {
-    self->give_up(unavailable("it closed the connection without an answer"));
+    self->give_up(unavailable("the peer closed the connection during the handshake"));
   } else {
     self->on_bytes(static_cast<std::size_t>(count));
   }

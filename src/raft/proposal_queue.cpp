@@ -111,7 +111,7 @@ void ProposalQueue::answer_if_finished(Proposal& proposal, std::vector<Answer>& 
   Error error = std::move(*proposal.error);
   if (proposal.was_accepted && error.code != ErrorCode::OutcomeUnknown) {
     // A part of it may be in the log already.
-    error = {ErrorCode::OutcomeUnknown, "only a part was proposed: " + error.message};
+    error = {ErrorCode::OutcomeUnknown, "only part of the write was submitted: " + error.message};
   }
   answers.push_back({std::move(proposal.callback), fail(std::move(error))});
 }

@@ -96,7 +96,7 @@ void RaftThread::stop(Core::Stop how, Duration limit) {
     is_ended = changed_.wait_for(guard, limit, [this] { return is_ended_; });
   }
   if (!is_ended) {
-    log::fatal("raft: the thread hangs and cannot be ended; the process ends without it",
+    log::fatal("raft: The Raft thread is stuck; exiting without waiting for it",
                {{"waited", limit}});
     ::_exit(kHungExitStatus);
   }

@@ -63,7 +63,7 @@ void SnapshotFetcher::end(const Result<void>& result) {
   if (received) received = machine_.snapshot_received(manifest_);
   if (received || is_stopped_) return;
   retry_at_ = system_clock().steady() + kRetryAfter;
-  log::warning("raft snapshot: not fetched, to be tried again",
+  log::warning("raft: Could not download the snapshot; retrying",
                {{"from", leader_.node_name}, {"error", received.error()}});
 }
 

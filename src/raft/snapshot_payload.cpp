@@ -28,7 +28,7 @@ std::string wrap_manifest(std::string_view manifest) {
 
 Result<std::string_view> unwrap_manifest(std::string_view payload) {
   if (payload.size() < kHeaderBytes || load<std::uint32_t>(payload.data()) != kMagic) {
-    return fail(ErrorCode::Corrupt, "raft snapshot: this is no snapshot of dkron");
+    return fail(ErrorCode::Corrupt, "raft snapshot: not a dkron snapshot");
   }
   const std::size_t length = load<std::uint32_t>(payload.data() + 4);
   if (length > kManifestLimitBytes || payload.size() != payload_size(length)) {

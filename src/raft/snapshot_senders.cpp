@@ -33,7 +33,7 @@ Result<void> send_content(TransferSocket& socket, int fd, const SnapshotFile& fi
 Result<void> answer(TransferSocket& socket, const SnapshotSource& source,
                     const FileRequest& request) {
   if (request.number >= source.files.size()) {
-    return fail(ErrorCode::Corrupt, "a file was asked for that is not in the manifest");
+    return fail(ErrorCode::Corrupt, "the requested file is not in the manifest");
   }
   const SnapshotFile& file = source.files[request.number];
   auto fd = open_file(source.directory / file.name, O_RDONLY);
@@ -92,8 +92,8 @@ Result<void> SnapshotSenders::check(const Hello& hello) {
                                          std::to_string(hello.manifest_id.value_or(0)));
   }
   if (transfers_.size() >= kTransfers) {
-    return fail(ErrorCode::Overloaded, "this server sends " + std::to_string(kTransfers) +
-                                           " snapshots already; try again");
+    return fail(ErrorCode::Overloaded, "this server is already sending " +
+                                           std::to_string(kTransfers) + " snapshots; try again");
   }
   auto source = machine_.snapshot_source(*manifest);
   if (!source) return fail(source.error());
@@ -111,7 +111,7 @@ void SnapshotSenders::serve(const Hello& hello, uv_stream_t* stream) {
   transfer->peer = hello.sender_address;
   transfer->source = std::move(*source);
   transfer->socket = std::move(*socket);
-  log::info("raft snapshot: sending the files", {{"to", transfer->peer}});
+  log::info("raft: Sending snapshot", {{"to", transfer->peer}});
   transfer->thread = std::thread([this, transfer] {
     pthread_setname_np(pthread_self(), "raft-send");
     const Result<void> result = serve_files(*transfer->socket, transfer->source);
@@ -126,9 +126,9 @@ void SnapshotSenders::end(Transfer* transfer, const Result<void>& result) {
                                   [&](const auto& t) { return t.get() == transfer; });
   if (found == transfers_.end()) return;  // join() was there first.
   if (result) {
-    log::info("raft snapshot: the receiver has the files", {{"to", transfer->peer}});
+    log::info("raft: Sent snapshot", {{"to", transfer->peer}});
   } else {
-    log::warning("raft snapshot: sending the files was broken off",
+    log::warning("raft: Sending the snapshot was interrupted",
                  {{"to", transfer->peer}, {"error", result.error()}});
   }
   transfer->thread.join();

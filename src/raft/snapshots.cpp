@@ -76,7 +76,8 @@ int Snapshots::take(struct raft_buffer** buffers, unsigned* n_buffers) {
                     "the manifest exceeds " + std::to_string(kManifestLimitBytes) + " bytes");
   }
   if (!manifest) {
-    log::error("raft snapshot failed; the log keeps growing", {{"error", manifest.error()}});
+    log::error("raft: Could not take a snapshot; the log keeps growing",
+               {{"error", manifest.error()}});
     retry_at_ = options_.clock->steady() + kRetryAfter;
     answer(requests_, fail(manifest.error()));
     return RAFT_IOERR;
@@ -111,7 +112,7 @@ void Snapshots::on_put(std::uint64_t index, int status) {
   machine_.snapshot_stored(manifest_);
   on_manifest_(manifest_);
   answer(answering_, {});
-  log::debug("raft snapshot stored", {{"index", index}});
+  log::debug("raft: Stored snapshot", {{"index", index}});
 }
 
 void Snapshots::finalize(struct raft_buffer** buffers, unsigned* n_buffers) {
@@ -121,7 +122,7 @@ void Snapshots::finalize(struct raft_buffer** buffers, unsigned* n_buffers) {
   *n_buffers = 0;
   guards_.set_snapshotting(false);
   manifest_.clear();
-  answer(answering_, fail(ErrorCode::Unavailable, "the snapshot was given up"));
+  answer(answering_, fail(ErrorCode::Unavailable, "the snapshot was aborted"));
 }
 
 Result<void> Snapshots::restore(std::string_view payload, std::uint64_t index) {

@@ -18,7 +18,7 @@ void emit(struct raft_tracer*, int type, const void* info) noexcept {
   const auto& diagnostic = static_cast<const struct raft_tracer_info*>(info)->diagnostic;
   const log::Level level = level_of(diagnostic.level);
   if (!log::is_enabled(level)) return;
-  log::write(level, "raft library", {{"detail", diagnostic.message}});
+  log::write(level, "raft: Message from the Raft library", {{"detail", diagnostic.message}});
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ constexpr std::size_t kSumBytes = 16;
 
 tl::unexpected<Error> connection_error(int errno_value) {
   if (errno_value == EAGAIN || errno_value == EWOULDBLOCK) {
-    return fail(ErrorCode::Timeout, "the other side makes no progress");
+    return fail(ErrorCode::Timeout, "the transfer is stalled");
   }
   return fail_errno("connection", errno_value);
 }
@@ -78,7 +78,7 @@ Result<std::size_t> TransferSocket::receive_some(char* bytes, std::size_t size) 
 Result<void> TransferSocket::receive(char* bytes, std::size_t size) {
   auto have = receive_some(bytes, size);
   if (!have) return fail(have.error());
-  if (*have < size) return fail(ErrorCode::Io, "the other side closed the connection");
+  if (*have < size) return fail(ErrorCode::Io, "the peer closed the connection");
   return {};
 }
 
@@ -94,10 +94,10 @@ Result<FileRequest> TransferSocket::receive_request() {
   std::array<char, kRequestBytes> bytes;
   auto have = receive_some(bytes.data(), bytes.size());
   if (!have) return fail(have.error());
-  if (*have == 0) return fail(ErrorCode::Canceled, "the other side has all that it wants");
+  if (*have == 0) return fail(ErrorCode::Canceled, "the peer needs no more files");
   const auto what = load<std::uint8_t>(bytes.data());
   if (*have < bytes.size() || what < 1 || what > 2) {
-    return fail(ErrorCode::Corrupt, "this is no request for a file");
+    return fail(ErrorCode::Corrupt, "invalid file request");
   }
   return FileRequest{static_cast<FileRequest::What>(what), load<std::uint32_t>(bytes.data() + 1),
                      load<std::uint64_t>(bytes.data() + 5)};

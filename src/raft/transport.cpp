@@ -39,10 +39,10 @@ Transport::Transport(uv_loop_t& loop, Setup setup) : loop_(loop), setup_(std::mo
 
 void Transport::accept(UniqueFd connection) {
   if (is_closing_) return;
-  if (accept_cb_ == nullptr) return log_refused("this server is part of no group yet");
-  if (incoming_.size() >= kPendingHellos) return log_refused("too many wait for their hello");
+  if (accept_cb_ == nullptr) return log_refused("this server is not part of a cluster yet");
+  if (incoming_.size() >= kPendingHellos) return log_refused("too many handshakes are pending");
   uv_stream_t* stream = open_stream(loop_, std::move(connection));
-  if (stream == nullptr) return log_refused("the descriptor is no stream socket");
+  if (stream == nullptr) return log_refused("the descriptor is not a stream socket");
   IncomingConnection::Handlers handlers;
   handlers.check = [this](const Hello& hello) { return check(hello); };
   handlers.on_stream = [this](const Hello& hello, uv_stream_t* s) { on_stream(hello, s); };
@@ -65,7 +65,7 @@ Result<void> Transport::check(const Hello& hello) const {
 }
 
 void Transport::on_stream(const Hello& hello, uv_stream_t* stream) {
-  log::debug("raft connection accepted",
+  log::debug("raft: Accepted connection",
              {{"peer", hello.sender_address}, {"snapshot", hello.manifest_id.has_value()}});
   if (setup_.on_contact) {
     const NamedAddress named = split_server_address(hello.sender_address);
@@ -79,7 +79,7 @@ void Transport::on_stream(const Hello& hello, uv_stream_t* stream) {
 }
 
 void Transport::log_refused(const std::string& reason) {
-  if (seldom_.may_log(reason)) log::warning("raft connection refused", {{"reason", reason}});
+  if (seldom_.may_log(reason)) log::warning("raft: Rejected connection", {{"reason", reason}});
 }
 
 // ---- Outgoing
@@ -120,7 +120,7 @@ void Transport::connect(const Server& server, std::optional<std::uint64_t> manif
   if (setup_.dial == nullptr) {
     const auto target = find_host_port(server.address);
     if (target) return outgoing->dial_self(*target);
-    return outgoing->give_up({ErrorCode::Unavailable, "it has no usable address"});
+    return outgoing->give_up({ErrorCode::Unavailable, "the peer has no usable address"});
   }
   // The answer may come at any time and on any thread. When this object is gone by then, so is the
   // raft thread, and the task is destroyed with the connection inside.
@@ -138,9 +138,9 @@ void Transport::log_failure(const Server& server, const Error& error) {
   const std::string peer = server_address(server.node_name, server.address);
   if (!seldom_.may_log(peer + " " + error.message)) return;
   if (error.code == ErrorCode::Conflict) {
-    log::warning("raft peer refuses this server", {{"peer", peer}, {"reason", error}});
+    log::warning("raft: A peer rejected this server", {{"peer", peer}, {"reason", error}});
   } else {
-    log::info("raft peer not connected", {{"peer", peer}, {"reason", error}});
+    log::info("raft: Cannot connect to peer", {{"peer", peer}, {"reason", error}});
   }
 }
 

@@ -35,7 +35,7 @@ void Channels::close() {
 
 Result<Channels::Lease> Channels::lease(const std::string& address, bool is_ours) {
   if (!peers_.contains(address) && peers_.size() >= kAddressLimit)
-    return fail(ErrorCode::Overloaded, "too many nodes are called at once");
+    return fail(ErrorCode::Overloaded, "too many connections to other nodes are open");
   Peer& peer = peers_[address];
   peer.used_at = system_clock().steady();
   if (peer.channel == nullptr) peer.is_ours = peer.is_ours || is_ours;

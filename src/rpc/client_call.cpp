@@ -74,7 +74,7 @@ class UnaryCall final : public Activity, public std::enable_shared_from_this<Una
     if (!grpc::GenericDeserialize<grpc::ProtoBufferReader, Message>(&received_,
                                                                     request_->answer.get())
              .ok())
-      result_ = fail(ErrorCode::Corrupt, "the answer is no valid message");
+      result_ = fail(ErrorCode::Corrupt, "the response is not a valid message");
   }
 
   void answer() {

@@ -122,7 +122,7 @@ class Attempt final : public Activity,
   // What was refused before anything was started may be ordered again.
   Result<void> result() const {
     if (status_.ok()) return {};
-    if (is_corrupt_) return fail(ErrorCode::OutcomeUnknown, "a message of the node is not valid");
+    if (is_corrupt_) return fail(ErrorCode::OutcomeUnknown, "the node sent an invalid message");
     Error error = error_;
     const bool says_not_now =
         error.code == ErrorCode::Unavailable || error.code == ErrorCode::Overloaded;

@@ -12,7 +12,7 @@ namespace {
 
 void write_line(gpr_log_func_args* line) {
   if (line->severity == GPR_LOG_SEVERITY_DEBUG) return;
-  log::debug("rpc: message of the library", {{"text", line->message}});
+  log::debug("rpc: Message from the gRPC library", {{"text", line->message}});
 }
 
 }  // namespace

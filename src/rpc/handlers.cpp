@@ -41,7 +41,7 @@ std::optional<Message> parse(const CallPtr& call, const ByteBuffer& request) {
   ByteBuffer bytes(request);  // Shares the memory.
   std::optional<Message> message(std::in_place);
   if (grpc::SerializationTraits<Message>::Deserialize(&bytes, &*message).ok()) return message;
-  refuse(call, "the request is no valid message");
+  refuse(call, "the request is not a valid message");
   return std::nullopt;
 }
 
@@ -50,7 +50,7 @@ void guard(const CallPtr& call, const Task& work) {
   try {
     work();
   } catch (const std::exception& error) {
-    log::error("rpc: a handler failed", {{"error", error.what()}});
+    log::error("rpc: A handler failed", {{"error", error.what()}});
     call->fail({ErrorCode::Internal, error.what()}, {}, grpc::StatusCode::INTERNAL);
   }
 }
@@ -116,7 +116,7 @@ void Handlers::close() {
 
 void Handlers::on_loop(const CallPtr& call, Work work) const {
   if (!is_server_) {
-    call->fail({ErrorCode::Unsupported, "this node is no server"});
+    call->fail({ErrorCode::Unsupported, "this node is not a server; send the request to a server"});
     return;
   }
   post_([call, work = std::move(work), state = state_] {
@@ -136,7 +136,7 @@ void Handlers::run(RunRequest request, std::shared_ptr<RunStream> stream) const 
     try {
       state->node->run(std::move(request), stream);
     } catch (const std::exception& error) {
-      log::error("rpc: a handler failed", {{"error", error.what()}});
+      log::error("rpc: A handler failed", {{"error", error.what()}});
       stream->finish(fail(ErrorCode::Internal, error.what()));
     }
   });
@@ -414,7 +414,8 @@ void Handlers::change_calendar(const CallPtr& call, const ByteBuffer& bytes) con
 void Handlers::restore(const CallPtr& call, const ByteBuffer& bytes) const {
   auto request = parse<cluster::RestoreRequest>(call, bytes);
   if (!request) return;
-  if (!cluster::RestoreRequest::Kind_IsValid(request->kind())) return refuse(call, "no such step");
+  if (!cluster::RestoreRequest::Kind_IsValid(request->kind()))
+    return refuse(call, "unknown restore step");
   state::RestoreStep step{static_cast<state::RestoreStep::Kind>(request->kind()), request->id(),
                           request->page(), std::move(*request->mutable_rows())};
   on_loop(call, [call, step = std::move(step)](ServerService& server) {
@@ -436,7 +437,7 @@ void Handlers::restore_jobs(const CallPtr& call, const ByteBuffer& bytes) const 
 void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::SetJobsRequest>(call, bytes);
   if (!request) return;
-  if (request->writes().empty()) return refuse(call, "there are no writes");
+  if (request->writes().empty()) return refuse(call, "the request contains no writes");
   std::vector<std::pair<model::Job, state::SetJobOptions>> writes;
   writes.reserve(static_cast<std::size_t>(request->writes_size()));
   for (const auto& write : request->writes()) {

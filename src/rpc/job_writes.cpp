@@ -77,7 +77,7 @@ void JobWrites::send(const std::string& address) {
                   if (!called) {
                     callers[i](fail(called.error()));
                   } else if (static_cast<int>(i) >= answer.outcomes_size()) {
-                    callers[i](fail(ErrorCode::Corrupt, "the answer has too few outcomes"));
+                    callers[i](fail(ErrorCode::Corrupt, "the response has too few results"));
                   } else {
                     callers[i](to_result(answer.outcomes(static_cast<int>(i))));
                   }

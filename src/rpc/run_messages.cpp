@@ -31,8 +31,8 @@ void shorten(ActiveRuns* runs, std::size_t limit_bytes) {
   if (const std::size_t left_out = runs->executions.size() - kept; left_out > 0) {
     runs->executions.resize(kept);
     runs->partial_because += (runs->partial_because.empty() ? "" : "; ") +
-                             std::to_string(left_out) +
-                             " more runs would make the answer too long: the leader shows them";
+                             "the response is too large, so runs were omitted (" +
+                             std::to_string(left_out) + "); query the leader to see them";
   }
   if (bytes + outputs <= limit_bytes) return;
   const std::size_t share = (limit_bytes - bytes) / kept;

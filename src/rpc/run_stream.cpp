@@ -137,7 +137,8 @@ class Run final : public ServerRun,
       return;
     }
     if (!status_.ok()) add_error(context_, error_, false);
-    Finish(has_end_ ? status_ : grpc::Status(grpc::StatusCode::CANCELLED, "the caller went away"));
+    Finish(has_end_ ? status_
+                    : grpc::Status(grpc::StatusCode::CANCELLED, "the caller disconnected"));
   }
 
   std::shared_ptr<OpenSet<ServerRun>> open_;

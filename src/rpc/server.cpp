@@ -67,7 +67,7 @@ class Desk {
     try {
       (handlers_.*handler)(call, *request);
     } catch (const std::exception& error) {
-      log::error("rpc: a handler failed", {{"error", error.what()}});
+      log::error("rpc: A handler failed", {{"error", error.what()}});
       call->fail({ErrorCode::Internal, error.what()}, {}, grpc::StatusCode::INTERNAL);
     }
     return reactor;
@@ -86,7 +86,7 @@ class Desk {
     const bool is_valid =
         grpc::SerializationTraits<types::v1::AgentRunRequest>::Deserialize(&copy, &request).ok();
     if (!is_valid || !request.has_job() || !request.has_execution()) {
-      const char* why = !is_valid            ? "the request is no valid message"
+      const char* why = !is_valid            ? "the request is not a valid message"
                         : !request.has_job() ? "the job is missing"
                                              : "the execution is missing";
       run->finish(fail(ErrorCode::InvalidArgument, why), grpc::StatusCode::INVALID_ARGUMENT);
@@ -325,7 +325,7 @@ void GrpcServer::accept(UniqueFd connection, std::string peer) {
   // A blocking descriptor would hang the server's end.
   const int flags = ::fcntl(connection.get(), F_GETFL);
   if (flags < 0 || ::fcntl(connection.get(), F_SETFL, flags | O_NONBLOCK) != 0) return;
-  log::debug("rpc: a node has connected", {{"peer", peer}});
+  log::debug("rpc: Accepted connection", {{"peer", peer}});
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
   parameters.fd = connection.release();
   acceptor_->HandleNewConnection(&parameters);

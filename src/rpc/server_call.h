@@ -42,7 +42,7 @@ class OpenSet {
     if (is_closed_) return fail(ErrorCode::Unavailable, kShuttingDown);
     if (open_.size() >= limit_) return fail(ErrorCode::Overloaded, "too many open calls");
     if (bytes > limit_bytes_ - bytes_)
-      return fail(ErrorCode::Overloaded, "the requests of the open calls are too large together");
+      return fail(ErrorCode::Overloaded, "the total size of open requests exceeds the limit");
     open_.emplace(thing.get(), Open{thing, bytes});
     bytes_ += bytes;
     return {};

@@ -64,7 +64,7 @@ Error to_error(const grpc::Status& status, const Failure& failure) {
                    ? code_of_other(status.error_code(), failure.has_reached_peer)
                    : parse_error_code(failure.code_word);
   if (error.message.empty() && error.code == ErrorCode::Unsupported)
-    error.message = "the node does not know this call";
+    error.message = "the node does not support this request";
   return error;
 }
 

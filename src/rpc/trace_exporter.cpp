@@ -47,7 +47,7 @@ Headers read_headers() {
     const auto equals = item.find('=');
     std::string value;
     if (equals == item.npos || !net::decode_segment(item.substr(equals + 1), &value)) {
-      log::warning("agent: a header of OTEL_EXPORTER_OTLP_HEADERS is not name=value and left out");
+      log::warning("agent: Ignoring a header in OTEL_EXPORTER_OTLP_HEADERS that is not name=value");
       continue;
     }
     headers.emplace_back(ascii_lower(go::trim_space(item.substr(0, equals))),
@@ -61,7 +61,8 @@ std::string read_certificate(const std::string& variable) {
   if (path.empty()) return "";
   constexpr std::size_t kLimitBytes = std::size_t{1024} * 1024;
   auto text = read_file(path, kLimitBytes);
-  if (!text) log::warning("agent: a certificate for traces is left out", {{"error", text.error()}});
+  if (!text)
+    log::warning("agent: Ignoring an unreadable certificate for traces", {{"error", text.error()}});
   return text.value_or("");
 }
 
@@ -196,8 +197,8 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
   void on_sent(const grpc::Status& status) {
     is_sending_ = false;
     if (!status.ok() && !has_failed_)
-      log::warning("agent: traces are not taken", {{"error", status.error_message()}});
-    if (status.ok() && has_failed_) log::info("agent: traces are taken again");
+      log::warning("agent: Could not export traces", {{"error", status.error_message()}});
+    if (status.ok() && has_failed_) log::info("agent: Exporting traces succeeded again");
     has_failed_ = !status.ok();
     if (timer_ != nullptr) flush_later();
   }

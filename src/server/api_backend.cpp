@@ -69,7 +69,7 @@ void ApiBackend::busy(std::function<void(api::Busy)> done) {
       [this](const std::string& address, const OnRuns& d) {
         services_.client.active_executions(
             address, kBusyTimeout, [d](Result<rpc::ActiveRuns> runs) {
-              if (!runs) runs.error().message.insert(0, "the leader did not answer: ");
+              if (!runs) runs.error().message.insert(0, "the leader did not respond: ");
               d(std::move(runs));
             });
       });
@@ -81,7 +81,7 @@ void ApiBackend::read_output(const std::string& node, const model::RunKey& run,
     return services_.own.read_output(run, offset, newest_bytes, std::move(done));
   const cluster::Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty())
-    return done(fail(ErrorCode::Unavailable, "the node " + node + " cannot be reached"));
+    return done(fail(ErrorCode::Unavailable, "node " + node + " is unreachable"));
   services_.client.read_output(peer->rpc_address, run, offset, newest_bytes, std::move(done));
 }
 
@@ -105,7 +105,8 @@ api::Health ApiBackend::health() const {
   health.is_ready = status.has_leader && is_voter && !is_establishing && !health.is_stopping;
   health.leader = status.has_leader && !services_.locator.is_stalled() ? status.leader_name : "";
   health.raft_state = to_string(status.role);
-  if (!is_voter) health.why_not_ready = "this server does not vote yet: it is getting its data";
+  if (!is_voter)
+    health.why_not_ready = "this server is not a voter yet: it is catching up with the leader";
   if (!status.has_leader) health.why_not_ready = services_.leaderless.why();
   if (services_.replica.store().is_out_of_space()) {
     health.is_ready = false;

@@ -4,7 +4,7 @@ namespace dkron::server {
 
 void ConsistentReads::wait(std::function<void(Result<void>)> done) {
   if (next_.size() >= kWaitingLimit) {
-    return done(fail(ErrorCode::Overloaded, "too many consistent reads wait"));
+    return done(fail(ErrorCode::Overloaded, "too many consistent reads are waiting; retry later"));
   }
   next_.push_back(std::move(done));
   if (current_.empty()) ask();
@@ -19,7 +19,8 @@ void ConsistentReads::on_index(Result<std::uint64_t> index) {
   if (!index) return answer(fail(index.error()));
   services_.log.wait(*index, kLimit, [this](bool is_there) {
     answer(is_there ? Result<void>()
-                    : fail(ErrorCode::Timeout, "this server is too far behind the leader"));
+                    : fail(ErrorCode::Timeout,
+                           "this server is lagging behind the leader; retry, or query the leader"));
   });
 }
 

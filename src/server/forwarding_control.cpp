@@ -13,7 +13,7 @@ using state::OnJob;
 using state::OnWritten;
 
 constexpr const char* kLeaderLost =
-    "the leader was lost before it answered: what was asked may go on";
+    "the leader was lost before it responded; the request may still take effect";
 
 // What this server does itself gets its id where it is proposed.
 state::Repeatable ForwardingControl::identified(state::Repeatable repeatable) const {

@@ -9,7 +9,7 @@ bool LeaderLocator::is_stalled() const {
 }
 
 std::string LeaderLocator::why_no_leader() const {
-  return is_stalled() ? "the disk of this server is full: ask another one"
+  return is_stalled() ? "this server's disk is full; free some space, or use another server"
                       : services_.why_no_quorum();
 }
 

@@ -56,7 +56,8 @@ std::string list_entries(const store::Reader& reader) {
     model::append_json_string(&json, describe_job(job));
     return ++count < kMostEntries;
   });
-  if (!visited) log::error("agent: the jobs cannot be shown", {{"error", visited.error()}});
+  if (!visited)
+    log::error("agent: Could not list the jobs for /debug/vars", {{"error", visited.error()}});
   return json + "}";
 }
 

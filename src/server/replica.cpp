@@ -135,7 +135,7 @@ void Replica::update(const state::Change& change) {
     cluster_version_ = std::max(cluster_version_, raised->version);
     log::info("dkron: Raised the cluster version", {{"cluster_version", raised->version}});
   } else if (std::holds_alternative<state::StateReplaced>(change)) {
-    log::info("dkron: the state was replaced by that of a snapshot");
+    log::info("dkron: Replaced the state with a snapshot");
     if (auto loaded = load(); !loaded) on_fatal_(loaded.error());
   }
 }

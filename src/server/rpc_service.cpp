@@ -15,7 +15,7 @@ constexpr std::size_t kNamesTold = 8;
 std::string who_is_silent(const std::vector<std::string>& nodes) {
   std::string text;
   for (std::size_t i = 0; i < std::min(nodes.size(), kNamesTold); ++i)
-    text += (text.empty() ? "no answer yet from " : ", ") + nodes[i];
+    text += (text.empty() ? "no response yet from " : ", ") + nodes[i];
   if (nodes.size() > kNamesTold)
     text += " and " + std::to_string(nodes.size() - kNamesTold) + " other nodes";
   return text;
@@ -41,7 +41,9 @@ void RpcService::find_job(std::string name, state::OnJob done) {
           }
         });
       });
-  if (!accepted) (*shared)(fail(ErrorCode::Overloaded, "too many requests wait for the store"));
+  if (!accepted)
+    (*shared)(
+        fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
 }
 
 // ---- Results of runs
@@ -77,7 +79,7 @@ void RpcService::set_execution(model::Execution execution, OnDone done) {
 rpc::ActiveRuns RpcService::active_executions() {
   rpc::ActiveRuns active{services_.own.runs().running()};
   if (!services_.locator.is_leader()) {
-    active.partial_because = services_.own_name + " does not lead and knows its own runs only";
+    active.partial_because = services_.own_name + " is not the leader and knows only its own runs";
     return active;
   }
   const auto remote = services_.leader.remote_runs().running();
@@ -102,7 +104,9 @@ void RpcService::find_unwanted(std::string node_name, std::vector<model::RunKey>
         }
         post([shared, unwanted = std::move(unwanted)] { (*shared)(unwanted); });
       });
-  if (!is_taken) (*shared)(fail(ErrorCode::Overloaded, "too many requests wait for the disk"));
+  if (!is_taken)
+    (*shared)(
+        fail(ErrorCode::Overloaded, "too many requests are waiting for the disk; retry later"));
 }
 
 // ---- The group
@@ -143,7 +147,7 @@ void RpcService::adopt(rpc::Adoption adoption, OnDone done) {
       adoption.cluster_id, adoption.recovery_epoch,
       [adoption, done = std::move(done)](const Result<void>& adopted) {
         if (adopted) {
-          log::info("dkron: this server belongs to a cluster from now on",
+          log::info("dkron: This server was accepted into a cluster",
                     {{"cluster_id", adoption.cluster_id}, {"leader", adoption.leader_name}});
         }
         done(adopted);
@@ -155,16 +159,15 @@ void RpcService::adopt(rpc::Adoption adoption, OnDone done) {
 Result<void> RpcService::may_remove(const std::string& name) const {
   if (services_.peers.is_alive_server(name) || name == services_.own_name) {
     return fail(ErrorCode::Conflict,
-                "the server " + name +
-                    " is alive and would be added again: let it leave, or "
-                    "stop it first (a dead one counts as alive for some seconds)");
+                "server " + name +
+                    " is alive and would be added again. Run `dkron leave` on it, or stop it and "
+                    "wait a few seconds until it is marked as failed");
   }
   const cluster::Voters rest =
       cluster::count_voters(services_.raft.status(), services_.peers, services_.own_name, name);
   if (rest.have_majority()) return {};
-  return fail(ErrorCode::Conflict, "the quorum is at risk: of the " + std::to_string(rest.total) +
-                                       " voting servers that stay " + std::to_string(rest.alive) +
-                                       " are alive");
+  return fail(ErrorCode::Conflict, "the cluster would lose quorum (" + cluster::describe(rest) +
+                                       "). Start the missing servers first, or use --force");
 }
 
 void RpcService::remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) {
@@ -209,9 +212,9 @@ void RpcService::force_leave(std::string node_name, bool force, bool is_forwarde
 
 void RpcService::force_leave_here(const std::string& node_name, bool force, OnDone done) {
   if (services_.peers.is_alive(node_name)) {
-    return done(fail(ErrorCode::Conflict, "the node " + node_name +
-                                              " is alive: let it leave by itself (dkron leave "
-                                              "--rpc-addr)"));
+    return done(fail(ErrorCode::Conflict,
+                     "node " + node_name +
+                         " is alive. To remove it, run `dkron leave --rpc-addr` with its address"));
   }
   const auto forget = [this, node_name, done](const Result<void>& removed) {
     const bool was_no_server = !removed && removed.error().code == ErrorCode::NotFound;

@@ -56,7 +56,7 @@ void LedPeriods::write() const {
   for (const rpc::LedPeriod& period : list_)
     text += std::to_string(period.from) + " " + std::to_string(period.until) + "\n";
   if (auto written = write_file_durably(file_, text); !written)
-    log::warning("agent: a later start will not know since when there was a leader",
+    log::warning("agent: Could not record when the cluster had a leader",
                  {{"error", written.error()}});
 }
 

@@ -84,7 +84,7 @@ bool LeftBehindWatch::meet(const rpc::Standing& other) {
     // Nobody stops for a server without a leader. Renewing the verdict would make it hold forever.
     if (!services_.own().has_leader) return false;
     if (!known->second.told_at) {
-      log::warning("agent: a server with another history is there, and is told to stop",
+      log::warning("agent: Split brain: asking a server from another recovery epoch to shut down",
                    {{"server", other.node_name}, {"address", other.address}});
     }
     known->second.told_at = services_.clock.steady();

@@ -41,14 +41,14 @@ std::vector<FoundServer> search(const std::vector<raft::Server>& servers, const 
 // Whose data would be thrown away there nobody knows here, so nobody is told to delete any.
 std::string foreign_text(const FoundServer& led, std::uint64_t own_cluster) {
   const std::string other = std::to_string(led.standing.cluster_id);
-  return "recovery refused: " + led.name + " is part of another cluster, " + other +
-         ", which was founded without the data of this server (cluster " +
+  return "recovery refused: " + led.name + " belongs to another cluster, " + other +
+         ", which was bootstrapped without the data of this server (cluster " +
          std::to_string(own_cluster) +
-         "). Keep this data directory: it may be the last that holds the jobs. Stop the servers of "
+         "). Keep this data directory: it may hold the last copy of the jobs. Stop the servers of "
          "cluster " +
          other +
-         ", move their data directories aside (`dkron snapshot save` keeps what they hold), start "
-         "this server, and then them: they join it. Nothing was changed";
+         " and move their data directories aside (`dkron snapshot save` can back them up). Then "
+         "start this server, followed by the others, which will join it. Nothing was changed";
 }
 
 // One of these that knows a leader, if possible of our cluster; not of our own group.
@@ -93,21 +93,17 @@ std::string give_way_text(const FoundServer& led, const Path& data) {
   const std::uint64_t own_epoch = own && *own ? (*own)->identity.recovery_epoch : 0;
   if (raft::recovery_count(led.standing.recovery_epoch) == raft::recovery_count(own_epoch)) {
     return "recovery refused: " + led.name +
-           " knows a leader, and was recovered apart from this server: both hold data of their "
-           "own. "
-           "Compare them (`dkron recover plan` with the reports of both), then empty this server's "
-           "data directory, or stop the others for good";
+           " has a leader and was recovered separately from this server (split brain). Compare the "
+           "two with `dkron recover plan DIR URL`. Then empty this server's data directory, or "
+           "stop the other side permanently";
   }
   const std::string backup = recover::find_backup(data, led.standing.recovery_epoch);
   return "recovery refused: " + led.name +
-         " knows a leader: the cluster is back that was taken for lost when this server was "
-         "recovered, and this server would shut it down. To join it, " +
+         " has a leader: the pre-recovery cluster is running again (split brain). To rejoin it, " +
          (backup.empty() ? "empty this server's data directory"
-                         : "put raft/, store/ and identity.json of " + backup +
-                               " in the place of the new ones") +
-         ", and start this server again, which then catches up. To go "
-         "on with what was recovered, and to lose what the others have taken on since, stop them "
-         "for good first";
+                         : "replace raft/, store/ and identity.json with the copies in " + backup) +
+         " and start this server again. To keep the recovered data instead, and lose the other "
+         "side's later changes, stop those servers permanently first";
 }
 
 Result<void> check_before_recovery(const Path& data, const std::string& node_name,
@@ -121,12 +117,11 @@ Result<void> check_before_recovery(const Path& data, const std::string& node_nam
   if (!led) return {};
   if (is_of_another_cluster(*led, own->cluster_id))
     return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
-  return fail(
-      ErrorCode::Conflict,
-      "recovery refused: " + led->name +
-          " knows a leader, so there is nothing to recover. Delete raft/peers.json and start this "
-          "server again, which then catches up; when the others were recovered without it, empty "
-          "its data directory first. Nothing was changed");
+  return fail(ErrorCode::Conflict,
+              "recovery refused: " + led->name +
+                  " has a leader, so there is nothing to recover. Delete raft/peers.json and start "
+                  "this server again. If the others were recovered without it, empty its data "
+                  "directory first. Nothing was changed");
 }
 
 // The mark keeps it from taking over in a moment in which the others are away.

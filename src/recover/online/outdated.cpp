@@ -11,24 +11,22 @@ bool is_outdated(std::uint64_t epoch, std::uint64_t other) {
 }
 
 std::string made_apart_text(const std::string& member) {
-  return "two recoveries were made of the same cluster, by this server and by member \"" + member +
-         "\". ";
+  return "split brain: this server and member \"" + member + "\" were recovered separately. ";
 }
 
 Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint64_t their_epoch) {
   if (is_outdated(own_epoch, their_epoch)) {
-    return {
-        ErrorCode::InvalidArgument,
-        "this server holds data from before the recovery that member \"" + member +
-            "\" knows. First see what only this one holds: `dkron recover plan` with the "
-            "reports of both tells. Then empty this server's data directory and start it again. "
-            "To go on with it instead, stop the others for good, and delete raft/outdated here"};
+    return {ErrorCode::InvalidArgument,
+            "split brain: this server has data from before the recovery of member \"" + member +
+                "\". To check for changes that only this server has, run `dkron recover plan DIR "
+                "URL`. Then empty its data directory and start it again. To keep this server's "
+                "data instead, stop the other side permanently and delete raft/outdated here"};
   }
   return {ErrorCode::InvalidArgument,
           made_apart_text(member) +
-              "This one stops, so that no job runs twice; its data stays. Compare what "
-              "both hold (dkron recover plan), then empty this server's data directory, "
-              "or stop the other for good"};
+              "This server is stopping so that no job runs twice, and keeps its data. Compare the "
+              "two with `dkron recover plan DIR URL`. Then empty this server's data directory, or "
+              "stop the other side permanently"};
 }
 
 OutdatedCheck::OutdatedCheck(Services services)
@@ -51,10 +49,10 @@ void OutdatedCheck::on_answer(const Hint& hint, const Result<rpc::Standing>& ans
     return ask_again(hint);
   }
   log::warning(
-      "agent: a member seems to come from a later recovery, but does not say so when asked",
+      "agent: Could not verify the member's newer recovery epoch",
       {{"member", hint.member},
        {"address", hint.rpc_address},
-       {"reason", answer ? "it answers otherwise" : answer.error().message}});
+       {"reason", answer ? "its response does not match its tags" : answer.error().message}});
 }
 
 void OutdatedCheck::ask_again(const Hint& hint) {
@@ -73,8 +71,10 @@ bool OutdatedCheck::may_stay(const Hint& hint, const rpc::Standing& other) {
   const auto [found, is_new] = met_.try_emplace(other.recovery_epoch, Met{now, now});
   Met& met = found->second;
   if (is_new) {
-    log::warning("agent: servers were recovered without this cluster; one side is about to stop",
-                 {{"member", hint.member}, {"address", hint.rpc_address}});
+    log::warning(
+        "agent: Split brain: other servers were recovered while this cluster was running; one side "
+        "will shut down",
+        {{"member", hint.member}, {"address", hint.rpc_address}});
   }
   // It gives way to those that lead, and has to hear of them.
   const bool was_away = now - std::exchange(met.heard_at, now) > kPatience / 2;

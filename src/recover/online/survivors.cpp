@@ -16,7 +16,7 @@ void Survivors::hear(const std::string& node_name, Result<rpc::Standing> answer)
   if (found == answers_.end()) return;
   // Its address in the file is that of another server, whose data would count twice.
   if (answer && answer->node_name != node_name) {
-    answer = fail(ErrorCode::Conflict, "at its address in peers.json answers " + answer->node_name);
+    answer = fail(ErrorCode::Conflict, "its address in peers.json belongs to " + answer->node_name);
   }
   found->second = std::move(answer);
 }
@@ -43,7 +43,7 @@ Survivors::Decision Survivors::decide() const {
 
 std::string Survivors::trouble_with(const std::string& name,
                                     const std::optional<Result<rpc::Standing>>& answer) const {
-  if (!answer) return name + " (not asked yet)";
+  if (!answer) return name + " (not contacted yet)";
   if (!*answer) return name + " (" + answer->error().message + ")";
   if ((*answer)->digest == own_.digest) return "";
   return (*answer)->is_waiting
@@ -63,12 +63,14 @@ std::string Survivors::waits_for() const {
     }
   }
   if (troubles.empty()) {
-    return "the recovery goes on with the data of " + best->node_name +
-           ", which holds the most; waiting until it leads";
+    return "recovery is in progress from " + best->node_name +
+           ", which is the most up to date; waiting for it to become the leader. Check with `dkron "
+           "raft list-peers`";
   }
-  return "the recovery waits for the other voters of peers.json, since one of them may hold "
-         "more: " +
-         troubles + "; take a server that is lost out of the file, on all of them";
+  return "quorum lost; recovery is waiting for the other voters in peers.json, which may have "
+         "newer data: " +
+         troubles +
+         ". Start them with `dkron agent`, or remove lost servers from the file on every survivor";
 }
 
 }  // namespace dkron::recover
