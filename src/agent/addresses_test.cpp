@@ -26,7 +26,7 @@ TEST(Addresses, a_template_that_finds_nothing_is_an_error) {
       const auto addresses = resolve_addresses(config);
       ASSERT_FALSE(addresses);
       EXPECT_NE(
-          addresses.error().message.find("nope0\" }}" + std::string(port) + " finds no address"),
+          addresses.error().message.find("nope0\" }}" + std::string(port) + " matches no address"),
           std::string::npos)
           << addresses.error().message;
     }
@@ -41,7 +41,7 @@ TEST(Addresses, without_the_address_to_advertise_that_of_bind_addr_is_told) {
   ASSERT_TRUE(addresses);
   EXPECT_EQ(addresses->gossip.host, "10.0.0.1");
   ASSERT_EQ(addresses->warnings.size(), 1U);
-  EXPECT_NE(addresses->warnings[0].find("finds no address"), std::string::npos);
+  EXPECT_NE(addresses->warnings[0].find("matches no address"), std::string::npos);
   config.advertise_addr = "{{ Nonsense }}";
   EXPECT_FALSE(resolve_addresses(config));
 }

@@ -21,7 +21,7 @@ Result<void> AgentDaemon::open() {
                              [this](const std::string& name) { on_peer_change(name); }});
   if (opened) opened = core_.join();
   if (!opened) return opened;
-  log::info("agent: Running RPC server", {{"address", core_.addresses().rpc()}});
+  log::info("agent: Running the agent's RPC", {{"address", core_.addresses().rpc()}});
   return {};
 }
 

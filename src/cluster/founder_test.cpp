@@ -124,7 +124,7 @@ TEST_F(FounderTest, nobody_founds_beside_a_cluster_that_exists) {
   EXPECT_TRUE(a_.client.promises.empty());
   const auto promised = a_.founder.promise({"a", {"a", "b", "c"}});
   ASSERT_FALSE(promised);
-  EXPECT_NE(promised.error().message.find("a cluster exists already"), std::string::npos);
+  EXPECT_NE(promised.error().message.find("belongs to an existing cluster"), std::string::npos);
 }
 
 TEST_F(FounderTest, a_member_that_expects_another_number_stops_everybody) {

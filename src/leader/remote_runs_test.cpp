@@ -153,9 +153,8 @@ TEST_F(RemoteRunsTest, fails_at_once_what_an_unresponsive_node_has_no_room_for) 
   ASSERT_EQ(results_.size(), 1U);
   EXPECT_EQ(results_[0].execution.group, 2);
   EXPECT_FALSE(results_[0].execution.success);
-  EXPECT_EQ(
-      results_[0].execution.output,
-      "not begun: the node n1 is a member, but begins none of the 4096 runs that wait for it");
+  EXPECT_EQ(results_[0].execution.output,
+            "not started: node n1 is unresponsive and already has 4096 runs waiting");
   EXPECT_EQ(client_.runs.size(), kShare + 1);
   EXPECT_EQ(runs_.waiting(), kShare + 1);
 }
@@ -235,7 +234,7 @@ TEST_F(RemoteRunsTest,
   for (int i = 0; i < 3; ++i) loop_.pass(seconds(1));
   ASSERT_EQ(results_.size(), 1U);
   EXPECT_TRUE(results_[0].execution.lost);
-  EXPECT_TRUE(results_[0].execution.output.starts_with("an agent of Dkron 4 cannot be asked"));
+  EXPECT_TRUE(results_[0].execution.output.starts_with("the leader changed, and a Dkron 4 agent"));
 }
 
 TEST_F(RemoteRunsTest, what_a_node_without_a_journal_cannot_do_ends_the_run_and_says_so) {
@@ -255,7 +254,7 @@ TEST_F(RemoteRunsTest, what_a_node_without_a_journal_cannot_do_ends_the_run_and_
   loop_.pass(seconds(1));
   ASSERT_EQ(results_.size(), 2U);
   EXPECT_TRUE(results_[1].execution.lost);
-  EXPECT_NE(results_[1].execution.output.find("may go on there"), std::string::npos);
+  EXPECT_NE(results_[1].execution.output.find("may still be running"), std::string::npos);
   EXPECT_TRUE(client_.stops.empty());
 }
 
@@ -537,7 +536,7 @@ TEST_F(RemoteRunsTest, takes_back_an_order_that_a_living_node_does_not_begin) {
   EXPECT_FALSE(results_[0].execution.success);
   EXPECT_FALSE(results_[0].execution.lost);
   EXPECT_EQ(results_[0].execution.output,
-            "canceled before it began: the node did not begin it within 1m0s");
+            "canceled before it began: the node did not start the run within 1m0s");
   EXPECT_EQ(runs_.waiting(), 0U);
 }
 

@@ -63,7 +63,7 @@ struct RunNews::Errand {
   Errand& operator=(const Errand&) = delete;
   ~Errand() {
     if (is_over) return;
-    log::error("notifier: Dropped a notification: the queue is full",
+    log::error("notifier: Dropped an unsent notification",
                {{"notification", notification.what}, {"job_name", job_name}});
   }
 

@@ -89,8 +89,8 @@ TEST_F(RunWaitersTest, giving_up_says_whether_the_run_is_under_way) {
   open(1, 7);
   waiters_.give_up("the server is shutting down");
   EXPECT_EQ(told_,
-            (std::vector<std::string>{"the server is shutting down; the run goes on",
-                                      "the server is shutting down; the run may still happen"}));
+            (std::vector<std::string>{"the server is shutting down; the run continues",
+                                      "the server is shutting down; the run may still start"}));
   EXPECT_EQ(waiters_.size(), 0U);
 }
 

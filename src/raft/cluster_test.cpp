@@ -23,7 +23,8 @@ TEST(Outside, a_pristine_node_waits_and_says_so) {
   EXPECT_EQ(server.node->identity().node_name, "node1");
   const auto proposed = server.propose("x");
   EXPECT_EQ(proposed.error().code, ErrorCode::Unavailable);
-  EXPECT_NE(proposed.error().message.find("part of no cluster"), std::string::npos);
+  EXPECT_NE(proposed.error().message.find("has not bootstrapped or joined a cluster"),
+            std::string::npos);
   const auto barrier = [](Node& n, Node::OnDone done) { n.barrier(std::move(done)); };
   EXPECT_EQ(server.ask(barrier).error().code, ErrorCode::Unavailable);
   EXPECT_EQ(server.snapshot().error().code, ErrorCode::Unavailable);

@@ -57,7 +57,7 @@ TEST(NodeDeathTest, a_thread_that_hangs_when_the_node_closes_ends_the_process) {
         server.node->close();
         ::_exit(72);
       },
-      ::testing::ExitedWithCode(1), "the thread hangs and cannot be ended");
+      ::testing::ExitedWithCode(1), "The Raft thread is stuck");
   ::unsetenv(kDirectory);
 }
 

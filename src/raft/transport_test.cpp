@@ -111,7 +111,7 @@ TEST(Transport, tells_other_clusters_and_epochs_why_it_refuses_them) {
   const std::uint64_t later = std::uint64_t{1} << kRecoveryCountShift;
   const auto epoch = answer_to(encode_hello({77, later, id, "you@127.0.0.1:1", {}}));
   ASSERT_TRUE(epoch);
-  EXPECT_NE(epoch->find("this server holds data from before the recovery"), std::string::npos);
+  EXPECT_NE(epoch->find("this server has data from an earlier recovery epoch"), std::string::npos);
   EXPECT_EQ(answer_to("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nand more than the head of a hello"), "");
   const auto snapshot = answer_to(encode_hello({77, 0, id, "you@127.0.0.1:1", 4711}));
   ASSERT_TRUE(snapshot);

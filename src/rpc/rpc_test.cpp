@@ -275,9 +275,9 @@ TEST_F(Rpc, tells_of_more_runs_than_fit_into_a_message) {
   const auto some = ask_active();
   ASSERT_TRUE(some) << some.error().message;
   EXPECT_GT(some->executions.size(), 20'000U);
-  EXPECT_EQ(some->partial_because,
-            std::to_string(50'000 - some->executions.size()) +
-                " more runs would make the answer too long: the leader shows them");
+  EXPECT_EQ(some->partial_because, "the response is too large, so runs were omitted (" +
+                                       std::to_string(50'000 - some->executions.size()) +
+                                       "); query the leader to see them");
 }
 
 TEST_F(Rpc, a_name_that_is_no_ascii_is_no_trouble) {

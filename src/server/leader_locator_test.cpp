@@ -49,7 +49,7 @@ TEST_F(LeaderLocatorTest, handles_a_request_on_the_leader_and_forwards_it_once_e
 TEST_F(LeaderLocatorTest, a_leader_with_a_full_disk_asks_the_others_who_leads) {
   elect("s1");
   is_disk_full_ = true;
-  EXPECT_NE(route(false).find("disk of this server is full"), std::string::npos);
+  EXPECT_NE(route(false).find("this server's disk is full"), std::string::npos);
   ASSERT_EQ(client_.configurations.size(), 2U);
 
   rpc::RaftConfiguration configuration;

@@ -58,7 +58,7 @@ TEST(Survivors, nobody_answers_for_another) {
   a.hear("b", standing("c", 2, 500));
   a.hear("c", standing("c", 2, 500));
   EXPECT_EQ(a.decide(), Decision::Wait);
-  EXPECT_NE(a.waits_for().find("b (at its address in peers.json answers c)"), std::string::npos);
+  EXPECT_NE(a.waits_for().find("b (its address in peers.json belongs to c)"), std::string::npos);
 }
 
 TEST(Survivors, say_when_files_differ_or_are_missing) {
