@@ -150,20 +150,19 @@ std::string quote_for_time(std::string_view text) {
 
 Result<std::int64_t> parse_int(std::string_view text) {
   const auto failure = [&](const char* what) {
-    return fail(ErrorCode::InvalidArgument,
-                "strconv.Atoi: parsing " + quote(text) + ": " + std::string(what));
+    return fail(ErrorCode::InvalidArgument, quote(text) + what);
   };
   std::string_view digits = text;
   const bool negative = !digits.empty() && digits.front() == '-';
   if (negative || (!digits.empty() && digits.front() == '+')) digits.remove_prefix(1);
   if (digits.empty() || digits.find_first_not_of("0123456789") != digits.npos) {
-    return failure("invalid syntax");
+    return failure(" is not a whole number");
   }
   // from_chars knows '-' only, which also lets it read the least number.
   const std::string_view number = negative ? text : digits;
   std::int64_t value = 0;
   const auto read = std::from_chars(number.data(), number.data() + number.size(), value);
-  if (read.ec != std::errc()) return failure("value out of range");
+  if (read.ec != std::errc()) return failure(" is out of range");
   return value;
 }
 
@@ -174,8 +173,7 @@ Result<bool> parse_bool(std::string_view text) {
   for (const std::string_view word : {"0", "f", "F", "FALSE", "false", "False"}) {
     if (text == word) return false;
   }
-  return fail(ErrorCode::InvalidArgument,
-              "strconv.ParseBool: parsing " + quote(text) + ": invalid syntax");
+  return fail(ErrorCode::InvalidArgument, quote(text) + " is not a boolean; use true or false");
 }
 
 }  // namespace dkron::go

@@ -33,11 +33,11 @@ std::string quote(std::string_view text);
 std::string quote_for_time(std::string_view text);
 
 // strconv.Atoi: decimal with optional sign; the error is
-// `strconv.Atoi: parsing "x": invalid syntax` or `...: value out of range`.
+// `"x" is not a whole number` or `"x" is out of range`.
 Result<std::int64_t> parse_int(std::string_view text);
 
 // strconv.ParseBool: `1 t T TRUE true True` and their opposites; the error is
-// `strconv.ParseBool: parsing "x": invalid syntax`.
+// `"x" is not a boolean; use true or false`.
 Result<bool> parse_bool(std::string_view text);
 
 inline bool is_digit(char c) {

@@ -31,11 +31,10 @@ TEST(GoText, reads_integers_as_atoi) {
   EXPECT_EQ(*parse_int("+007"), 7);
   EXPECT_EQ(*parse_int("-9223372036854775808"), INT64_MIN);
   for (const char* bad : {"", "+", "-", "+-1", "1_0", " 1", "1.5", "0x10"}) {
-    EXPECT_EQ(parse_int(bad).error().message,
-              "strconv.Atoi: parsing \"" + std::string(bad) + "\": invalid syntax");
+    EXPECT_EQ(parse_int(bad).error().message, "\"" + std::string(bad) + "\" is not a whole number");
   }
   EXPECT_EQ(parse_int("9223372036854775808").error().message,
-            "strconv.Atoi: parsing \"9223372036854775808\": value out of range");
+            "\"9223372036854775808\" is out of range");
 }
 
 TEST(GoText, is_used_in_time_errors) {
@@ -52,8 +51,7 @@ TEST(GoText, reads_booleans) {
     EXPECT_TRUE(*parse_bool(text)) << text;
   for (const char* text : {"0", "f", "F", "FALSE", "false", "False"})
     EXPECT_FALSE(*parse_bool(text)) << text;
-  EXPECT_EQ(parse_bool("maybe").error().message,
-            "strconv.ParseBool: parsing \"maybe\": invalid syntax");
+  EXPECT_EQ(parse_bool("maybe").error().message, "\"maybe\" is not a boolean; use true or false");
 }
 
 }  // namespace

@@ -11,6 +11,7 @@ namespace dkron::cron {
 namespace {
 
 struct Bounds {
+  std::string_view field_name;
   std::uint64_t min;
   std::uint64_t max;
   // Three-letter names in lower case; the first stands for `min`.
@@ -19,12 +20,15 @@ struct Bounds {
 
 const Bounds& bounds_of(std::size_t field) {
   static const Bounds kBounds[] = {
-      {0, 59, {}},
-      {0, 59, {}},
-      {0, 23, {}},
-      {1, 31, {}},
-      {1, 12, {"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}},
-      {0, 6, {"sun", "mon", "tue", "wed", "thu", "fri", "sat"}}};
+      {"second", 0, 59, {}},
+      {"minute", 0, 59, {}},
+      {"hour", 0, 23, {}},
+      {"day-of-month", 1, 31, {}},
+      {"month",
+       1,
+       12,
+       {"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}},
+      {"day-of-week", 0, 6, {"sun", "mon", "tue", "wed", "thu", "fri", "sat"}}};
   return kBounds[field];
 }
 
@@ -43,10 +47,38 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   }
 }
 
-Result<std::uint64_t> parse_number(std::string_view text) {
+// The error that Dkron 4 reports for a text that go::parse_int rejects.
+std::string recorded_error(std::string_view text) {
+  const std::string_view digits =
+      text.starts_with('+') || text.starts_with('-') ? text.substr(1) : text;
+  const bool is_number = !digits.empty() && digits.find_first_not_of("0123456789") == digits.npos;
+  return "failed to parse int from " + std::string(text) + ": strconv.Atoi: parsing " +
+         go::quote(text) + (is_number ? ": value out of range" : ": invalid syntax");
+}
+
+// Describes what the field accepts, and names the syntax of other schedulers if `text` uses it.
+std::string hint_for(std::string_view text, const Bounds& bounds) {
+  const std::string lower = ascii_lower(text);
+  const std::size_t letters = lower.find_first_not_of("0123456789");
+  const std::string suffix = letters == lower.npos ? std::string() : lower.substr(letters);
+  std::string hint;
+  if (lower == "h" || lower.starts_with("h(")) {
+    hint = "the Jenkins syntax H is not supported, but ~ has the same purpose; ";
+  } else if (suffix == "l" || suffix == "w" || suffix == "lw" || lower.find('#') != lower.npos) {
+    hint = "the Quartz syntax L, W and # is not supported; ";
+  }
+  hint += "the " + std::string(bounds.field_name) + " field accepts " + std::to_string(bounds.min) +
+          "-" + std::to_string(bounds.max);
+  if (!bounds.names.empty()) {
+    hint += " or " + std::string(bounds.names.front()) + "-" + std::string(bounds.names.back());
+  }
+  return hint + ", *, lists, ranges and numeric steps such as */2";
+}
+
+Result<std::uint64_t> parse_number(std::string_view text, const Bounds& bounds) {
   const auto value = go::parse_int(text);
   const std::string shown(text);
-  if (!value) return invalid("failed to parse int from " + shown + ": " + value.error().message);
+  if (!value) return invalid(recorded_error(text) + " (hint: " + hint_for(text, bounds) + ")");
   if (*value < 0) {
     return invalid("negative number (" + std::to_string(*value) + ") not allowed: " + shown);
   }
@@ -63,7 +95,7 @@ std::optional<std::uint64_t> find_name(std::string_view text, const Bounds& boun
 
 Result<std::uint64_t> parse_value(std::string_view text, const Bounds& bounds) {
   if (const auto named = find_name(text, bounds)) return *named;
-  return parse_number(text);
+  return parse_number(text, bounds);
 }
 
 struct Range {
@@ -105,7 +137,7 @@ Result<Range> parse_range(std::string_view part, const Bounds& bounds) {
   const std::string shown(part);
   if (pieces.size() > 2) return invalid("too many slashes: " + shown);
   if (pieces.size() == 2) {
-    const auto step = parse_number(pieces[1]);
+    const auto step = parse_number(pieces[1], bounds);
     if (!step) return fail(step.error());
     range->step = *step;
     if (range->is_single) range->end = bounds.max;

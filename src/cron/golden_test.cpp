@@ -37,6 +37,14 @@ std::string key_of(const json::object& entry) {
          text_of(entry, "from") + "\n" + text_of(entry, "name");
 }
 
+// Removes one trailing hint. Every error in Go's strconv wording must have one.
+std::string without_hint(const std::string& message) {
+  const std::size_t at = message.rfind(" (hint: ");
+  const bool has_hint = at != message.npos && message.ends_with(')');
+  EXPECT_TRUE(has_hint || message.find("strconv.") == message.npos) << message;
+  return has_hint ? message.substr(0, at) : message;
+}
+
 // Our answer in the form of the files: activations in UTC, "never" at the end, or the error.
 std::vector<std::string> answer(const json::object& entry, std::size_t count) {
   Options options;
@@ -48,7 +56,7 @@ std::vector<std::string> answer(const json::object& entry, std::size_t count) {
     options.zone = *loaded;
   }
   const auto schedule = Schedule::parse(text_of(entry, "expr"), text_of(entry, "name"), options);
-  if (!schedule) return {schedule.error().message};
+  if (!schedule) return {without_hint(schedule.error().message)};
   std::vector<std::string> activations;
   Instant at = *parse_rfc3339(text_of(entry, "from"));
   while (activations.size() < count) {

@@ -185,11 +185,24 @@ TEST(Schedule, instants_far_outside_the_calendar_are_never_followed) {
   }
 }
 
+TEST(Schedule, names_the_syntax_of_other_schedulers) {
+  for (const char* text : {"0 0 0 L * *", "0 0 0 15W * *", "0 0 0 LW * *", "0 0 0 * * 5#3"}) {
+    EXPECT_NE(error_of(text).find("(hint: the Quartz syntax"), std::string::npos) << text;
+  }
+  for (const char* text : {"0 H * * * *", "0 H/15 * * * *", "0 H(0-29) * * * *"}) {
+    EXPECT_NE(error_of(text).find("(hint: the Jenkins syntax"), std::string::npos) << text;
+  }
+  EXPECT_NE(error_of("0 0 jul * * *").find("(hint: the hour field accepts 0-23,"),
+            std::string::npos);
+}
+
 TEST(Schedule, refuses_with_the_texts_of_the_specification) {
   EXPECT_EQ(error_of("TZ=UTC"), "expected schedule after time zone");
   EXPECT_EQ(error_of("0 , * * * *"), "field selects nothing: ,");
-  EXPECT_EQ(error_of("* * * * * -5-6"),
-            "failed to parse int from : strconv.Atoi: parsing \"\": invalid syntax");
+  EXPECT_EQ(
+      error_of("* * * * * -5-6"),
+      "failed to parse int from : strconv.Atoi: parsing \"\": invalid syntax (hint: the "
+      "day-of-week field accepts 0-6 or sun-sat, *, lists, ranges and numeric steps such as */2)");
   EXPECT_EQ(error_of("* 70/5 * * * *"), "beginning of range (70) beyond end of range (59): 70/5");
   EXPECT_EQ(error_of("*/9223372036854775807 * * * * *"), "accepted");
   EXPECT_EQ(error_of("* * * * *\u00a0mon"), "accepted");
