@@ -52,7 +52,7 @@ Result<cron::DayRange> read_range(std::string_view text) {
   const auto last = dots == text.npos ? first : read_date(text.substr(dots + 2));
   if (first && last && *first <= *last) return cron::DayRange{*first, *last};
   return invalid(go::quote(text) +
-                 " is neither a date (\"2026-12-25\") nor a range of them "
+                 " is not a date (\"2026-12-25\") or a date range "
                  "(\"2026-12-28..2026-12-31\")");
 }
 
@@ -62,7 +62,8 @@ Result<std::vector<cron::DayRange>> parse_json(std::string_view text) {
   if (error) return invalid("the calendar is neither JSON nor iCalendar: " + error.message());
   const json::value* dates = value.is_object() ? value.get_object().if_contains("dates") : nullptr;
   if (dates == nullptr || !dates->is_array())
-    return invalid("a calendar is an object with a list of dates: {\"dates\": [\"2026-12-25\"]}");
+    return invalid(
+        "a calendar must be an object with a list of dates, such as {\"dates\": [\"2026-12-25\"]}");
   std::vector<cron::DayRange> ranges;
   for (const json::value& entry : dates->get_array()) {
     if (!entry.is_string()) return invalid("dates must be an array of strings");
@@ -137,21 +138,22 @@ struct Event {
 
   Result<cron::DayRange> days(const TimeZone& zone) const {
     const auto first = read_moment(start, zone);
-    if (!first) return invalid("an event of the calendar has no date");
+    if (!first) return invalid("a calendar event has no valid start date");
     if (!repetition.empty()) {
-      return invalid("the event of " + date_text(day_of(*first)) + " repeats (" + repetition +
-                     "), which is not understood: each day needs an event of its own, or a place "
-                     "in {\"dates\": [...]}");
+      return invalid("the event on " + date_text(day_of(*first)) + " repeats (" + repetition +
+                     "), which is not supported. Add a separate event for each day, or list the "
+                     "days in {\"dates\": [...]}");
     }
     std::optional<Moment> last = first;
     if (!end.empty()) {
       last = read_moment(end, zone);
     } else if (!duration.empty()) {
       const auto length = read_event_duration(duration);
-      if (!length) return invalid("an event of the calendar: " + length.error().message);
+      if (!length)
+        return invalid("a calendar event has an invalid duration: " + length.error().message);
       last = *first + *length;
     }
-    if (!last) return invalid("an event of the calendar has an end that is no date");
+    if (!last) return invalid("a calendar event has an invalid end date");
     return cron::DayRange{day_of(*first), day_of(std::max(*first, *last - 1))};
   }
 
@@ -171,7 +173,7 @@ Result<std::vector<cron::DayRange>> parse_events(std::string_view text, TimeZone
     const std::string value = line.substr(std::min(line.rfind(':'), line.size() - 1) + 1);
     if (name == "X-WR-TIMEZONE") {
       const auto own = TimeZone::load(value);
-      if (!own) return invalid("the calendar: " + own.error().message);
+      if (!own) return invalid("the calendar has an invalid time zone: " + own.error().message);
       zone = *own;
     }
     if (!event) continue;
@@ -186,7 +188,7 @@ Result<std::vector<cron::DayRange>> parse_events(std::string_view text, TimeZone
     if (!event->is_cancelled) ranges.push_back(*days);
     event.reset();
   }
-  if (!is_whole) return invalid("the calendar has no END:VCALENDAR: a part of it is missing");
+  if (!is_whole) return invalid("the calendar is incomplete: END:VCALENDAR is missing");
   return ranges;
 }
 
@@ -198,8 +200,8 @@ Result<cron::Days> parse_calendar(std::string_view text, const TimeZone& zone) {
   if (!ranges) return fail(ranges.error());
   cron::Days days(*ranges);
   if (days.ranges().size() > kCalendarRangesLimit) {
-    return invalid("a calendar can have " + std::to_string(kCalendarRangesLimit) +
-                   " dates and ranges of dates");
+    return invalid("a calendar can have at most " + std::to_string(kCalendarRangesLimit) +
+                   " dates and date ranges");
   }
   return days;
 }

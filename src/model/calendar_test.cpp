@@ -22,10 +22,11 @@ TEST(Calendar, has_dates_and_ranges_in_any_order) {
 TEST(Calendar, refuses_what_is_no_date) {
   for (const char* text : {"2026-02-30", "2026-1-1", "", "-026-01-01", "2026-01-02..2026-01-01"}) {
     const std::string answer = read(R"({"dates":[")" + std::string(text) + "\"]}");
-    EXPECT_TRUE(answer.starts_with('"' + std::string(text) + "\" is neither a date")) << answer;
+    EXPECT_TRUE(answer.starts_with('"' + std::string(text) + "\" is not a date")) << answer;
   }
-  EXPECT_EQ(read("[]"),
-            R"(a calendar is an object with a list of dates: {"dates": ["2026-12-25"]})");
+  EXPECT_EQ(
+      read("[]"),
+      R"(a calendar must be an object with a list of dates, such as {"dates": ["2026-12-25"]})");
   EXPECT_TRUE(read("x").starts_with("the calendar is neither JSON nor iCalendar"));
 }
 
@@ -41,15 +42,15 @@ TEST(Calendar, reads_the_events_of_calendar_programs) {
       R"(["2026-12-25..2026-12-26","2027-01-01","2027-03-01..2027-03-02"])");
   EXPECT_EQ(
       read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nRRULE:FREQ=YEARLY\nDTSTART:20261225\nEND:VEVENT\n"),
-      "the event of 2026-12-25 repeats (RRULE:FREQ=YEARLY), which is not understood: each day "
-      "needs an event of its own, or a place in {\"dates\": [...]}");
+      "the event on 2026-12-25 repeats (RRULE:FREQ=YEARLY), which is not supported. Add a separate "
+      "event for each day, or list the days in {\"dates\": [...]}");
   EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20261225\nSTATUS:CANCELLED\nEND:VEVENT\n"
                  "END:VCALENDAR\n"),
             "[]");
   EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20261225\nEND:VEVENT\nBEGIN:VEV"),
-            "the calendar has no END:VCALENDAR: a part of it is missing");
+            "the calendar is incomplete: END:VCALENDAR is missing");
   EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nEND:VEVENT\n"),
-            "an event of the calendar has no date");
+            "a calendar event has no valid start date");
 }
 
 std::string one_event(const std::string& lines, const char* zone = "UTC",
@@ -67,7 +68,7 @@ TEST(Calendar, an_event_may_say_how_long_it_is) {
       {"DTSTART:20261225T220000\nDURATION:+PT2H1M", R"(["2026-12-25..2026-12-26"])"}};
   for (const auto& [lines, dates] : cases) EXPECT_EQ(one_event(lines), dates) << lines;
   EXPECT_EQ(one_event("DTSTART:20261225\nDURATION:x"),
-            "an event of the calendar: invalid ISO8601 duration format: x");
+            "a calendar event has an invalid duration: invalid ISO8601 duration format: x");
 }
 
 TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
@@ -77,7 +78,7 @@ TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Europe/Berlin\n"), R"(["2026-12-25"])");
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Middle/Earth\n"),
             "the calendar: unknown time zone Middle/Earth");
-  EXPECT_EQ(one_event("DTSTART:20261225T0000Z"), "an event of the calendar has no date");
+  EXPECT_EQ(one_event("DTSTART:20261225T0000Z"), "a calendar event has no valid start date");
 }
 
 }  // namespace

@@ -28,14 +28,15 @@ Result<void> check_value(const std::string& name, const DeclaredInput& input,
 
 Result<void> validate(const DeclaredInputs& declared, bool runs_by_itself) {
   if (declared.size() > kDeclaredInputsLimit)
-    return invalid("inputs must not be more than " + std::to_string(kDeclaredInputsLimit));
+    return invalid("a job can have at most " + std::to_string(kDeclaredInputsLimit) + " inputs");
   for (const auto& [name, input] : declared) {
     if (input.default_value) {
       if (auto fits = check_value(name, input, *input.default_value); !fits)
         return invalid("the default of " + fits.error().message);
     } else if (input.is_required && runs_by_itself) {
-      return invalid("input " + name +
-                     " is required and needs a default, since the job also runs by itself");
+      return invalid(
+          "input " + name +
+          " is required and must have a default, because the job also runs automatically");
     }
   }
   return {};
@@ -49,16 +50,16 @@ Result<void> check_run(const DeclaredInputs& declared, const RunInputsPtr& input
     return join(declared, [](const auto& entry) { return entry.first; });
   };
   if (!given.args.empty() || given.payload)
-    return invalid("the job takes no args and no payload, only the inputs " + names());
+    return invalid("the job does not accept args or a payload; its inputs are " + names());
   for (const auto& [name, value] : given.env) {
     const auto input = declared.find(name);
     if (input == declared.end())
-      return invalid("the job takes no input " + go::quote(name) + ", only " + names());
+      return invalid("unknown input " + go::quote(name) + "; the job's inputs are " + names());
     if (auto fits = check_value(name, input->second, value); !fits) return fits;
   }
   for (const auto& [name, input] : declared) {
     if (input.is_required && !input.default_value && given.env.count(name) == 0)
-      return invalid("the job needs the input " + name);
+      return invalid("missing required input " + name);
   }
   return {};
 }

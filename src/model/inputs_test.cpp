@@ -23,13 +23,13 @@ TEST(Inputs, a_run_may_be_given_what_is_declared) {
 
 TEST(Inputs, a_run_is_refused_with_what_is_unknown_missing_or_wrong) {
   EXPECT_EQ(refusal(check_run(kDeclared, with_env({{"TABLE", "users"}, {"MOOD", "x"}}))),
-            R"(the job takes no input "MOOD", only MODE, TABLE)");
-  EXPECT_EQ(refusal(check_run(kDeclared, nullptr)), "the job needs the input TABLE");
+            R"(unknown input "MOOD"; the job's inputs are MODE, TABLE)");
+  EXPECT_EQ(refusal(check_run(kDeclared, nullptr)), "missing required input TABLE");
   EXPECT_EQ(refusal(check_run(kDeclared, with_env({{"TABLE", "users"}, {"MODE", "slow"}}))),
             R"(input MODE must be one of "full", "quick", not "slow")");
   const auto payload = std::make_shared<const RunInputs>(RunInputs{{{"TABLE", "x"}}, {}, "p"});
   EXPECT_EQ(refusal(check_run(kDeclared, payload)),
-            "the job takes no args and no payload, only the inputs MODE, TABLE");
+            "the job does not accept args or a payload; its inputs are MODE, TABLE");
 }
 
 TEST(Inputs, without_a_declaration_a_run_may_be_given_anything) {
@@ -45,8 +45,9 @@ TEST(Inputs, a_default_is_one_of_the_options) {
 
 TEST(Inputs, what_is_required_needs_a_default_where_nobody_gives_it) {
   EXPECT_EQ(refusal(validate(kDeclared, false)), "");
-  EXPECT_EQ(refusal(validate(kDeclared, true)),
-            "input TABLE is required and needs a default, since the job also runs by itself");
+  EXPECT_EQ(
+      refusal(validate(kDeclared, true)),
+      "input TABLE is required and must have a default, because the job also runs automatically");
   EXPECT_EQ(refusal(validate({{"TABLE", {true, "users", {}}}}, true)), "");
 }
 

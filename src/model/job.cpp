@@ -27,11 +27,11 @@ Result<void> validate_parents(const Job& job) {
       std::find(parents.begin(), parents.end(), job.name) != parents.end())
     return invalid("the job can not have itself as parent");
   if (!job.parent_job.empty() && !parents.empty())
-    return invalid("a job has either parent_job or parents");
+    return invalid("parent_job and parents cannot both be set");
   if (parents.size() > Job::kParentsLimit)
-    return invalid("parents must not be more than " + std::to_string(Job::kParentsLimit));
+    return invalid("a job can have at most " + std::to_string(Job::kParentsLimit) + " parents");
   if (std::set<std::string>(parents.begin(), parents.end()).size() != parents.size())
-    return invalid("parents has a name twice");
+    return invalid("parents lists the same job more than once");
   static constexpr std::string_view kNeeded[] = {"", "all", "any"};
   if (std::find(std::begin(kNeeded), std::end(kNeeded), job.parents_needed) == std::end(kNeeded))
     return invalid("parents_needed must be \"all\" or \"any\"");
@@ -44,12 +44,12 @@ Result<void> validate_calendars(const Job& job, std::optional<cron::Schedule::Ki
   names.insert(job.not_on.begin(), job.not_on.end());
   if (names.empty()) return {};
   if (names.size() != job.only_on.size() + job.not_on.size())
-    return invalid("only_on and not_on have a calendar twice");
+    return invalid("a calendar can be listed only once in only_on and not_on");
   if (names.size() > Job::kCalendarsLimit)
-    return invalid("a job can have " + std::to_string(Job::kCalendarsLimit) + " calendars");
+    return invalid("a job can use at most " + std::to_string(Job::kCalendarsLimit) + " calendars");
   // @every has no days to leave out: its next activation hangs on the last one.
   if (kind != cron::Schedule::Kind::Fields)
-    return invalid("only_on and not_on need a schedule of cron fields");
+    return invalid("only_on and not_on require a cron expression as the schedule");
   return {};
 }
 
@@ -69,7 +69,8 @@ Result<void> validate_concurrency(const Job& job) {
   const bool counts_others = scope == "node" || !job.concurrency_key.empty();
   if (counts_others && policy != "forbid" && policy != "queue") {
     return invalid(
-        "concurrency_key and concurrency_scope \"node\" need concurrency \"forbid\" or \"queue\"");
+        "concurrency_key and concurrency_scope \"node\" require concurrency \"forbid\" or "
+        "\"queue\"");
   }
   return {};
 }
@@ -144,7 +145,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto news = validate_news(job); !news) return news;
   if (auto calendars = validate_calendars(job, kind); !calendars) return calendars;
   if (job.jitter < Duration(0) || job.jitter > Job::kJitterLimit)
-    return invalid("jitter must be from 0s to 24h");
+    return invalid("jitter must be between 0s and 24h");
   static constexpr std::string_view kEnds[] = {"", "success", "failure", "always"};
   if (std::find(std::begin(kEnds), std::end(kEnds), job.on_parent) == std::end(kEnds))
     return invalid("on_parent must be \"success\", \"failure\" or \"always\"");

@@ -90,25 +90,25 @@ TEST(Validate, the_first_failure_in_the_documented_order_counts) {
 TEST(Validate, news_have_known_words_and_their_limits) {
   Job job = good();
   job.notify_on = {"failure", "often"};
-  EXPECT_EQ(
-      error_of(job),
-      "notify_on: \"often\" is none of success, failure, recovery, missed, late, too_long, none");
+  EXPECT_EQ(error_of(job),
+            "notify_on: \"often\" is not valid; use success, failure, recovery, missed, late, "
+            "too_long or none");
   job.notify_on = {"late", "missed"};
-  EXPECT_EQ(error_of(job), "late_after and \"late\" in notify_on need each other");
+  EXPECT_EQ(error_of(job), "late_after and \"late\" in notify_on must be set together");
   job.late_after = seconds(1);
   EXPECT_EQ(error_of(job), "");
   job.too_long_after = seconds(1);
-  EXPECT_EQ(error_of(job), "too_long_after and \"too_long\" in notify_on need each other");
+  EXPECT_EQ(error_of(job), "too_long_after and \"too_long\" in notify_on must be set together");
 }
 
 TEST(Validate, calendars_need_a_schedule_with_days) {
   Job job = good();
   job.not_on = {"holidays"};
-  EXPECT_EQ(error_of(job), "only_on and not_on need a schedule of cron fields");
+  EXPECT_EQ(error_of(job), "only_on and not_on require a cron expression as the schedule");
   job.schedule = "@daily";
   EXPECT_EQ(error_of(job), "");
   job.only_on = {"holidays"};
-  EXPECT_EQ(error_of(job), "only_on and not_on have a calendar twice");
+  EXPECT_EQ(error_of(job), "a calendar can be listed only once in only_on and not_on");
 }
 
 TEST(Validate, parents_are_others_and_named_once) {
@@ -120,12 +120,12 @@ TEST(Validate, parents_are_others_and_named_once) {
   job.parents_needed = "some";
   EXPECT_EQ(error_of(job), "parents_needed must be \"all\" or \"any\"");
   job.parents = {"p", "p"};
-  EXPECT_EQ(error_of(job), "parents has a name twice");
+  EXPECT_EQ(error_of(job), "parents lists the same job more than once");
   job.parents = {"p", "a"};
   EXPECT_EQ(error_of(job), "the job can not have itself as parent");
   job.parents = {"p"};
   job.parent_job = "q";
-  EXPECT_EQ(error_of(job), "a job has either parent_job or parents");
+  EXPECT_EQ(error_of(job), "parent_job and parents cannot both be set");
 }
 
 TEST(Validate, only_a_child_may_lack_a_schedule) {
@@ -149,7 +149,7 @@ TEST(Validate, a_key_and_a_scope_need_a_policy_that_keeps_others_out) {
   EXPECT_EQ(error_of(job), "");
   job.concurrency = "replace";
   EXPECT_EQ(error_of(job),
-            "concurrency_key and concurrency_scope \"node\" need concurrency \"forbid\" or "
+            "concurrency_key and concurrency_scope \"node\" require concurrency \"forbid\" or "
             "\"queue\"");
   job.concurrency_scope = "cluster";
   job.concurrency_key = "";
@@ -168,7 +168,7 @@ TEST(Validate, only_who_runs_by_hand_alone_may_leave_a_required_input_open) {
   job.inputs["TABLE"].is_required = true;
   EXPECT_EQ(error_of(job), "");
   const std::string refusal =
-      "input TABLE is required and needs a default, since the job also runs by itself";
+      "input TABLE is required and must have a default, because the job also runs automatically";
   job.parent_job = "b";
   EXPECT_EQ(error_of(job), refusal);
   job.parent_job = "";

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstring>
+#include <numeric>
+#include <vector>
 
 #include "base/ascii.h"
 #include "base/go_text.h"
@@ -243,8 +245,8 @@ Result<void> read_declared(const json::value& value, const std::string& member,
       if (auto done = read_settings(entry, member + ".options", &input->options); !done)
         return done;
     } else if (key != "default") {
-      return invalid("Job." + member + " has no member " + go::quote(utf8(key)) +
-                     ", only required, default and options");
+      return invalid("Job." + member + ": unknown field " + go::quote(utf8(key)) +
+                     "; the valid fields are required, default and options");
     } else if (!entry.is_null()) {
       auto text = setting_text(entry, member + ".default");
       if (!text) return fail(text.error());
@@ -317,6 +319,51 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const j
   return fail(ErrorCode::NotFound, "");
 }
 
+// The fields that read_member() accepts and that a client can set.
+constexpr std::string_view kSettableFields[] = {
+    "name",           "displayname",    "timezone",
+    "schedule",       "owner",          "owner_email",
+    "disabled",       "tags",           "metadata",
+    "retries",        "parent_job",     "processors",
+    "concurrency",    "executor",       "executor_config",
+    "ephemeral",      "expires_at",     "starts_at",
+    "dst_policy",     "missed_runs",    "keep_executions",
+    "retry",          "retry_on",       "retry_node",
+    "max_run_time",   "notify_on",      "late_after",
+    "too_long_after", "only_on",        "not_on",
+    "parents",        "parents_needed", "jitter",
+    "on_parent",      "inputs",         "concurrency_scope",
+    "concurrency_key"};
+
+// Levenshtein distance.
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), std::size_t{0});
+  for (const char c : a) {
+    std::size_t diagonal = row[0]++;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      const std::size_t replaced = c == b[j - 1] ? diagonal : diagonal + 1;
+      diagonal = row[j];
+      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
+    }
+  }
+  return row.back();
+}
+
+// Suggests the closest field within two edits, or within one edit for a short name.
+std::string unknown_field_warning(std::string_view name) {
+  std::size_t limit = name.size() <= 4 ? 2 : 3;
+  std::string_view closest;
+  for (const std::string_view field : kSettableFields) {
+    const std::size_t distance = edit_distance(name, field);
+    if (distance >= limit) continue;
+    limit = distance;
+    closest = field;
+  }
+  const std::string text = "unknown field " + go::quote(name) + " is ignored";
+  return closest.empty() ? text : text + "; did you mean " + go::quote(closest) + "?";
+}
+
 // Only the first JSON value is read; what follows it is not looked at, as in the original.
 Result<json::value> parse_first_value(std::string_view text) {
   json::parse_options options;
@@ -349,8 +396,7 @@ Result<Job> read_job(const json::value& value, bool take_computed,
     if (done) continue;
     if (done.error().code != ErrorCode::NotFound) return fail(done.error());
     if (warnings != nullptr && warnings->size() < kUnknownMembersTold) {
-      warnings->push_back("a job has no member " +
-                          go::quote(utf8(name.substr(0, kNameLimitBytes))) + ": it is ignored");
+      warnings->push_back(unknown_field_warning(utf8(name.substr(0, kNameLimitBytes))));
     }
   }
   if (take_computed) {
@@ -377,7 +423,7 @@ bool may_have_inputs(std::string_view text) {
 
 Result<void> read_input(const json::value& value, std::string_view name, RunInputs* inputs) {
   if (std::find(std::begin(kInputs), std::end(kInputs), name) == std::end(kInputs)) {
-    return invalid("a run takes env, args and payload, but no member " + go::quote(name));
+    return invalid("unknown field " + go::quote(name) + "; a run accepts env, args and payload");
   }
   if (value.is_null()) return {};
   if (name == "env") return read(value, name, &inputs->env);
@@ -398,7 +444,7 @@ Result<void> read_input(const json::value& value, std::string_view name, RunInpu
 
 Result<Job> parse_job(std::string_view text, bool take_computed,
                       std::vector<std::string>* warnings) {
-  if (text.find_first_not_of(" \t\r\n") == text.npos) return invalid("the body is empty");
+  if (text.find_first_not_of(" \t\r\n") == text.npos) return invalid("the request body is empty");
   const auto value = parse_first_value(text);
   if (!value) return fail(value.error());
   return value->is_null() ? Job{} : read_job(*value, take_computed, warnings);

@@ -20,6 +20,14 @@ std::string error_of(std::string_view json) {
   return job.error().message;
 }
 
+TEST(JsonRead, suggests_a_field_for_a_misspelled_one) {
+  std::vector<std::string> warnings;
+  ASSERT_TRUE(parse_job(R"({"name":"a","retires":1,"color":"red"})", false, &warnings));
+  ASSERT_EQ(warnings.size(), 2U);
+  EXPECT_EQ(warnings[0], "unknown field \"retires\" is ignored; did you mean \"retries\"?");
+  EXPECT_EQ(warnings[1], "unknown field \"color\" is ignored");
+}
+
 TEST(JsonRead, takes_all_members_that_users_write) {
   const Job job =
       job_of(R"({"name":"a","displayname":"A","timezone":"Europe/Berlin","schedule":"@daily",
@@ -133,7 +141,8 @@ TEST(JsonRead, declared_inputs_have_no_other_members) {
       job.inputs,
       (DeclaredInputs{{"LEVEL", {false, "2", {"1", "2"}}}, {"TABLE", {true, {}, {}}}, {"X", {}}}));
   EXPECT_EQ(error_of(R"({"inputs":{"X":{"pattern":"a+"}}})"),
-            R"(Job.inputs.X has no member "pattern", only required, default and options)");
+            "Job.inputs.X: unknown field \"pattern\"; the valid fields are required, default and "
+            "options");
   EXPECT_EQ(error_of(R"({"inputs":{"X":"a"}})"), "Job.inputs.X must be an object, not string");
 }
 
@@ -166,7 +175,7 @@ TEST(JsonRead, a_run_takes_its_inputs_whole_or_not_at_all) {
   const auto refused = parse_run_inputs(R"({"env":{"A":"x"},"argument":null})");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().message,
-            R"(a run takes env, args and payload, but no member "argument")");
+            R"(unknown field "argument"; a run accepts env, args and payload)");
 }
 
 TEST(JsonRead, of_a_run_bodies_without_inputs_mean_nothing) {
@@ -253,8 +262,8 @@ TEST(JsonRead, malformed_utf8_becomes_the_replacement_character) {
 TEST(JsonRead, blanks_around_and_text_behind_the_value_do_not_matter) {
   EXPECT_EQ(job_of(" \t\r\n{\"name\":\"a\"}\n").name, "a");
   EXPECT_EQ(job_of("{\"name\":\"a\"} trailing").name, "a");
-  EXPECT_EQ(error_of(""), "the body is empty");
-  EXPECT_EQ(error_of(" \n"), "the body is empty");
+  EXPECT_EQ(error_of(""), "the request body is empty");
+  EXPECT_EQ(error_of(" \n"), "the request body is empty");
 }
 
 TEST(JsonRead, what_is_no_json_is_refused_with_the_place) {
@@ -262,9 +271,9 @@ TEST(JsonRead, what_is_no_json_is_refused_with_the_place) {
     std::string text, error;
   };
   for (const auto& [text, error] : {
-           Case{"{", "the JSON text ends too early, at byte 2"},
-           Case{"{\"name\":\"a\"", "the JSON text ends too early, at byte 12"},
-           Case{"{\"name\":\"abc", "the JSON text ends too early, at byte 13"},
+           Case{"{", "unexpected end of JSON input at byte 2"},
+           Case{"{\"name\":\"a\"", "unexpected end of JSON input at byte 12"},
+           Case{"{\"name\":\"abc", "unexpected end of JSON input at byte 13"},
            Case{"{\"name\":\"a\",}", "unexpected '}' at byte 13"},
            Case{"{\"name\":\"a\",,\"x\":1}", "unexpected ',' at byte 13"},
            Case{"{'name':'a'}", "unexpected ''' at byte 2"},

@@ -63,7 +63,7 @@ std::string describe_json_error(std::string_view json, std::size_t position,
                                 std::string_view cause) {
   const bool is_end = position >= json.size();
   const std::string place = " at byte " + std::to_string((is_end ? json.size() : position) + 1);
-  if (is_end) return "the JSON text ends too early," + place;
+  if (is_end) return "unexpected end of JSON input" + place;
   if (!cause.empty()) return std::string(cause) + place;
   std::string_view rest = json.substr(position);
   const std::string character = to_valid_utf8(next_character(&rest));

@@ -35,7 +35,7 @@ TEST(JsonText, errors_name_the_character_and_its_place) {
   EXPECT_EQ(describe_json_error("a\"", 1, ""), "unexpected '\"' at byte 2");
   EXPECT_EQ(describe_json_error("a\xC3\xA9", 1, ""), "unexpected '\xC3\xA9' at byte 2");
   EXPECT_EQ(describe_json_error("a\xff", 1, ""), "unexpected '\xEF\xBF\xBD' at byte 2");
-  EXPECT_EQ(describe_json_error("{", 1, ""), "the JSON text ends too early, at byte 2");
+  EXPECT_EQ(describe_json_error("{", 1, ""), "unexpected end of JSON input at byte 2");
   EXPECT_EQ(describe_json_error("[[[", 2, "too deep"), "too deep at byte 3");
 }
 

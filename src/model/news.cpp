@@ -19,7 +19,7 @@ Result<void> validate_limit(const Job& job, News news, std::string_view member, 
   if (limit < Duration(0)) return invalid(std::string(member) + " must not be negative");
   if (names(job, news) == (limit > Duration(0))) return {};
   return invalid(std::string(member) + " and " + go::quote(to_string(news)) +
-                 " in notify_on need each other");
+                 " in notify_on must be set together");
 }
 
 }  // namespace
@@ -53,8 +53,9 @@ Result<void> validate_news(const Job& job) {
         word == "none" || std::any_of(std::begin(kWords), std::end(kWords),
                                       [&word](News news) { return to_string(news) == word; });
     if (!is_known) {
-      return invalid("notify_on: " + go::quote(word) +
-                     " is none of success, failure, recovery, missed, late, too_long, none");
+      return invalid(
+          "notify_on: " + go::quote(word) +
+          " is not valid; use success, failure, recovery, missed, late, too_long or none");
     }
   }
   if (auto valid = validate_limit(job, News::Late, "late_after", job.late_after); !valid)

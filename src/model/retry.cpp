@@ -61,10 +61,10 @@ Result<void> validate(const RetryPauses& pauses) {
     return d >= Duration(0) && d <= RetryPauses::kDelayLimit;
   };
   if (!is_delay(pauses.delay) || !is_delay(pauses.max_delay))
-    return invalid("retry: delay and max_delay must be from 0s to 24h");
+    return invalid("retry: delay and max_delay must be between 0s and 24h");
   if (pauses.factor_percent < 100 || pauses.factor_percent > RetryPauses::kFactorLimitPercent)
-    return invalid("retry: factor must be from 1 to 100");
-  if (pauses.jitter_percent > 100) return invalid("retry: jitter must be from 0 to 1");
+    return invalid("retry: factor must be between 1 and 100");
+  if (pauses.jitter_percent > 100) return invalid("retry: jitter must be between 0 and 1");
   return {};
 }
 
@@ -75,8 +75,8 @@ Result<void> validate_retry_on(const std::vector<std::string>& retry_on) {
   for (const std::string& entry : retry_on) {
     if (entry != "timeout" && entry != "lost" && !parse_exit_codes(entry)) {
       return invalid("retry_on: " + go::quote(entry) +
-                     " is neither \"timeout\" nor \"lost\" nor an exit code from 0 to 255 nor a "
-                     "range of them (\"100-120\")");
+                     " is not valid; use \"timeout\", \"lost\", an exit code from 0 to 255, or a "
+                     "range such as \"100-120\"");
     }
   }
   return {};
