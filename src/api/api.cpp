@@ -38,7 +38,10 @@ Api::Api(Services services)
 void Api::on_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work) {
   const bool accepted =
       services_.workers.try_post([exchange, work = std::move(work)] { work(exchange); });
-  if (!accepted) exchange->error(503, "too many requests wait for the store");
+  if (!accepted)
+    exchange->error(
+        503,
+        "the server is overloaded: too many requests are waiting for the store. Try again later");
 }
 
 std::optional<model::Job> Api::read_job(const ExchangePtr& exchange, const std::string& name,

@@ -24,6 +24,9 @@
 namespace dkron::api {
 
 inline constexpr std::string_view kPausedText = "New job submissions are currently paused";
+// Used when the server reports no more specific reason.
+inline constexpr std::string_view kLeaderUnknownText =
+    "no leader: this server does not know the current leader; try again in a few seconds";
 
 class Api {
  public:

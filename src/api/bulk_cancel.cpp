@@ -24,11 +24,11 @@ Result<void> check_filters(const Exchange& exchange) {
     if (is_map || std::ranges::find(kFilters, p.name) != kFilters.end()) {
       has_any = has_any || !p.value.empty();
     } else if (p.name != "all" && p.name != "by" && p.name != "pretty") {
-      return fail(ErrorCode::InvalidArgument, "there is no filter " + p.name);
+      return fail(ErrorCode::InvalidArgument, "unknown filter \"" + p.name + "\"");
     }
   }
   if (has_any) return {};
-  return fail(ErrorCode::InvalidArgument, "a filter is needed, or all=true for every run");
+  return fail(ErrorCode::InvalidArgument, "specify a filter, or all=true to cancel every run");
 }
 
 // Of the jobs that are meant, those with a run under way.

@@ -147,7 +147,9 @@ void Api::add_cluster_routes() {
       exchange->json(200, std::move(body));
       return;
     }
-    exchange->error(503, "no leader");
+    const Health health = services_.status.health();
+    const bool has_reason = health.why_not_ready.starts_with("no leader");
+    exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
   });
 
   router_.add(net::Method::Get, "/v1/isleader", [this](const ExchangePtr& exchange) {

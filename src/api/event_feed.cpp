@@ -142,7 +142,7 @@ void EventFeed::send(const Event& event) {
 
 void EventFeed::serve(const ExchangePtr& exchange) {
   if (clients_.size() >= kClientLimit) {
-    exchange->error(503, "too many clients follow the events of this server, try another one");
+    exchange->error(503, "this server has too many event stream clients; try another server");
     return;
   }
   Client client{std::make_shared<net::BodyStream>(), {}, std::string(exchange->query("job"))};

@@ -81,7 +81,13 @@ void Exchange::error(int status, std::string_view message) {
 }
 
 void Exchange::error(const Error& error) {
-  this->error(state::is_failed_condition(error) ? 412 : http_status(error.code), error.message);
+  // Servers of every version recognize this error by its text, so it is reworded only here.
+  if (state::is_failed_condition(error)) {
+    return this->error(412,
+                       "precondition failed: the job's current state does not satisfy If-Match or "
+                       "If-None-Match. Read the job again and retry");
+  }
+  this->error(http_status(error.code), error.message);
 }
 
 void Exchange::send(net::Response response) {

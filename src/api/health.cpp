@@ -27,7 +27,8 @@ bool wants_html(std::string_view accept) {
 std::string_view why_not_ready(const Health& health) {
   if (health.is_stopping) return "the server is shutting down";
   if (!health.why_not_ready.empty()) return health.why_not_ready;
-  return health.leader.empty() ? "no leader" : "starting";
+  if (health.leader.empty()) return kLeaderUnknownText;
+  return "the server is starting";
 }
 
 // The families that the request names (`name[]=`), or all. `text`: in Prometheus' format.
@@ -114,7 +115,7 @@ void Api::add_health_routes() {
   if (services_.ui_enabled) {
     router_.add(net::Method::Get, "/", [](const ExchangePtr& exchange) {
       if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {
-        exchange->error(404, "there is nothing here but the web UI");
+        exchange->error(404, "this path serves only the web UI; the API is at /v1");
         return;
       }
       net::Response response;

@@ -80,7 +80,8 @@ Result<std::vector<JobTree>> make_trees(std::vector<model::Job> jobs) {
   }
   for (const std::string& name : names) {
     if (families[name].is_taken) continue;
-    return fail(ErrorCode::InvalidArgument, "job " + name + " is its own ancestor");
+    return fail(ErrorCode::InvalidArgument,
+                "job " + name + " is its own ancestor: its parents form a cycle");
   }
   return trees;
 }

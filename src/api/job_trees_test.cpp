@@ -46,7 +46,7 @@ TEST(JobTrees, parents_come_before_their_children_in_the_order_of_the_file) {
 TEST(JobTrees, a_child_of_several_comes_behind_the_last) {
   EXPECT_EQ(trees_of("d/b/c b/a c/a a"), "a b c d|");
   EXPECT_EQ(trees_of("x z/x/y y o"), "x y z|o|");
-  EXPECT_EQ(trees_of("a b/a/c c/b"), "job b is its own ancestor");
+  EXPECT_EQ(trees_of("a b/a/c c/b"), "job b is its own ancestor: its parents form a cycle");
 }
 
 TEST(JobTrees, a_parent_may_be_stored_already) {
@@ -58,8 +58,8 @@ TEST(JobTrees, later_definitions_of_a_name_follow_the_first) {
 }
 
 TEST(JobTrees, refuses_jobs_that_are_their_own_ancestors) {
-  EXPECT_EQ(trees_of("ok a/b b/a"), "job a is its own ancestor");
-  EXPECT_EQ(trees_of("a/a"), "job a is its own ancestor");
+  EXPECT_EQ(trees_of("ok a/b b/a"), "job a is its own ancestor: its parents form a cycle");
+  EXPECT_EQ(trees_of("a/a"), "job a is its own ancestor: its parents form a cycle");
 }
 
 }  // namespace

@@ -52,7 +52,9 @@ void Api::add_keyring_routes() {
     router_.add(method, "/v1/agent/keyring", [this, action](const ExchangePtr& exchange) {
       const bool as_fingerprints = action == KeyAction::List && exchange->flag("fingerprints");
       if (!as_fingerprints && !is_this_machine(exchange->request().remote)) {
-        return exchange->error(403, "keys are shown and changed only from the node's own machine");
+        return exchange->error(
+            403,
+            "gossip keys can be listed and changed only from the machine that the node runs on");
       }
       std::string key;
       if (action != KeyAction::List) {

@@ -28,26 +28,26 @@ std::string_view outcome_name(LedgerRow::Outcome outcome) {
 std::string_view reason_sentence(LedgerRow::Reason reason) {
   switch (reason) {
     case LedgerRow::CONCURRENCY:
-      return "another run was under way, and the job's concurrency lets it neither start nor wait";
+      return "another run was in progress, and the job's concurrency policy did not allow this one "
+             "to start or be queued";
     case LedgerRow::DISABLED: return "the job was disabled";
-    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at lay in the future";
+    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
     case LedgerRow::EXPIRED: return "the job's expires_at had passed";
     case LedgerRow::NO_TARGET: return "no node matched the job's tags";
     case LedgerRow::OUTSIDE_WINDOW:
-      return "nothing could be launched at that time, and when it could again, the instant was "
-             "older than the "
-             "job's missed-run window";
+      return "the cluster could not launch jobs at that time, and the job's missed-run window had "
+             "passed when scheduling resumed";
     case LedgerRow::SUPERSEDED:
-      return "it could not be launched before the next instant was due (no server led, or none "
-             "could write), and the job's missed-run policy runs the latest only";
+      return "it could not be launched before the next scheduled time (there was no leader, or the "
+             "leader could not commit), and the job's missed-run policy is latest";
     case LedgerRow::POLICY_SKIP:
       return "it could not be launched in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";
     case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
     case LedgerRow::RESTORED:
-      return "the state goes back to a snapshot, or to a recovered server, that is older than it; "
-             "it may have run before";
-    default: return "of a reason that this version does not know";
+      return "the cluster was restored from a snapshot, or recovered from a server, with data "
+             "older than that time. It may have run before the restore or recovery";
+    default: return "of a reason that this version of dkron does not recognize";
   }
 }
 
@@ -96,29 +96,31 @@ std::string name_blocker(const LedgerRow& row) {
 std::string explain_launched(const LedgerRow& row) {
   const std::string text = "It was launched as run " + std::to_string(row.group());
   if (row.reason() == LedgerRow::QUEUED)
-    return text + " when " + name_blocker(row) + " had ended (concurrency queue).";
+    return text + " after " + name_blocker(row) + " finished (concurrency queue).";
   return text + (row.outcome() == LedgerRow::LATE ? ", late." : ".");
 }
 
 std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
   const std::string when = format_rfc3339(at);
   if (at > now) {
-    return when + " lies in the future; " +
-           (job.next.is_zero() ? "the job has no next activation."
-                               : "the job's next activation is " + format_rfc3339(job.next) + ".");
+    return when + " is in the future; " +
+           (job.next.is_zero()
+                ? "the job has no next scheduled time."
+                : "the job's next scheduled time is " + format_rfc3339(job.next) + ".");
   }
   if (!job.parent_job.empty())
-    return "The job runs behind its parent " + job.parent_job + ", not by a schedule.";
-  if (job.is_child()) return "The job runs behind its parents, not by a schedule.";
-  if (!is_activation(at, job))
-    return "No instant was due at " + when + " by the schedule as it is now.";
+    return "The job runs after its parent " + job.parent_job + ", not on a schedule.";
+  if (job.is_child()) return "The job runs after its parents, not on a schedule.";
+  if (!is_activation(at, job)) return "The job's current schedule does not include " + when + ".";
   if (!job.last_instant.is_zero() && at <= job.last_instant) {
-    return "No row covers " + when +
-           ": it is older than the job or its present schedule, or no longer kept.";
+    return "The ledger has no row for " + when +
+           ": that time is before the job or its current schedule was created, or the row has been "
+           "removed.";
   }
   if (job.disabled) return "It did not run because the job is disabled.";
-  if (at < job.starts_at) return "It did not run because the job's starts_at lies behind it.";
-  if (!job.next.is_zero() && job.next <= at) return "It was due and is not decided yet.";
+  if (at < job.starts_at) return "It did not run because that time is before the job's starts_at.";
+  if (!job.next.is_zero() && job.next <= at)
+    return "It is due, but the leader has not recorded an outcome yet.";
   return "Nothing is recorded for " + when + ": the job did not have this schedule then.";
 }
 
@@ -126,7 +128,7 @@ std::string explain(const LedgerRow& row) {
   const bool ran = row.outcome() == LedgerRow::LAUNCHED || row.outcome() == LedgerRow::LATE;
   if (ran) return explain_launched(row);
   if (row.reason() == LedgerRow::QUEUED)
-    return "It waits for the end of " + name_blocker(row) + " (concurrency queue).";
+    return "It is waiting for " + name_blocker(row) + " to finish (concurrency queue).";
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
 
@@ -163,7 +165,7 @@ void Api::add_ledger_routes() {
   router_.add(net::Method::Get, "/v1/jobs/:job/explain", [this](const ExchangePtr& exchange) {
     const auto at = parse_rfc3339(exchange->query("at"));
     if (!at) {
-      exchange->error(400, "at: the time is needed as 2026-01-02T03:04:05Z: " + at.error().message);
+      exchange->error(400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
       return;
     }
     on_worker(exchange, [this, at = *at, now = services_.clock.wall()](const ExchangePtr& e) {

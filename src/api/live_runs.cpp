@@ -133,7 +133,9 @@ class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender>
       begin();
     }
     if (!has_more) {
-      if (!part) stream_->write("\ndkron: the rest cannot be read: " + part.error().message + "\n");
+      if (!part)
+        stream_->write("\ndkron: cannot read the rest of the output: " + part.error().message +
+                       "\n");
       return stream_->end();
     }
     const std::string text = missing(part->offset - offset_) + part->text;
@@ -146,8 +148,8 @@ class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender>
   // Stands where something was dropped.
   static std::string missing(std::uint64_t bytes) {
     return bytes == 0 ? ""
-                      : "dkron: " + std::to_string(bytes) +
-                            " bytes are missing here, the end of a long output is kept\n";
+                      : "dkron: " + std::to_string(bytes) + (bytes == 1 ? " byte" : " bytes") +
+                            " omitted; only the end of a long output is kept\n";
   }
 
   void begin() {
@@ -243,7 +245,7 @@ void Api::add_live_run_routes() {
                 find_run(exchange, [this](const ExchangePtr& e, const model::Job&,
                                           const model::Execution& run) {
                   if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
-                    e->error(409, "execution " + run.id() + " is over");
+                    e->error(409, "execution " + run.id() + " has already finished");
                   } else {
                     cancel_runs(e, {"", run.group, run.node_name, ""});
                   }

@@ -58,10 +58,10 @@ std::string describe_gap(model::Job job, const TimeZone& zone, Instant change) {
   const std::string from = format_rfc3339(change, before);
   const std::string until = format_rfc3339(change, after);
   return "on " + from.substr(0, 10) + " the clocks skip " + from.substr(11, 5) + " to " +
-         until.substr(11, 5) + ", in which it was due: " +
+         until.substr(11, 5) + ", which includes a scheduled time: " +
          (as_set == without
-              ? "it does not run then"
-              : "it runs at " + format_rfc3339(as_set, after).substr(11, 5) + " instead");
+              ? "the job does not run then"
+              : "the job runs at " + format_rfc3339(as_set, after).substr(11, 5) + " instead");
 }
 
 }  // namespace
@@ -107,12 +107,14 @@ void Api::preview(const ExchangePtr& exchange) {
       const bool is_found = zone.next_transition(last, &change) && change <= instant;
       std::string gap = is_found ? describe_gap(job, zone, change) : "";
       if (!gap.empty()) notes.push_back(std::move(gap));
-      notes.push_back("the clocks change before " + next.back() + ", to " + offset_text(now));
+      notes.push_back("the clocks change before " + next.back() + "; the new UTC offset is " +
+                      offset_text(now));
     }
     last = instant;
     job.last_instant = instant;
   }
-  if (next.empty()) notes.emplace_back("it never fires by itself");
+  if (next.empty())
+    notes.emplace_back("the schedule has no future times, so the job does not run automatically");
   std::string body = "{\"next\":";
   append_texts(&body, next);
   body += ",\"notes\":";

@@ -27,7 +27,8 @@ Result<std::string_view> find_jobs_text(const net::Request& request) {
   const std::size_t first = request.body.find_first_not_of(" \t\r\n");
   if (first != std::string::npos && request.body[first] == '[') return request.body;
   return fail(ErrorCode::NotFound,
-              "there are no jobs: send them as JSON, or as the file \"file\" of a form");
+              "the request contains no jobs: send them as a JSON body, or upload them in the form "
+              "field \"file\"");
 }
 
 // One request: its trees on their way to the state, and what became of each.
@@ -88,7 +89,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       tree.error = done.error();
       // The others would wait for a leader as well, one behind the other.
       if (done.error().code == ErrorCode::Unavailable) unreachable_ = done.error();
-      log::error("api: a restored job was refused",
+      log::error("api: Failed to restore job",
                  {{"job", tree.jobs.front().name}, {"error", done.error()}});
     } else {
       warn(&tree);
@@ -175,8 +176,9 @@ Result<std::vector<JobTree>> Api::read_restored(const net::Request& request) con
       names.insert(job.name);
       for (const std::string& parent : job.all_parents()) {
         if (names.count(parent) != 0 || services_.index.find(parent, &ignored)) continue;
-        return fail(ErrorCode::InvalidArgument, "job " + job.name + ": its parent " + parent +
-                                                    " is neither in the file nor stored");
+        return fail(ErrorCode::InvalidArgument,
+                    "job " + job.name + ": its parent " + parent +
+                        " is not in the file and does not exist in the cluster");
       }
     }
   }

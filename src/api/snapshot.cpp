@@ -70,7 +70,8 @@ json::object to_json(const Result<archive::Verified>& verified) {
 // One at a time: each keeps a worker and a view of a whole state.
 void Api::on_snapshot_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work) {
   if (is_snapshot_under_way_.exchange(true)) {
-    exchange->error(503, "another snapshot is being written or checked, try again when it is done");
+    exchange->error(
+        503, "another snapshot is being written or verified; try again when it has finished");
     return;
   }
   const std::shared_ptr<void> end(nullptr, [this](void*) { is_snapshot_under_way_ = false; });

@@ -10,8 +10,7 @@ std::vector<std::string> find_warnings(const Services& services, const model::Jo
 
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings) {
   for (const std::string& warning : warnings) {
-    log::warning("api: a job was accepted with a warning",
-                 {{"job", job_name}, {"warning", warning}});
+    log::warning("api: Accepted job with a warning", {{"job", job_name}, {"warning", warning}});
   }
 }
 

@@ -16,7 +16,7 @@ namespace dkron::api {
 inline constexpr std::size_t kWarningLimitBytes = 4'096;
 
 inline constexpr std::string_view kMalformedText =
-    "malformed characters were replaced by U+FFFD since the request is not UTF-8";
+    "the request is not valid UTF-8; invalid characters were replaced with U+FFFD";
 
 // Those of a job as it is stored.
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored);

@@ -64,7 +64,7 @@ Result<state::WriteOptions> read_write_options(const net::Request& request) {
   if (!none_match.empty()) {
     if (trim(none_match) != "*" || !match.empty()) {
       return fail(ErrorCode::InvalidArgument,
-                  "If-None-Match of a write can only be *, and not beside If-Match");
+                  "on a write, If-None-Match must be * and cannot be combined with If-Match");
     }
     options.only_if.kind = state::Condition::Kind::Absent;
   } else if (!match.empty()) {

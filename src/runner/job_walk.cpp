@@ -35,7 +35,7 @@ void JobWalk::read_page() {
           if (walk == walk_) propose(std::move(page));
         });
       });
-  if (!accepted) read_again_later(Error{ErrorCode::Overloaded, "the workers are busy"});
+  if (!accepted) read_again_later(Error{ErrorCode::Overloaded, "all worker threads are busy"});
 }
 
 Result<JobWalk::Page> JobWalk::read(const store::Reader& reader, const std::string& from,
@@ -99,13 +99,14 @@ void JobWalk::turn_to(const std::string& next) {
   if (is_under_way_) {
     read_page();
   } else if (delay_logged_) {
-    log::info("runner: all jobs are seen to now", {{"purpose", purpose_}});
+    log::info("runner: Finished the delayed scan of all jobs", {{"purpose", purpose_}});
   }
 }
 
 void JobWalk::read_again_later(const Error& error) {
   if (!std::exchange(delay_logged_, true)) {
-    log::warning("runner: not all jobs are seen to yet", {{"purpose", purpose_}, {"error", error}});
+    log::warning("runner: Cannot finish scanning all jobs; retrying",
+                 {{"purpose", purpose_}, {"error", error}});
   }
   timer_->start(kAgain, [this] { read_page(); });
 }

@@ -85,7 +85,7 @@ Launcher::Launcher(Services services, GroupIds& groups)
       admission_(services_.nodes),
       replays_(services_.loop, services_.clock, [this](const auto& uids) { take_in_hand(uids); }),
       renewal_(
-          services_, "activations are renewed, since the wall clock went back",
+          services_, "reschedule jobs after a backward clock step",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
             return renew_activation(job, zone, now);
           }),
@@ -190,16 +190,15 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
 void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t targets) {
   admission_.hold(node, held_.try_emplace(uid, ++tickets_).first->second, uid, targets);
   if (std::exchange(is_overloaded_, true)) return;
-  log::warning(
-      "scheduler: too many runs wait for their process or their record, instants are held back",
-      {{"node", node}});
+  log::warning("scheduler: Delaying launches: too many runs are waiting to start or to be recorded",
+               {{"node", node}});
   next_review_ = services_.clock.steady() + kReviewPause;
   room_timer_->start(kRoomPause, [this] { look_for_room(); });
 }
 
 void Launcher::look_for_room() {
   if (admission_.held() == 0 && loading_.empty()) {
-    log::info("scheduler: no more instants are held back");
+    log::info("scheduler: Launches are no longer delayed");
     is_overloaded_ = false;
     return;
   }
@@ -313,7 +312,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     // Launches are idempotent by their instant: the state decides what is still to do.
     if (!scheduler_.is_running()) return;
     if (!std::exchange(failure_logged_, true)) {
-      log::warning("scheduler: launches are not committed, they are tried again",
+      log::warning("scheduler: Failed to commit launches; retrying",
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
     if (uncommitted_.empty()) retry_timer_->start(kRetryPause, [this] { try_again(); });
@@ -322,7 +321,8 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
     }
     return;
   }
-  if (std::exchange(failure_logged_, false)) log::info("scheduler: launches are committed again");
+  if (std::exchange(failure_logged_, false))
+    log::info("scheduler: Launches are being committed again");
   for (std::size_t i = 0; i < pending.size(); ++i) {
     const Pending& p = pending[i];
     if ((*outcomes)[i].code == ErrorCode::Ok && p.is_launch) {
@@ -405,12 +405,12 @@ load_planned(const store::Reader& reader, const std::vector<std::uint64_t>& uids
       loaded;
   for (const std::uint64_t uid : uids) {
     auto job = state::find_job(reader, uid);
-    if (!job) log::error("scheduler: cannot read a job", {{"error", job.error()}});
+    if (!job) log::error("scheduler: Cannot read job", {{"error", job.error()}});
     if (!job || !*job) continue;
     auto schedule = model::parse_schedule(**job, zone);
     if (!schedule) {
       // One bad job (a zone that this server lacks) does not stop the others.
-      log::error("scheduler: the schedule cannot be used",
+      log::error("scheduler: Cannot schedule job: invalid schedule",
                  {{"job", (*job)->name}, {"error", schedule.error()}});
       continue;
     }

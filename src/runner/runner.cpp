@@ -110,7 +110,7 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
           take_over_page(take_over);
         });
       });
-  if (!accepted) take_over->done(fail(ErrorCode::Overloaded, "the workers are busy"));
+  if (!accepted) take_over->done(fail(ErrorCode::Overloaded, "all worker threads are busy"));
 }
 
 void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job) {
@@ -261,29 +261,31 @@ void Runner::on_change(const state::FollowUpOpened& change) {
 }
 
 void Runner::start_children(const store::FollowUp& follow_up) {
-  const bool accepted = services_.workers.try_post(
-      [this, follow_up, reader = &services_.store.reader(), post = services_.loop.poster()] {
-        std::map<std::string, std::optional<model::Job>> children;
-        for (const std::string& name : follow_up.children()) {
-          auto job = state::find_job(*reader, name);
-          if (job) {
-            children.emplace(name, std::move(*job));
-          } else {
-            log::error("runner: cannot read a child", {{"job", name}, {"error", job.error()}});
-          }
+  const bool accepted = services_.workers.try_post([this, follow_up,
+                                                    reader = &services_.store.reader(),
+                                                    post = services_.loop.poster()] {
+    std::map<std::string, std::optional<model::Job>> children;
+    for (const std::string& name : follow_up.children()) {
+      auto job = state::find_job(*reader, name);
+      if (job) {
+        children.emplace(name, std::move(*job));
+      } else {
+        log::error("runner: Cannot read dependent job", {{"job", name}, {"error", job.error()}});
+      }
+    }
+    post([this, follow_up, children = std::move(children)] {
+      for (const std::string& name : follow_up.children()) {
+        if (children.contains(name)) {
+          propose_child(follow_up, name, children.at(name));
+        } else {
+          start_child_later(follow_up, name);
         }
-        post([this, follow_up, children = std::move(children)] {
-          for (const std::string& name : follow_up.children()) {
-            if (children.contains(name)) {
-              propose_child(follow_up, name, children.at(name));
-            } else {
-              start_child_later(follow_up, name);
-            }
-          }
-        });
-      });
+      }
+    });
+  });
   if (accepted) return;
-  log::warning("runner: too busy to start children now", {{"job", follow_up.job_name()}});
+  log::warning("runner: Cannot start dependent jobs now: all worker threads are busy",
+               {{"job", follow_up.job_name()}});
   start_children_later(follow_up);
 }
 

@@ -78,7 +78,7 @@ void StateCleaner::watch(const store::RestoreState& restore) {
     moved_at_ = now;
   }
   if (restore.id() == 0 || now - moved_at_ < kIdleLimit) return;
-  log::warning("runner: a restore that does not go on is given up", {{"pages", restore.pages()}});
+  log::warning("runner: Aborting stalled snapshot restore", {{"pages", restore.pages()}});
   store::GiveUpRestoreCommand command;
   command.set_id(restore.id());
   services_.propose(

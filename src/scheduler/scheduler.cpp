@@ -74,21 +74,21 @@ void Scheduler::check_clocks(Instant wall) {
   const Duration step =
       (wall - std::exchange(last_wall_, wall)) - (steady - std::exchange(last_steady_, steady));
   if (step > kClockStep) {
-    log::warning("scheduler: the wall clock went forward, or this machine slept", {{"by", step}});
+    log::warning("scheduler: The system clock stepped forward, or the machine was suspended",
+                 {{"by", step}});
   }
   const Duration late = steady - wake_at_;
   if (late > kLateTick) {
-    log::warning("scheduler: the loop was late", {{"late", late}});
+    log::warning("scheduler: The event loop was delayed", {{"late", late}});
   }
   if (step > kClockStep || late > kLateTick || wall < awake_since_) awake_since_ = wall;
   if (newest_wall_ - wall > kClockBack) {
-    log::warning("scheduler: the wall clock went back", {{"by", newest_wall_ - wall}});
+    log::warning("scheduler: The system clock stepped back", {{"by", newest_wall_ - wall}});
     newest_wall_ = wall;
     callbacks_.on_clock_back();
   } else if (step < -kClockStep) {
-    log::warning(
-        "scheduler: the wall clock went back, no job is launched before it is as far again",
-        {{"by", -step}, {"until", newest_wall_}});
+    log::warning("scheduler: The system clock stepped back; launches resume when it catches up",
+                 {{"by", -step}, {"until", newest_wall_}});
   }
   newest_wall_ = std::max(newest_wall_, wall);
 }

@@ -48,7 +48,7 @@ TEST_F(SchedulerTest, a_tick_that_comes_late_says_so) {
     return testing::internal::GetCapturedStderr();
   };
   EXPECT_EQ(log_behind(milliseconds(500)), "");
-  EXPECT_NE(log_behind(seconds(10)).find("the loop was late"), std::string::npos);
+  EXPECT_NE(log_behind(seconds(10)).find("The event loop was delayed"), std::string::npos);
 }
 
 TEST_F(SchedulerTest, a_moved_job_is_due_at_its_new_time_only) {

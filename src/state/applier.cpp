@@ -42,9 +42,9 @@ Result<raft::Outcome> Applier::dispatch(const raft::CommandView& command) {
   if (info != nullptr && command.version == kCommandVersion)
     return info->apply(*this, command.payload);
   return fail(ErrorCode::Internal,
-              "the log holds a command of kind " + std::to_string(command.kind) + ", version " +
-                  std::to_string(command.version) +
-                  ", which this version of dkron does not know: upgrade this server");
+              "the Raft log contains a command of kind " + std::to_string(command.kind) +
+                  ", version " + std::to_string(command.version) +
+                  ", which this version of dkron does not support: upgrade this server");
 }
 
 Result<std::optional<Applier::FoundJob>> Applier::find_job(const std::string& name) {

@@ -88,7 +88,7 @@ Result<Applier::Taken> Applier::find_taken(const store::JobDefinition& definitio
           return true;
         });
     if (!scanned) return fail(scanned.error());
-    if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable row of a run");
+    if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable run row");
     if (taken.everywhere) break;
   }
   return taken;
@@ -205,7 +205,7 @@ Result<raft::Outcome> Applier::move_to_key(std::uint64_t uid, const std::string&
     if (!row) return fail(row.error());
     store::KeyedJobs jobs = row->value_or(store::KeyedJobs());
     if (jobs.uids_size() >= kKeyedJobsLimit) {
-      return refuse(ErrorCode::Conflict, "the concurrency_key " + after + " has " +
+      return refuse(ErrorCode::Conflict, "the concurrency_key " + after + " is already used by " +
                                              std::to_string(kKeyedJobsLimit) +
                                              " jobs, which is the limit");
     }

@@ -25,7 +25,8 @@ std::set<std::string> calendars_of(const store::JobDefinition& definition) {
 
 Result<raft::Outcome> Applier::set_calendar(const store::SetCalendarCommand& command) {
   const auto overtaken = [] {
-    return refuse(ErrorCode::Conflict, "jobs of the calendar were changed meanwhile");
+    return refuse(ErrorCode::Conflict,
+                  "a job that uses the calendar was changed at the same time; try again");
   };
   const std::string key = keys::calendar(command.name());
   auto stored = find<store::Calendar>(key);
@@ -58,7 +59,7 @@ Result<raft::Outcome> Applier::delete_calendar(const store::DeleteCalendarComman
   const std::string key = keys::calendar(command.name());
   const auto stored = find<store::Calendar>(key);
   if (!stored) return fail(stored.error());
-  if (!*stored) return refuse(ErrorCode::NotFound, "no calendar " + command.name());
+  if (!*stored) return refuse(ErrorCode::NotFound, "calendar " + command.name() + " not found");
   if (const std::uint32_t jobs = (*stored)->jobs(); jobs > 0) {
     return refuse(ErrorCode::Conflict, "the calendar " + command.name() + " is used by " +
                                            std::to_string(jobs) + (jobs == 1 ? " job" : " jobs"));
@@ -81,7 +82,8 @@ Result<raft::Outcome> Applier::move_to_calendars(const store::JobDefinition* bef
     auto calendar = find<store::Calendar>(keys::calendar(name));
     if (!calendar) return fail(calendar.error());
     const bool is_named = new_names.count(name) != 0;
-    if (!*calendar && is_named) return refuse(ErrorCode::NotFound, "no calendar " + name);
+    if (!*calendar && is_named)
+      return refuse(ErrorCode::NotFound, "calendar " + name + " not found");
     if (!*calendar) continue;
     if (is_named) revision = std::max(revision, (*calendar)->revision());
     if (is_named == (old_names.count(name) != 0)) continue;
@@ -94,7 +96,8 @@ Result<raft::Outcome> Applier::move_to_calendars(const store::JobDefinition* bef
     put(keys::calendar(name), **calendar);
   }
   if (planned_with && *planned_with != revision)
-    return refuse(ErrorCode::Conflict, "a calendar of the job was changed meanwhile");
+    return refuse(ErrorCode::Conflict,
+                  "a calendar that the job uses was changed at the same time; try again");
   return Outcome{};
 }
 

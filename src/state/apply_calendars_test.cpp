@@ -44,7 +44,7 @@ TEST(ApplyCalendars, a_job_needs_its_calendars_and_keeps_them) {
   Bench bench;
   const auto missing = bench.apply(Kind::SetJob, job_with(bench, "a", "days"));
   EXPECT_EQ(missing.code, ErrorCode::NotFound);
-  EXPECT_EQ(missing.message, "no calendar days");
+  EXPECT_EQ(missing.message, "calendar days not found");
   EXPECT_EQ(bench.apply(Kind::SetCalendar, calendar_named("days")).code, ErrorCode::Ok);
   EXPECT_EQ(bench.apply(Kind::SetJob, job_with(bench, "a", "days")).code, ErrorCode::Ok);
   EXPECT_EQ(bench.apply(Kind::SetJob, job_with(bench, "a", "days")).code, ErrorCode::Ok);

@@ -29,7 +29,8 @@ Result<raft::Outcome> Applier::cancel_runs(const store::CancelRunsCommand& comma
   const auto count = cancel_groups(command, false, definition, &state);
   if (!count) return fail(count.error());
   if (*count == 0) {
-    return refuse(ErrorCode::Conflict, "no such run of job " + definition.name() + " is under way");
+    return refuse(ErrorCode::Conflict,
+                  "job " + definition.name() + " has no matching run in progress");
   }
   store::CancelRunsAnswer answer;
   answer.set_count(*count);
@@ -68,7 +69,7 @@ Result<std::uint32_t> Applier::cancel_groups(const store::CancelRunsCommand& com
         return count < kRunsCanceledAtOnce;
       });
   if (!scanned) return fail(scanned.error());
-  if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable row of a run");
+  if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable run row");
   for (store::OpenGroup& group : touched) {
     if (is_replacement) group.set_is_replaced(true);
     if (auto canceled = cancel_targets(command, definition.name(), &group); !canceled)

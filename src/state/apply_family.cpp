@@ -65,10 +65,9 @@ Result<raft::Outcome> Applier::check_parents(const store::JobDefinition& definit
         return ancestor.second.parents.size() == parents.size();
       });
   if (!needs_all(definition) || have_a_root) return Outcome{};
-  return refuse(
-      ErrorCode::InvalidArgument,
-      "the parents go back to no job in common, so that no run of one belongs to a run of "
-      "the others; parents_needed \"any\" does not need that");
+  return refuse(ErrorCode::InvalidArgument,
+                "the parents have no common ancestor, so their runs cannot be matched with each "
+                "other. Give them a common ancestor, or set parents_needed to \"any\"");
 }
 
 Result<void> Applier::move_to_parents(const std::string& child,

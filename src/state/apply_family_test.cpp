@@ -162,7 +162,7 @@ TEST(Family, refuses_cycles_and_parents_that_have_no_run_in_common) {
   EXPECT_EQ(refusal(job_named("root", "last")), "parent job cycle: root -> last -> left -> root");
   bench.set_job(job_named("other"));
   EXPECT_TRUE(
-      refusal(child_of("x", {"left", "other"})).starts_with("the parents go back to no job"));
+      refusal(child_of("x", {"left", "other"})).starts_with("the parents have no common ancestor"));
   bench.set_job(child_of("x", {"left", "other"}, "any"));
   bench.set_job(child_of("x", {"left", "root"}));
   EXPECT_EQ(bench.state("other").dependent_jobs_size(), 0);

@@ -15,7 +15,7 @@ using model::set_time;
 
 namespace {
 
-constexpr const char* kChangedMeanwhile = "the job was changed meanwhile";
+constexpr const char* kChangedMeanwhile = "the job was changed by another request; try again";
 
 template <class Names>
 bool same_names(const Names& a, const Names& b) {
@@ -156,10 +156,10 @@ Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
 Result<raft::Outcome> Applier::delete_job(const store::DeleteJobCommand& command) {
   auto found = find_job(command.name());
   if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "no job " + command.name());
+  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   const store::JobDefinition& definition = (*found)->definition;
   if (command.expected_uid() != 0 && command.expected_uid() != definition.uid()) {
-    return refuse(ErrorCode::NotFound, "no job " + command.name());
+    return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   }
   if ((*found)->state.dependent_jobs_size() > 0) {
     return refuse(ErrorCode::Conflict,
@@ -190,7 +190,7 @@ Result<void> Applier::erase_job(const store::JobDefinition& definition) {
 Result<raft::Outcome> Applier::toggle_job(const store::ToggleJobCommand& command) {
   auto found = find_job(command.name());
   if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "no job " + command.name());
+  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   store::JobDefinition& definition = (*found)->definition;
   const bool disable = command.wish() == store::ToggleJobCommand::FLIP
                            ? !definition.disabled()
@@ -219,7 +219,7 @@ Result<raft::Outcome> Applier::toggle_job(const store::ToggleJobCommand& command
 Result<raft::Outcome> Applier::delete_executions(const store::DeleteExecutionsCommand& command) {
   auto found = find_job(command.name());
   if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "no job " + command.name());
+  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   store::JobState& state = (*found)->state;
   const std::string rows = keys::executions_of(state.uid());
   const std::string outputs = keys::outputs_of(state.uid());
@@ -261,14 +261,14 @@ Result<raft::Outcome> Applier::set_next(const store::SetNextCommand& command) {
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
   if ((*found)->definition.schedule_revision() != command.schedule_revision()) {
-    return refuse(ErrorCode::Conflict, "the schedule was changed meanwhile");
+    return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
   auto& [definition, state] = **found;
   if (command.clock_went_back()) {
     const Instant now = get_time(command.now());
     const Instant next = get_time(state.next());
     if (state.has_next() && next <= now && next > get_time(state.last_instant()))
-      return refuse(ErrorCode::Canceled, "the activation is due by this clock, too");
+      return refuse(ErrorCode::Canceled, "the scheduled time is still due after the clock step");
     if (auto voided = void_future(&state, now); !voided) return fail(voided.error());
     // Launches that were planned with the old clock are refused.
     definition.set_schedule_revision(index_);

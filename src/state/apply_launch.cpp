@@ -86,16 +86,16 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = **found;
   if (definition.schedule_revision() != command.schedule_revision()) {
-    return refuse(ErrorCode::Conflict, "the schedule was changed meanwhile");
+    return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
   const Instant instant = get_time(command.instant());
   // The state row, not the ledger, prevents a second launch: ledger rows are trimmed.
   if (state.has_last_instant() && instant <= get_time(state.last_instant())) {
-    return refuse(ErrorCode::Conflict, "the instant has its outcome already");
+    return refuse(ErrorCode::Conflict, "the scheduled time already has an outcome");
   }
   // A proposer with an old view of the job would leave out what lies between.
   if (instant != get_time(state.next()))
-    return refuse(ErrorCode::Conflict, "the instant is not the next one");
+    return refuse(ErrorCode::Conflict, "the scheduled time is not the job's next one");
   std::vector<RunTarget> targets = targets_of(command);
   const auto admission = admit(definition, state, instant, others_of(command), &targets);
   if (!admission) return fail(admission.error());
@@ -135,16 +135,16 @@ Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = **found;
   if (definition.schedule_revision() != command.schedule_revision()) {
-    return refuse(ErrorCode::Conflict, "the schedule was changed meanwhile");
+    return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
   if (state.has_last_instant() && get_time(command.first()) <= get_time(state.last_instant())) {
-    return refuse(ErrorCode::Conflict, "the instants have their outcome already");
+    return refuse(ErrorCode::Conflict, "the scheduled times already have an outcome");
   }
   if (get_time(command.first()) != get_time(state.next())) {
-    return refuse(ErrorCode::Conflict, "the instants are not the next ones");
+    return refuse(ErrorCode::Conflict, "the scheduled times are not the job's next ones");
   }
   if (get_time(command.last()) < get_time(command.first()) || command.count() == 0) {
-    return refuse(ErrorCode::InvalidArgument, "the missed instants are none");
+    return refuse(ErrorCode::InvalidArgument, "the range of missed times is empty");
   }
   LedgerRow row;
   row.set_outcome(LedgerRow::MISSED);
@@ -167,7 +167,7 @@ Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
 Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command) {
   auto found = find_job(command.name());
   if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "no job " + command.name());
+  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = **found;
   if (command.targets_size() == 0) {
     return refuse(ErrorCode::Conflict, "no target nodes found to run job " + command.name());
@@ -214,10 +214,11 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   const std::string list_key = keys::follow_up(command.parent_uid(), command.parent_group());
   auto list = find<store::FollowUp>(list_key);
   if (!list) return fail(list.error());
-  if (!*list) return refuse(ErrorCode::Conflict, "the child was started already");
+  if (!*list) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
   auto& names = *(*list)->mutable_children();
   const auto name = std::find(names.begin(), names.end(), command.name());
-  if (name == names.end()) return refuse(ErrorCode::Conflict, "the child was started already");
+  if (name == names.end())
+    return refuse(ErrorCode::Conflict, "the dependent job has already been started");
   names.erase(name);
   // The run that waited for this one; all others have no due time.
   const bool waited = command.name() == (*list)->job_name();
@@ -299,7 +300,7 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
   const std::string group_key = keys::group(command.uid(), command.group());
   auto group = find<store::OpenGroup>(group_key);
   if (!group) return fail(group.error());
-  if (!*group) return refuse(ErrorCode::NotFound, "the run is over");
+  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
   auto found = find_job(command.uid());
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
@@ -316,7 +317,8 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
     if (auto placed = place_retry(command, *taken, **group, &target); !placed)
       return fail(placed.error());
     if (command.is_move()) {
-      if (target.node() == command.node()) return refuse(ErrorCode::Conflict, "no other node");
+      if (target.node() == command.node())
+        return refuse(ErrorCode::Conflict, "no other node is available");
       changes_.push_back(
           AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
     }
@@ -329,7 +331,7 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
         target.journal(), model::get_inputs(**group), true});
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
-  return refuse(ErrorCode::Conflict, "the retry was started already");
+  return refuse(ErrorCode::Conflict, "the retry has already been started");
 }
 
 // On the first of the proposed nodes on which the run is not yet; else the target stays where it
@@ -358,7 +360,7 @@ Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
   const std::string group_key = keys::group(command.uid(), command.group());
   auto group = find<store::OpenGroup>(group_key);
   if (!group) return fail(group.error());
-  if (!*group) return refuse(ErrorCode::NotFound, "the run is over");
+  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
   auto state = find<store::JobState>(keys::state(command.uid()));
   if (!state) return fail(state.error());
   if (!*state) return refuse(ErrorCode::NotFound, "the job was deleted");
@@ -371,7 +373,7 @@ Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
     changes_.push_back(AttemptStarted{command.uid(), running(**state, **group, target)});
     return Outcome{};
   }
-  return refuse(ErrorCode::Conflict, "the attempt is over");
+  return refuse(ErrorCode::Conflict, "the attempt has already finished");
 }
 
 Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
@@ -380,7 +382,7 @@ Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
   if (!group) return fail(group.error());
   auto state = find<store::JobState>(keys::state(command.uid()));
   if (!state) return fail(state.error());
-  if (!*group || !*state) return refuse(ErrorCode::NotFound, "the run is over");
+  if (!*group || !*state) return refuse(ErrorCode::NotFound, "the run has already finished");
   for (store::Target& target : *(*group)->mutable_targets()) {
     if (target.node() != command.node() || target.phase() == store::Target::FINAL ||
         target.is_too_long())
@@ -390,18 +392,20 @@ Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
     changes_.push_back(RunTooLong{command.uid(), running(**state, **group, target)});
     return Outcome{};
   }
-  return refuse(ErrorCode::Conflict, "it is over there, or was told before");
+  return refuse(ErrorCode::Conflict,
+                "the run has finished on that node, or was already reported as running too long");
 }
 
-// Refused when a run of that group is under way: its row would be lost and the job count it for
-// ever.
+// Refused when a run with that group ID is in progress: its row would be lost and the job count it
+// for ever.
 Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition,
                                           store::JobState* state, store::OpenGroup group,
                                           std::vector<RunTarget> targets, bool may_replace) {
   const std::string key = keys::group(definition.uid(), group.group());
   auto present = batch_.get(key);
   if (!present) return fail(present.error());
-  if (present->has_value()) return refuse(ErrorCode::Conflict, "a run of that group is under way");
+  if (present->has_value())
+    return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
   std::sort(targets.begin(), targets.end());
   const auto same_node = [](const RunTarget& a, const RunTarget& b) { return a.node == b.node; };
   targets.erase(std::unique(targets.begin(), targets.end(), same_node), targets.end());

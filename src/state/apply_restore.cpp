@@ -29,9 +29,9 @@ constexpr std::size_t kBytesErasedAtOnce = std::size_t{4} * 1024 * 1024;
 // Beyond it the numbers of foreign runs begin (node/own_runs.cpp).
 constexpr std::uint64_t kUidLimit = std::uint64_t{1} << 62;
 constexpr const char* kOtherRestore =
-    "this restore was given up, or another one has taken its place";
+    "this restore was aborted, or another restore has replaced it";
 constexpr const char* kLostOutput =
-    "the run was under way when the snapshot was taken, and nobody knows its end";
+    "the run was in progress when the snapshot was taken; its result is unknown";
 
 void give_up(store::RestoreState* restore) {
   if (restore->id() != 0) restore->add_doomed(restore->generation());
@@ -59,11 +59,12 @@ Result<store::RestoreState> Applier::restore_state() {
 Result<raft::Outcome> Applier::begin_restore(const store::BeginRestoreCommand& command) {
   auto restore = restore_state();
   if (!restore) return fail(restore.error());
-  if (command.id() == 0) return refuse(ErrorCode::InvalidArgument, "the restore has no id");
+  if (command.id() == 0) return refuse(ErrorCode::InvalidArgument, "the restore has no ID");
   if (restore->id() == command.id()) return Outcome{};
   if (restore->finished_id() == command.id()) return refuse(ErrorCode::Conflict, kOtherRestore);
   if (restore->doomed_size() >= kDoomedLimit) {
-    return refuse(ErrorCode::Overloaded, "too many restores were given up, their rows are erased");
+    return refuse(ErrorCode::Overloaded,
+                  "the data of earlier restores is still being deleted; try again later");
   }
   give_up(&*restore);
   restore->set_last_generation(restore->last_generation() + 1);
@@ -80,7 +81,7 @@ Result<raft::Outcome> Applier::restore_rows(const store::RestoreRowsCommand& com
     return refuse(ErrorCode::Conflict, kOtherRestore);
   if (command.page() <= restore->pages()) return Outcome{};
   if (command.page() != restore->pages() + 1) {
-    return refuse(ErrorCode::Conflict, "a page before this one is missing");
+    return refuse(ErrorCode::Conflict, "an earlier part of the snapshot is missing");
   }
   store::GenerationBatch beside(batch_, restore->generation());
   std::string_view rest = command.rows();
@@ -224,7 +225,8 @@ Result<raft::Outcome> Applier::finish_restore(const store::FinishRestoreCommand&
   if (command.id() == 0 || restore->id() != command.id())
     return refuse(ErrorCode::Conflict, kOtherRestore);
   if (restore->pages() != command.pages()) {
-    return refuse(ErrorCode::Conflict, "more of the snapshot came while it was checked");
+    return refuse(ErrorCode::Conflict,
+                  "more snapshot data arrived while the snapshot was being verified");
   }
   const auto old_generation = store::read_generation(batch_);
   if (!old_generation) return fail(old_generation.error());

@@ -27,7 +27,7 @@ Result<raft::Outcome> Applier::transaction(const store::TransactionCommand& comm
   Outcome outcome;
   for (const auto& step : command.steps()) {
     if (static_cast<Kind>(step.kind()) == Kind::Transaction) {
-      return refuse(ErrorCode::InvalidArgument, "a transaction within a transaction");
+      return refuse(ErrorCode::InvalidArgument, "transactions cannot be nested");
     }
     auto applied = dispatch({static_cast<std::uint16_t>(step.kind()),
                              static_cast<std::uint16_t>(step.version()), 0, step.payload()});

@@ -71,7 +71,7 @@ class Check {
     for (const std::string& parent : model::parents_of(definition)) {
       const auto row = reader_.get(keys::definition(parent));
       if (!row) return fail(row.error());
-      if (!*row) complain(job + " has the parent " + parent + ", who is missing");
+      if (!*row) complain(job + " has the parent " + parent + ", which does not exist");
     }
     model::Job decoded;
     model::read_definition(definition, &decoded);

@@ -21,7 +21,7 @@ template <auto Apply>
 Result<raft::Outcome> decode_and_apply(Applier& applier, std::string_view payload) {
   typename MessageOf<decltype(Apply)>::Type message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-    return fail(ErrorCode::Corrupt, "a command of the log cannot be decoded");
+    return fail(ErrorCode::Corrupt, "cannot decode a command in the Raft log");
   }
   return (applier.*Apply)(message);
 }
@@ -37,7 +37,7 @@ Result<std::string> decode_and_prepare([[maybe_unused]] const PrepareContext& co
   const std::size_t size_bytes = message.ByteSizeLong();
   message.DiscardUnknownFields();
   if (message.ByteSizeLong() != size_bytes)
-    return invalid("the write has fields that the leader does not know; upgrade the leader");
+    return invalid("the write has fields that the leader does not support; upgrade the leader");
   if constexpr (!std::is_null_pointer_v<decltype(Prepare)>) {
     if (auto prepared = Prepare(context, &message); !prepared) return fail(prepared.error());
   }

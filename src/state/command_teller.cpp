@@ -65,7 +65,7 @@ bool CommandTeller::is_by_people(const raft::CommandView& command) {
 
 std::string CommandTeller::tell(const raft::CommandView& command) {
   switch (static_cast<Kind>(command.kind)) {
-    case Kind::InitCluster: return "the cluster's id recorded";
+    case Kind::InitCluster: return "cluster ID recorded";
     case Kind::SetJob:
       return set_job(parse_command<store::SetJobCommand>(command).definition().name());
     case Kind::DeleteJob: return delete_job(parse_command<store::DeleteJobCommand>(command).name());
@@ -77,11 +77,11 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
       return "executions of " +
              job_named(parse_command<store::DeleteExecutionsCommand>(command).name()) + " deleted";
     case Kind::SetPause:
-      return parse_command<store::SetPauseCommand>(command).paused() ? "new jobs paused"
-                                                                     : "new jobs allowed again";
-    case Kind::RecordRecovery: return "a recovery recorded";
+      return parse_command<store::SetPauseCommand>(command).paused() ? "job submissions paused"
+                                                                     : "job submissions resumed";
+    case Kind::RecordRecovery: return "recovery recorded";
     case Kind::SetNext:
-      return "next activation of " + job(parse_command<store::SetNextCommand>(command).uid()) +
+      return "next scheduled time of " + job(parse_command<store::SetNextCommand>(command).uid()) +
              " moved";
     case Kind::Launch: {
       const auto launch = parse_command<store::LaunchCommand>(command);
@@ -89,18 +89,19 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     }
     case Kind::Miss: {
       const auto miss = parse_command<store::MissCommand>(command);
-      return std::to_string(miss.count()) + " due time(s) of " + job(miss.uid()) +
-             " recorded as not run";
+      return std::to_string(miss.count()) +
+             (miss.count() == 1 ? " scheduled time of " : " scheduled times of ") +
+             job(miss.uid()) + " recorded as not run";
     }
     case Kind::ManualRun:
-      return job_named(parse_command<store::ManualRunCommand>(command).name()) + " run by hand";
+      return job_named(parse_command<store::ManualRunCommand>(command).name()) + " run manually";
     case Kind::DependentRun:
       return job_named(parse_command<store::DependentRunCommand>(command).name()) +
-             " run behind its parent";
+             " run after its parent";
     case Kind::Retry: {
       const auto retry = parse_command<store::RetryCommand>(command);
       return "attempt " + std::to_string(retry.attempt()) + " of " + job(retry.uid()) +
-             (retry.is_move() ? " taken from " + retry.node() : " ordered");
+             (retry.is_move() ? " reassigned from " + retry.node() : " dispatched");
     }
     case Kind::Started: {
       const auto started = parse_command<store::StartedCommand>(command);
@@ -112,18 +113,18 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     }
     case Kind::TrimLedger:
       return "old ledger rows of " + job(parse_command<store::TrimLedgerCommand>(command).uid()) +
-             " dropped";
-    case Kind::BeginRestore: return "the restore of a snapshot begun";
+             " deleted";
+    case Kind::BeginRestore: return "snapshot restore started";
     case Kind::RestoreRows:
-    case Kind::SettleRestore: return "a part of a snapshot brought";
-    case Kind::FinishRestore: return "the state replaced by that of a snapshot";
-    case Kind::GiveUpRestore: return "the restore of a snapshot given up";
-    case Kind::EraseRows: return "a part of a replaced state erased";
+    case Kind::SettleRestore: return "part of a snapshot loaded";
+    case Kind::FinishRestore: return "state replaced by a snapshot";
+    case Kind::GiveUpRestore: return "snapshot restore aborted";
+    case Kind::EraseRows: return "part of the replaced state deleted";
     case Kind::CancelRuns:
       return "runs of " + job(parse_command<store::CancelRunsCommand>(command).uid()) + " canceled";
     case Kind::TooLong: {
       const auto run = parse_command<store::TooLongCommand>(command);
-      return job(run.uid()) + " runs for too long on " + run.node();
+      return job(run.uid()) + " reported as running too long on " + run.node();
     }
     case Kind::SetCalendar:
       return "calendar " + go::quote(parse_command<store::SetCalendarCommand>(command).name()) +

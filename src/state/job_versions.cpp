@@ -28,7 +28,7 @@ store::JobDefinition without_origin(store::JobDefinition definition) {
 Result<JobVersion> read_version(std::string_view row) {
   store::JobDefinition definition;
   if (!definition.ParseFromArray(row.data(), static_cast<int>(row.size())))
-    return fail(ErrorCode::Corrupt, "store: unreadable version of a job");
+    return fail(ErrorCode::Corrupt, "store: unreadable job version");
   JobVersion version;
   model::read_definition(definition, &version.job);
   version.changed_at = model::get_time(definition.changed_at());

@@ -107,7 +107,8 @@ Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Appl
   if (!before) return fail(before.error());
   if (const std::optional<store::RememberedOutcome>& first = *before) {
     if (first->fingerprint() != fingerprint) {
-      return refuse(ErrorCode::Conflict, "the idempotency key was used for another request before");
+      return refuse(ErrorCode::Conflict,
+                    "the idempotency key has already been used for a different request");
     }
     return raft::Outcome{static_cast<ErrorCode>(first->code()), first->message(), first->payload()};
   }
@@ -178,10 +179,11 @@ Result<void> Machine::restore(std::string_view bytes) {
   }
   if (auto read = load(); !read) return read;
   if (applied_index_ != manifest->applied_index()) {
-    return fail(ErrorCode::Corrupt, "checkpoint " + manifest->checkpoint() + " holds index " +
+    return fail(ErrorCode::Corrupt, "checkpoint " + manifest->checkpoint() +
+                                        " is at the unexpected index " +
                                         std::to_string(applied_index_));
   }
-  log::info("state: restored from a checkpoint", {{"index", applied_index_}});
+  log::info("state: Restored from a checkpoint", {{"index", applied_index_}});
   on_changes_({StateReplaced{}}, applied_index_);
   return {};
 }
@@ -204,7 +206,8 @@ Result<raft::SnapshotSource> Machine::snapshot_source(std::string_view bytes) {
   auto manifest = parse_manifest(bytes);
   if (!manifest) return fail(manifest.error());
   if (!store_.has_checkpoint(checkpoint_of(*manifest))) {
-    return fail(ErrorCode::NotFound, "the checkpoint " + manifest->checkpoint() + " is gone");
+    return fail(ErrorCode::NotFound,
+                "the checkpoint " + manifest->checkpoint() + " no longer exists");
   }
   raft::SnapshotSource source{store_.checkpoint_path(manifest->checkpoint()), files_of(*manifest),
                               nullptr};

@@ -282,7 +282,7 @@ TEST(Machine, a_checkpoint_that_holds_another_index_than_promised_is_refused) {
   manifest.mutable_files(0)->set_size_bytes(checkpoint->files[0].size_bytes);
   const auto restored = bench.machine->restore(manifest.SerializeAsString());
   ASSERT_FALSE(restored);
-  EXPECT_NE(restored.error().message.find("holds index 1"), std::string::npos);
+  EXPECT_NE(restored.error().message.find("is at the unexpected index 1"), std::string::npos);
 }
 
 }  // namespace

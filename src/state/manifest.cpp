@@ -15,17 +15,18 @@ Result<store::SnapshotManifest> parse_manifest(std::string_view bytes) {
     return newer_version("the snapshot", "format version", manifest.format(), kManifestFormat);
   }
   if (manifest.format() == 0)
-    return fail(ErrorCode::Corrupt, "the snapshot's manifest has no format");
+    return fail(ErrorCode::Corrupt, "the snapshot's manifest has no format version");
   // The name becomes a path: only what we make ourselves is taken.
   const std::string& name = manifest.checkpoint();
   const bool plain =
       !name.empty() && name.size() <= 32 &&
       std::all_of(name.begin(), name.end(), [](char c) { return c >= '0' && c <= '9'; });
-  if (!plain) return fail(ErrorCode::Corrupt, "the snapshot names an odd checkpoint");
+  if (!plain)
+    return fail(ErrorCode::Corrupt, "the snapshot's manifest has an invalid checkpoint name");
   for (const auto& file : manifest.files()) {
     const bool odd =
         file.name().empty() || file.name().find('/') != std::string::npos || file.name()[0] == '.';
-    if (odd) return fail(ErrorCode::Corrupt, "the snapshot names an odd file");
+    if (odd) return fail(ErrorCode::Corrupt, "the snapshot's manifest has an invalid file name");
   }
   return manifest;
 }

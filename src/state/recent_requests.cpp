@@ -24,7 +24,7 @@ std::optional<store::RememberedOutcome> outcome_in(const store::RememberedOutcom
 }
 
 tl::unexpected<Error> unreadable_requests() {
-  return fail(ErrorCode::Corrupt, "store: unreadable row of remembered requests");
+  return fail(ErrorCode::Corrupt, "store: unreadable row of recent requests");
 }
 
 }  // namespace

@@ -246,7 +246,8 @@ Result<std::string> why_unwanted(const store::Reader& reader, const model::RunKe
   if (!execution.ParseFromString(**row)) return fail(ErrorCode::Corrupt, "unreadable row " + key);
   if (!execution.lost()) return std::string();
   if (!execution.canceled_by().empty()) return execution.canceled_by();
-  if (execution.has_retry()) return std::string("it was taken for lost and is tried again");
+  if (execution.has_retry())
+    return std::string("the attempt was recorded as lost and is being retried");
   const auto replaced = is_replaced(reader, execution, run.uid);
   if (!replaced) return fail(replaced.error());
   return std::string(*replaced ? model::kReplacedText : "");
@@ -400,11 +401,11 @@ std::string describe(const store::Recovery& recovery) {
   std::string text = "recovered from an outage at " +
                      format_rfc3339(get_time(recovery.at()).floor_seconds()) + " (" +
                      recovery.way() + (recovery.by().empty() ? "" : ", " + recovery.by()) +
-                     ") with the data of " + recovery.node() + ", up to index " +
-                     std::to_string(recovery.kept_index()) + "; servers before: " + before;
+                     ") using the data of " + recovery.node() + ", up to index " +
+                     std::to_string(recovery.kept_index()) + "; previous servers: " + before;
   if (recovery.kept_index() > recovery.certain_index()) {
     text += "; entries from " + std::to_string(recovery.certain_index() + 1) +
-            " on were not known to be committed";
+            " onward were not known to be committed";
   }
   return text;
 }

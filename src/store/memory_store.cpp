@@ -172,7 +172,7 @@ Result<Checkpoint> MemoryStore::add_checkpoint(const std::string& name, std::str
     std::string key;
     std::string value;
     if (!take_field(&bytes, &key) || !take_field(&bytes, &value)) {
-      return fail(ErrorCode::Corrupt, "store: checkpoint " + name + " is cut short");
+      return fail(ErrorCode::Corrupt, "store: checkpoint " + name + " is truncated");
     }
     rows.insert_or_assign(std::move(key), std::move(value));
   }

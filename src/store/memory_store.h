@@ -53,7 +53,7 @@ class MemoryStore final : public Store {
 
  private:
   static tl::unexpected<Error> no_files() {
-    return fail(ErrorCode::Unavailable, "store: a store in memory has no files");
+    return fail(ErrorCode::Unavailable, "store: an in-memory store has no files");
   }
 
   Rows rows_;

@@ -15,7 +15,7 @@ namespace {
 Result<std::unique_ptr<rocksdb::DB>> open_for_reading(const Path& database) {
   std::error_code error;
   if (!std::filesystem::exists(database / "CURRENT", error)) {
-    return fail(ErrorCode::NotFound, "there is no database in " + database.string());
+    return fail(ErrorCode::NotFound, "no database found in " + database.string());
   }
   rocksdb::DB* db = nullptr;
   const auto status = rocksdb::DB::OpenForReadOnly(rocksdb::Options(), database.string(), &db);

@@ -220,7 +220,7 @@ class DatabaseLog final : public rocksdb::Logger {
   void Logv(const char* format, va_list arguments) override {
     std::array<char, 512> text{};
     std::vsnprintf(text.data(), text.size(), format, arguments);
-    log::debug("store: the database says", {{"text", text.data()}});
+    log::debug("store: RocksDB message", {{"text", text.data()}});
   }
 };
 
@@ -419,7 +419,7 @@ class RocksStore final : public Store {
   // RocksDB refuses writes once it could not write a table. Resume() tries that again; the tables
   // in memory are still there, so nothing that was applied is lost.
   rocksdb::Status write_when_there_is_space(rocksdb::WriteBatch* batch, rocksdb::Status status) {
-    log::error("store: the disk is full, nothing is applied until there is space",
+    log::error("store: The disk is full; no changes are applied until space is freed",
                {{"error", status.ToString()}});
     is_out_of_space_ = true;
     std::unique_lock lock(mutex_);
@@ -428,7 +428,7 @@ class RocksStore final : public Store {
       if (const auto resumed = slot_->db()->Resume(); !resumed.ok()) continue;
       status = write(batch);
     }
-    if (status.ok()) log::info("store: there is space on the disk again");
+    if (status.ok()) log::info("store: Disk space is available again");
     is_out_of_space_ = false;
     return status;
   }
@@ -469,7 +469,7 @@ class RocksStore final : public Store {
     std::filesystem::remove_all(replaced_path(), error);
     batch_->changes.clear();
     if (!slot_->close(kCloseDeadline)) {
-      return fail(ErrorCode::Unavailable, "store: a reader does not let go of the database");
+      return fail(ErrorCode::Unavailable, "store: the database is still in use by a reader");
     }
     batch_.reset();
     std::filesystem::rename(database_path(), replaced_path(), error);
