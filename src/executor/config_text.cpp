@@ -20,7 +20,7 @@ Result<std::pair<std::int64_t, std::int64_t>> parse_range(std::string_view item,
   const auto low = go::parse_int(go::trim_space(item.substr(0, dash)));
   const auto high = go::parse_int(go::trim_space(last));
   if (!low || !high || *low < 0 || *low > *high) {
-    return fail(ErrorCode::InvalidArgument, go::quote(item) + " is neither a number nor a range");
+    return fail(ErrorCode::InvalidArgument, go::quote(item) + " is not a valid number or range");
   }
   return std::pair(*low, *high);
 }

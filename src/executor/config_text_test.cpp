@@ -18,7 +18,7 @@ TEST(CodeSet, reads_lists_ranges_and_classes) {
 TEST(CodeSet, refuses_anything_else) {
   for (const char* text : {"x", "3-1", "-1", "1-", "2xx"})
     EXPECT_FALSE(CodeSet::parse(text, false)) << text;
-  EXPECT_EQ(CodeSet::parse("1,x", false).error().message, "\"x\" is neither a number nor a range");
+  EXPECT_EQ(CodeSet::parse("1,x", false).error().message, "\"x\" is not a valid number or range");
 }
 
 }  // namespace

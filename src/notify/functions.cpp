@@ -57,7 +57,7 @@ Result<Value> length(const Value& value) {
   if (const auto* list = value.as<Value::ListPtr>()) return Value(std::int64_t((*list)->size()));
   if (const auto* object = value.as<Value::ObjectPtr>())
     return Value(std::int64_t((*object)->members.size()));
-  return wrong("len of type that has none");
+  return wrong("len: the value has no length");
 }
 
 Result<Value> index(const Arguments& arguments) {
@@ -219,7 +219,7 @@ Result<Value> call_function(std::string_view name, const Arguments& arguments) {
   if (name == "js") return Value(to_js(print(arguments, false)));
   if (name == "urlquery") return Value(net::encode_query(print(arguments, false)));
   if (name == "json") return Value(to_json(arguments[0]));
-  if (name == "call") return wrong("call of a value that is no function");
+  if (name == "call") return wrong("call: the value is not a function");
   return compare_by(name, arguments);
 }
 

@@ -228,7 +228,7 @@ class Delivery {
 };
 
 Result<void> Delivery::perform(const std::atomic<bool>& canceled) {
-  if (easy_ == nullptr) return fail(ErrorCode::Internal, "curl cannot be used");
+  if (easy_ == nullptr) return fail(ErrorCode::Internal, "cannot initialize libcurl");
   set_up(canceled);
   code_ = curl_easy_perform(easy_.get());
   if (code_ != CURLE_OK) return failed();
@@ -257,7 +257,8 @@ std::string Delivery::refusals() const {
 }
 
 Result<void> Delivery::failed() const {
-  if (code_ == CURLE_ABORTED_BY_CALLBACK) return fail(ErrorCode::Canceled, "given up");
+  if (code_ == CURLE_ABORTED_BY_CALLBACK)
+    return fail(ErrorCode::Canceled, "mail delivery was canceled");
   const std::string refused = refusals();
   const std::string& refusal = dialogue_.refusal();
   const std::string& reply = refusal.empty() ? refused : refusal;
@@ -321,7 +322,7 @@ void Delivery::set_up(const std::atomic<bool>& canceled) {
 Result<void> send_mail(const Mail& mail, std::vector<std::string>* addressees,
                        const std::atomic<bool>& canceled) {
   static const bool is_ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-  if (!is_ready) return fail(ErrorCode::Internal, "curl cannot be used");
+  if (!is_ready) return fail(ErrorCode::Internal, "cannot initialize libcurl");
   if (bare_address(mail.from).empty() || addressees->empty()) {
     return fail(ErrorCode::InvalidArgument,
                 "Must specify at least one From address and one To address");

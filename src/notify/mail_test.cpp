@@ -184,7 +184,7 @@ TEST_F(SendMail, a_server_that_hangs_is_left_when_nobody_waits_any_more) {
   auto sent = std::async(std::launch::async, [this] { return send(); });
   canceled_ = true;
   EXPECT_EQ(sent.wait_for(seconds(20)), std::future_status::ready);
-  EXPECT_EQ(sent.get(), "never: given up");
+  EXPECT_EQ(sent.get(), "never: mail delivery was canceled");
 }
 
 }  // namespace

@@ -208,7 +208,7 @@ class Formatter {
       format_.remove_prefix(1);
       directive();
       if (text_.size() > Template::kOutputLimitBytes)
-        return fail(ErrorCode::InvalidArgument, "printf: the text is too long");
+        return fail(ErrorCode::InvalidArgument, "printf: the output is too long");
     }
     if (!has_numbers_ && next_ < arguments_.size()) add_extra();
     return std::move(text_);

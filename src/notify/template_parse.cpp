@@ -257,7 +257,7 @@ class TemplateParser {
       ++at_;
       node.kind = Node::Kind::Template;
       const std::string* name = peek().literal.as<std::string>();
-      if (name == nullptr) return error("missing name of the template");
+      if (name == nullptr) return error("missing template name");
       node.text = *name;
       ++at_;
       if (peek().kind == Token::Kind::End) {
@@ -298,7 +298,7 @@ class TemplateParser {
   Result<void> parse_named(bool is_shown, std::vector<Node>* nodes) {
     ++at_;
     const std::string* name = peek().literal.as<std::string>();
-    if (name == nullptr || name->empty()) return error("missing name of the template");
+    if (name == nullptr || name->empty()) return error("missing template name");
     Node call;
     call.kind = Node::Kind::Template;
     call.text = *name;

@@ -113,7 +113,7 @@ class Renderer {
     for (const Node& node : nodes) {
       auto flow = run(node, dot);
       if (!flow || *flow != Flow::On) return flow;
-      if (output_.size() > Template::kOutputLimitBytes) return cannot("the text is too long");
+      if (output_.size() > Template::kOutputLimitBytes) return cannot("the output is too long");
     }
     return Flow::On;
   }

@@ -125,7 +125,7 @@ TEST(Template, printf_cuts_no_text_and_has_an_end) {
   EXPECT_EQ(render("{{printf \"%s\" \"" + longest + "\"}}"), longest);
   EXPECT_EQ(render("{{printf \"%600d\" 1}}"), std::string(599, ' ') + "1");
   EXPECT_EQ(render(R"({{printf "%999999d%999999d%999999d" 1 1 1}})"),
-            "E:printf: the text is too long");
+            "E:printf: the output is too long");
 }
 
 TEST(Template, js_leaves_nothing_that_breaks_a_script) {

@@ -92,7 +92,7 @@ Result<void> wait_for_end(const Started& child, const CaptureLimits& limits, Str
   for (;;) {
     const Duration left = deadline - system_clock().steady();
     if (left <= Duration(0)) {
-      return fail(ErrorCode::Timeout, "no end within " + format_duration(limits.timeout));
+      return fail(ErrorCode::Timeout, "did not finish within " + format_duration(limits.timeout));
     }
     std::array<pollfd, 3> entries = {pollfd{child.pidfd(), POLLIN, 0},
                                      pollfd{output->fd(), POLLIN, 0},
@@ -106,7 +106,7 @@ Result<void> wait_for_end(const Started& child, const CaptureLimits& limits, Str
     errors->drop_overflow();
     if (output->overflowed()) {
       return fail(ErrorCode::TooLarge,
-                  "more than " + std::to_string(limits.output_bytes) + " bytes of output");
+                  "produced more than " + std::to_string(limits.output_bytes) + " bytes of output");
     }
     if (is_over) return {};
   }

@@ -69,7 +69,7 @@ TEST(RunCaptured, kills_a_command_that_does_not_end_in_time) {
   const auto captured = run_captured(shell("sleep 1000"), limits);
   ASSERT_FALSE(captured);
   EXPECT_EQ(captured.error().code, ErrorCode::Timeout);
-  EXPECT_EQ(captured.error().message, "no end within 50ms");
+  EXPECT_EQ(captured.error().message, "did not finish within 50ms");
 }
 
 TEST(RunCaptured, leaves_nothing_running_behind_a_command_that_ended) {

@@ -74,7 +74,7 @@ Launcher::Launcher(std::optional<rlimit> open_files) : open_files_(open_files) {
   if (opened) {
     null_ = std::move(*opened);
   } else {
-    log::error("process: cannot open /dev/null", {{"error", opened.error()}});
+    log::error("process: Cannot open /dev/null", {{"error", opened.error()}});
   }
 }
 

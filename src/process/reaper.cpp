@@ -82,7 +82,7 @@ Result<UniqueFd> Reaper::connect(int guard) const {
   if (!ends) return fail(ends.error());
   auto& [own, other] = *ends;
   if (!send_connection(control_.get(), other.get(), guard))
-    return fail(ErrorCode::Unavailable, "the process that starts runs (dkron reaper) is gone");
+    return fail(ErrorCode::Unavailable, "the reaper process, which starts shell jobs, has exited");
   return std::move(own);
 }
 

@@ -163,7 +163,7 @@ void Spawner::Impl::read() {
   while (socket.is_open() && inbox.take(&news)) handle(news);
   if (!socket.is_open()) return;
   if (is_open) return listen();
-  log::error("process: the process that starts runs (dkron reaper) is gone");
+  log::error("process: The reaper process, which starts shell jobs, has exited");
   if (lost) lost();
 }
 

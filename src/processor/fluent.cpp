@@ -58,7 +58,7 @@ class FluentProcessor final : public Processor {
   Result<void> check(const Settings& settings) const override {
     if (!destination(settings).empty()) return {};
     return fail(ErrorCode::InvalidArgument,
-                "neither the setting `address` nor the variable FLUENTBIT_HOST says where it is");
+                "no Fluent address: set `address` or the environment variable FLUENTBIT_HOST");
   }
 
   Result<std::string> process(const model::Execution& execution,

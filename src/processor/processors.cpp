@@ -38,10 +38,12 @@ class Destinations {
     const bool is_slow = !has_worked || is_late(began_at);
     if (was_slow(lane, began_at, is_slow) == is_slow) return;
     if (is_slow) {
-      log::error("processor: results do not wait for a destination until it works again",
-                 {{"destination", lane}});
+      log::error(
+          "processor: Destination is slow or failing; results will not wait for it until it "
+          "recovers",
+          {{"destination", lane}});
     } else {
-      log::info("processor: a destination works again", {{"destination", lane}});
+      log::info("processor: Destination has recovered", {{"destination", lane}});
     }
   }
 
@@ -108,7 +110,8 @@ class Course : public std::enable_shared_from_this<Course> {
         self->go_on();
       };
       if (!lanes_.try_post(lane, work, execution_->output.size())) {
-        on_failure_(step.name, {ErrorCode::Overloaded, "too many outputs wait for it"});
+        on_failure_(step.name,
+                    {ErrorCode::Overloaded, "too many outputs are queued for this processor"});
       } else if (is_awaited) {
         return;
       }
@@ -157,10 +160,11 @@ bool is_forwarded(const Settings& settings) {
 Result<void> Processors::check(const std::string& name, const Settings& settings) const {
   const auto found = processors_.find(name);
   if (found == processors_.end())
-    return fail(ErrorCode::NotFound, "there is no processor " + name + ": it is left out");
+    return fail(ErrorCode::NotFound, "unknown processor " + name + " is ignored");
   const auto complain = [&](const std::string& key, const char* wanted) {
-    return fail(ErrorCode::InvalidArgument, "processor " + name + ": `" + key + "` is " + wanted +
-                                                ", not " + go::quote(setting(settings, key)));
+    return fail(ErrorCode::InvalidArgument, "processor " + name + ": `" + key + "` must be " +
+                                                wanted + ", not " +
+                                                go::quote(setting(settings, key)));
   };
   const std::string_view only = setting(settings, "only");
   if (!only.empty() && only != "success" && only != "failure")

@@ -72,7 +72,7 @@ Result<UniqueFd> connect_to(const std::string& address) {
   if (address.starts_with("udp://")) return connect_inet(address.substr(6), SOCK_DGRAM);
   if (address.starts_with("tcp://")) return connect_inet(address.substr(6), SOCK_STREAM);
   return fail(ErrorCode::InvalidArgument,
-              address + ": an address begins with unix://, udp:// or tcp://");
+              address + ": the address must begin with unix://, udp:// or tcp://");
 }
 
 Result<void> send_all(int fd, std::string_view bytes, const std::string& address) {

@@ -30,7 +30,8 @@ Result<int> find_word(const std::array<std::string_view, N>& words, std::string_
   if (word.empty()) return standard;
   const auto found = std::find(words.begin(), words.end(), word);
   if (found == words.end())
-    return fail(ErrorCode::InvalidArgument, "syslog knows no " + std::string(word));
+    return fail(ErrorCode::InvalidArgument,
+                "unknown syslog facility or severity " + std::string(word));
   return static_cast<int>(found - words.begin());
 }
 

@@ -106,7 +106,7 @@ RunResult conclude(Exchange& exchange, const Result<net::FetchResult>& answer) {
     output += answer->body;
     result.error = check_answer(exchange.plan, answer->status, answer->body);
     if (answer->body_truncated) {
-      result.trailer = "Warning: the response body was cut after " +
+      result.trailer = "Warning: the response body was truncated after " +
                        std::to_string(answer->body.size()) + " bytes.";
     }
   } else {
@@ -164,7 +164,7 @@ class HttpExecutor final : public Executor {
     exchange->spare_path = std::move(context.spare_path);
     exchange->waiter = waiter;
     if (!pool_.try_post([this, exchange] { begin(exchange); })) {
-      finish(exchange, {false, "http: too many requests wait on this node", {}});
+      finish(exchange, {false, "http: too many requests are queued on this node", {}});
     }
     auto slow_timer = loop_.make_timer();
     slow_timer->start(kShowAfter, [this, exchange] {

@@ -43,7 +43,7 @@ void read_tls(const Config& config, HttpPlan* plan) {
     std::error_code error;
     // Whoever opens a pipe waits until somebody writes to it.
     if (std::filesystem::exists(file, error) && !std::filesystem::is_regular_file(file, error))
-      return fail(ErrorCode::InvalidArgument, file.string() + " is no regular file");
+      return fail(ErrorCode::InvalidArgument, file.string() + " is not a regular file");
     return read_file(file, kPemLimitBytes);
   };
   const bool has_pair = !find_value(config, "tlsCertificateFile").empty() &&

@@ -45,7 +45,7 @@ Result<void> check_http_plan(const Config& config) {
 
 Result<void> check_http_inputs(const model::RunInputs& inputs) {
   if (inputs.env.empty() && inputs.args.empty()) return {};
-  return invalid("the http executor takes a payload only");
+  return invalid("the http executor accepts only a payload, not env or args");
 }
 
 }  // namespace

@@ -212,8 +212,8 @@ TEST_F(HttpTest, reads_the_timeout_in_whole_seconds) {
   get({{"timeout", "1m"}});
   EXPECT_EQ(request_.timeout, seconds(30));
   EXPECT_EQ(output(),
-            "Warning: invalid timeout value: \"1m\" not understood (strconv.Atoi: parsing \"1m\": "
-            "invalid syntax), using default value of 30.\n{\"status\":\"healthy\"}");
+            "Warning: invalid timeout value: \"1m\" not understood (\"1m\" is not a whole number), "
+            "using default value of 30.\n{\"status\":\"healthy\"}");
 }
 
 TEST_F(HttpTest, compares_codes_exactly) {
@@ -257,20 +257,20 @@ TEST(HttpConfig, takes_the_files_of_tls_and_warns_of_those_that_it_cannot_use) {
   EXPECT_EQ(one.preamble, "");
   one = plan({{"tlsNoVerifyPeer", "x"}, {"tlsRootCAsFile", bad}});
   EXPECT_TRUE(one.request.verify_peer);
-  EXPECT_EQ(one.preamble,
-            "Warning: not disabling certificate validation: strconv.ParseBool: parsing \"x\": "
-            "invalid syntax.\n"
-            "Warning: using system root CAs instead of configured CAs: no certificates in file.\n");
+  EXPECT_EQ(
+      one.preamble,
+      "Warning: not disabling certificate validation: \"x\" is not a boolean; use true or false.\n"
+      "Warning: using system root CAs instead of configured CAs: no certificates in file.\n");
   const std::string pipe = (directory.path() / "pipe").string();
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
   EXPECT_EQ(plan({{"tlsRootCAsFile", pipe}}).preamble,
             "Warning: using system root CAs instead of configured CAs: " + pipe +
-                " is no regular file.\n");
+                " is not a regular file.\n");
 }
 
 TEST_F(HttpTest, refuses_wrong_configs_when_the_job_is_saved) {
   EXPECT_EQ(refused({{"expectBody", "("}}), "expectBody: missing ): (");
-  EXPECT_EQ(refused({{"expectCode", "x"}}), "expectCode: \"x\" is neither a number nor a range");
+  EXPECT_EQ(refused({{"expectCode", "x"}}), "expectCode: \"x\" is not a valid number or range");
   EXPECT_EQ(refused({{"bodyBase64", "!"}}), "bodyBase64: illegal base64 data at input byte 0");
   EXPECT_EQ(refused({{"proxy", "x"}, {"retries", "3"}}), "") << "not known, as in the original";
 }
@@ -290,7 +290,7 @@ TEST_F(HttpTest, reports_errors_of_the_transport_and_a_cut_body) {
   answer_ = fail(ErrorCode::Io, "Get \"x\": EOF");
   EXPECT_EQ(get({}).error, "Get \"x\": EOF");
   answer_ = net::FetchResult{200, {}, "abc", true};
-  EXPECT_EQ(get({}).trailer, "Warning: the response body was cut after 3 bytes.");
+  EXPECT_EQ(get({}).trailer, "Warning: the response body was truncated after 3 bytes.");
 }
 
 TEST_F(HttpTest, reports_an_output_file_that_cannot_be_written) {

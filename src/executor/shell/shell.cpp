@@ -128,8 +128,8 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     if (!is_aborted_) return {false, error.message, {}};
     if (ending_ == Ending::Canceled) return {false, "canceled: " + cancel_reason_, {}};
     RunResult result;
-    result.error = "the process was not started within " + format_duration(start_took_) +
-                   ": its program, its working directory or the database of users does not answer";
+    result.error = "the process did not start within " + format_duration(start_took_) +
+                   ": access to its program, its working directory or the user database is stalled";
     result.timed_out = has_start_timed_out();
     return result;
   }
@@ -188,7 +188,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     timer_ = loop_.make_timer();
     timer_->start(kill_patience_, [this] {
       RunResult result;
-      result.error = "the process does not end though it was killed";
+      result.error = "the process was killed but has not exited";
       if (ending_ == Ending::Canceled) result.error += "; canceled: " + cancel_reason_;
       result.lost = true;
       finish(std::move(result));
@@ -334,7 +334,7 @@ class ShellExecutor final : public Executor {
       return std::make_unique<ShellRun>(std::move(process));
     }
     if (plan->was_cut) {
-      log::warning("shell: an unquoted shell operator ends the command, the rest is dropped",
+      log::warning("shell: Ignoring the rest of the command after an unquoted shell operator",
                    {{"job_name", context.job_name}});
     }
     if (context.inputs != nullptr) take_inputs(*context.inputs, &*plan);

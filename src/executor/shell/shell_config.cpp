@@ -29,10 +29,10 @@ Result<std::vector<std::string>> parse_env(std::string_view text) {
   if (text.starts_with('{')) {
     boost::system::error_code error;
     const json::value value = json::parse({text.data(), text.size()}, error);
-    if (error || !value.is_object()) return invalid("env: the JSON object cannot be read");
+    if (error || !value.is_object()) return invalid("env: invalid JSON object");
     for (const auto& member : value.get_object()) {
       if (!member.value().is_string())
-        return invalid("env: the values of the JSON object must be text");
+        return invalid("env: the values of the JSON object must be strings");
       entries.push_back(std::string(member.key()) + "=" + std::string(member.value().get_string()));
     }
     return entries;
@@ -51,7 +51,7 @@ Result<void> read_own_keys(const Config& config, ShellPlan* plan) {
   if (!grace.empty()) {
     const auto parsed = parse_duration(grace);
     if (!parsed || *parsed < Duration(0))
-      return invalid("kill_grace: not a duration: " + go::quote(grace));
+      return invalid("kill_grace must be a duration such as 10s, not " + go::quote(grace));
     plan->kill_grace = *parsed;
   }
   std::string_view codes = find_value(config, "success_codes");
@@ -61,7 +61,7 @@ Result<void> read_own_keys(const Config& config, ShellPlan* plan) {
   plan->success_codes = std::move(*set);
   const std::string_view output = find_value(config, "output");
   if (!output.empty() && output != "merged" && output != "stdout") {
-    return invalid("output: must be \"merged\" or \"stdout\", not " + go::quote(output));
+    return invalid("output must be \"merged\" or \"stdout\", not " + go::quote(output));
   }
   plan->discard_stderr = output == "stdout";
   const std::string_view children = find_value(config, "kill_children");
@@ -132,7 +132,8 @@ Result<void> validate_shell(const Config& config, const ShellOptions& options) {
   // A command that cannot be split is accepted, as Dkron does, and fails when it is run.
   const bool is_cut = read_command(config, options, &plan) && plan.was_cut;
   if (is_cut && is_on(config, "strict")) {
-    return invalid("command: holds a shell operator, which needs \"shell\": \"true\" or quotes");
+    return invalid(
+        "command contains a shell operator: set \"shell\": \"true\", or quote the operator");
   }
   return {};
 }

@@ -41,11 +41,11 @@ std::vector<Setting> shell_settings() {
 Result<void> check_shell_inputs(const model::RunInputs& inputs) {
   for (const auto& [name, value] : inputs.env) {
     if (value.find('\0') != std::string::npos)
-      return invalid("env: the value of " + go::quote(name) + " holds a NUL");
+      return invalid("env: the value of " + go::quote(name) + " contains a NUL character");
     const bool is_name = !name.empty() && name.find('=') == std::string::npos &&
                          name.find('\0') == std::string::npos;
     if (!is_name || name.starts_with("DKRON_"))
-      return invalid("env: a variable cannot be called " + go::quote(name));
+      return invalid("env: invalid or reserved variable name " + go::quote(name));
   }
   return {};
 }

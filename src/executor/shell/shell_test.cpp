@@ -180,8 +180,8 @@ TEST_F(ShellTest, passes_only_the_allowed_variables) {
 TEST_F(ShellTest, takes_env_as_a_json_object_too) {
   run({{"command", "printenv K"}, {"env", R"({"K":"a,b"})"}});
   EXPECT_EQ(output(), "a,b\n");
-  EXPECT_EQ(refused({{"env", R"({"K":1})"}}), "env: the values of the JSON object must be text");
-  EXPECT_EQ(refused({{"env", "{"}}), "env: the JSON object cannot be read");
+  EXPECT_EQ(refused({{"env", R"({"K":1})"}}), "env: the values of the JSON object must be strings");
+  EXPECT_EQ(refused({{"env", "{"}}), "env: invalid JSON object");
 }
 
 TEST_F(ShellTest, refuses_wrong_configs_when_the_job_is_saved) {
@@ -191,13 +191,13 @@ TEST_F(ShellTest, refuses_wrong_configs_when_the_job_is_saved) {
   EXPECT_EQ(refused({{"mem_limit", "1.5mb"}}), "");
   EXPECT_EQ(refused({{"mem_limit", "x"}}),
             "Error parsing job memory limit value: invalid memory limit format: X");
-  EXPECT_EQ(refused({{"kill_grace", "soon"}}), "kill_grace: not a duration: \"soon\"");
+  EXPECT_EQ(refused({{"kill_grace", "soon"}}),
+            "kill_grace must be a duration such as 10s, not \"soon\"");
   EXPECT_EQ(refused({{"success_codes", "a"}}),
-            "success_codes: \"a\" is neither a number nor a range");
-  EXPECT_EQ(refused({{"output", "none"}}),
-            "output: must be \"merged\" or \"stdout\", not \"none\"");
+            "success_codes: \"a\" is not a valid number or range");
+  EXPECT_EQ(refused({{"output", "none"}}), "output must be \"merged\" or \"stdout\", not \"none\"");
   EXPECT_EQ(refused({{"kill_children", "maybe"}}),
-            "kill_children: strconv.ParseBool: parsing \"maybe\": invalid syntax");
+            "kill_children: \"maybe\" is not a boolean; use true or false");
   EXPECT_NE(refused({{"command", "a|b"}, {"strict", "true"}}), "");
   EXPECT_EQ(refused({{"command", "a|b"}}), "");
 }
@@ -373,7 +373,7 @@ TEST_F(ShellTest, a_process_that_kill_does_not_end_does_not_keep_its_run_open) {
   const RunResult result = wait();
   ::kill(reaper, SIGCONT);
   EXPECT_TRUE(result.lost);
-  EXPECT_EQ(result.error, "the process does not end though it was killed");
+  EXPECT_EQ(result.error, "the process was killed but has not exited");
   // Its end comes after all, before that of the next one, and is no second result.
   const auto given_up = std::move(run_);
   EXPECT_TRUE(run({{"command", "true"}}).success);
