@@ -116,7 +116,7 @@ class Decoder {
   Result<std::string> run() {
     while (true) {
       std::uint32_t code = 0;
-      if (!take(code)) return fail(ErrorCode::Corrupt, "LZW data without an end code");
+      if (!take(code)) return fail(ErrorCode::Corrupt, "LZW data has no end code");
       if (code == kEnd) return std::move(out_);
       if (code == kClear) {
         width_ = kFirstWidth;
@@ -125,7 +125,7 @@ class Decoder {
         continue;
       }
       if (code > highest_ || (code == highest_ && previous_ == kNone)) {
-        return fail(ErrorCode::Corrupt, "LZW code beyond the table");
+        return fail(ErrorCode::Corrupt, "LZW code is out of range");
       }
       if (auto added = append(code); !added) return fail(added.error());
     }
@@ -153,7 +153,8 @@ class Decoder {
     const std::uint32_t known = is_new ? previous_ : code;
     const std::size_t size = length_of(known) + (is_new ? 1 : 0);
     if (size > max_ - out_.size()) {
-      return fail(ErrorCode::TooLarge, "LZW data grows beyond " + std::to_string(max_) + " bytes");
+      return fail(ErrorCode::TooLarge,
+                  "decompressed LZW data exceeds " + std::to_string(max_) + " bytes");
     }
     const std::size_t begin = out_.size();
     out_.resize(begin + size);

@@ -25,7 +25,7 @@ Result<AwsAddressType> read_type(const CloudSession& session) {
   if (text == "public_v4") return AwsAddressType::PublicV4;
   if (text == "public_v6") return AwsAddressType::PublicV6;
   return session.failed(ErrorCode::InvalidArgument,
-                        "addr_type is private_v4, public_v4 or public_v6");
+                        "addr_type must be private_v4, public_v4 or public_v6");
 }
 
 std::string filter(int number, const std::string& name, const std::string& value) {
@@ -42,7 +42,7 @@ Result<ApiUrl> find_api(const CloudSession& session, const std::string& region) 
   auto api = split_api_url(url);
   if (!api) return session.failed(api.error().code, api.error().message);
   if (api->path.find_first_of("?#") == api->path.npos) return api;
-  return session.failed(ErrorCode::InvalidArgument, "the address of the API has a query");
+  return session.failed(ErrorCode::InvalidArgument, "the API URL must not contain a query");
 }
 
 Result<AwsListing> make_aws_listing(CloudSession* session) {
@@ -51,13 +51,13 @@ Result<AwsListing> make_aws_listing(CloudSession* session) {
       !session->setting("ecs_cluster").empty() || !session->setting("ecs_family").empty();
   if ((!service.empty() && service != "ec2") || names_task) {
     return session->failed(ErrorCode::InvalidArgument,
-                           "only service=ec2 is supported; for tasks of ECS use a DNS name of its "
+                           "only service=ec2 is supported; for ECS tasks, use a DNS name from ECS "
                            "service discovery, or provider=exec with `aws ecs describe-tasks`");
   }
   const std::string key = session->setting("tag_key");
   const std::string value = session->setting("tag_value");
   if (key.empty() || value.empty()) {
-    return session->failed(ErrorCode::InvalidArgument, "tag_key and tag_value are needed");
+    return session->failed(ErrorCode::InvalidArgument, "tag_key and tag_value are required");
   }
   const auto type = read_type(*session);
   if (!type) return fail(type.error());

@@ -27,7 +27,7 @@ Found from_pair(const CloudSession& session, AwsCredentials credentials, const c
   if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) {
     return session.failed(
         ErrorCode::InvalidArgument,
-        std::string("only one of access key id and secret access key in ") + where);
+        std::string("either the access key ID or the secret access key is missing in ") + where);
   }
   return credentials;
 }
@@ -36,7 +36,7 @@ Found from_keys(CloudSession* session) {
   return from_pair(*session,
                    {session->setting("access_key_id"), session->setting("secret_access_key"),
                     session->setting("session_token")},
-                   "the keys of the provider");
+                   "the provider settings");
 }
 
 Found from_environment(CloudSession* session) {
@@ -100,7 +100,7 @@ Result<std::string> ask_instance(CloudSession* session, const std::string& path,
   std::string host = session->setting("", {"AWS_EC2_METADATA_SERVICE_ENDPOINT"});
   if (host.empty()) host = kAwsMetadataHost;
   while (host.ends_with('/')) host.pop_back();
-  CloudRequest request{.what = "error asking the instance's metadata", .url = host + path};
+  CloudRequest request{.what = "error querying instance metadata", .url = host + path};
   request.is_metadata = true;
   if (token.empty()) {
     request.method = "PUT";
@@ -111,7 +111,7 @@ Result<std::string> ask_instance(CloudSession* session, const std::string& path,
   auto body = session->fetch(request);
   if (!body) return body;
   std::string text(go::trim_space(*body));
-  if (text.empty()) return session->failed(ErrorCode::Corrupt, request.what + ": an empty answer");
+  if (text.empty()) return session->failed(ErrorCode::Corrupt, request.what + ": empty response");
   return text;
 }
 
@@ -129,7 +129,7 @@ Found from_instance(CloudSession* session) {
   const auto roles = token ? ask_instance(session, kRoles, *token) : token;
   if (!roles) {
     return fail_with_hint(roles.error(),
-                          "credentials or a role of the instance are needed, none were found");
+                          "no credentials were found: configure an access key or an instance role");
   }
   const std::string role = net::encode_segment(roles->substr(0, roles->find('\n')));
   return from_answer(*session, ask_instance(session, kRoles + role, *token));
@@ -163,7 +163,7 @@ Result<std::string> find_aws_region(CloudSession* session) {
     const auto token = begin_asking_instance(session);
     auto own = token ? ask_instance(session, "/latest/meta-data/placement/region", *token) : token;
     if (!own) {
-      return fail_with_hint(own.error(), "outside of AWS a region is needed");
+      return fail_with_hint(own.error(), "region is required outside AWS");
     }
     region = std::move(*own);
   }
@@ -173,7 +173,7 @@ Result<std::string> find_aws_region(CloudSession* session) {
   });
   if (is_name) return region;
   return session->failed(ErrorCode::InvalidArgument,
-                         "no region: " + go::quote(region.substr(0, 64)));
+                         "invalid region " + go::quote(region.substr(0, 64)));
 }
 
 std::optional<AwsCredentials> read_aws_profile(std::string_view text, std::string_view profile) {
@@ -206,8 +206,9 @@ Result<std::string> aws_container_url(const CloudSession& session) {
   const auto parts = split_api_url(url);
   if (!parts) return session.failed(parts.error().code, parts.error().message);
   if (parts->origin.starts_with("https:") || is_this_machine(net::url_host(url))) return url;
-  return session.failed(ErrorCode::InvalidArgument,
-                        "AWS_CONTAINER_CREDENTIALS_FULL_URI is neither https nor on this machine");
+  return session.failed(
+      ErrorCode::InvalidArgument,
+      "AWS_CONTAINER_CREDENTIALS_FULL_URI must use https or point to this machine");
 }
 
 Result<AwsCredentials> parse_aws_credentials(std::string_view text) {
@@ -217,7 +218,7 @@ Result<AwsCredentials> parse_aws_credentials(std::string_view text) {
                              std::string(find_text(root, "SecretAccessKey")),
                              std::string(find_text(root, "Token"))};
   if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) {
-    return fail(ErrorCode::Corrupt, "the answer has no credentials");
+    return fail(ErrorCode::Corrupt, "the response contains no credentials");
   }
   return credentials;
 }

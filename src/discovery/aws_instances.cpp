@@ -40,7 +40,7 @@ Result<AddressPage> parse_aws_instances(std::string_view xml, AwsAddressType typ
   const bool is_xml = parse(&document, xml);
   const pugi::xml_node root = document.child("DescribeInstancesResponse");
   if (!is_xml || !root) {
-    return fail(ErrorCode::Corrupt, "the answer of the API is no list of instances");
+    return fail(ErrorCode::Corrupt, "the API response is not a list of instances");
   }
   AddressPage page;
   page.next_page = root.child_value("nextToken");

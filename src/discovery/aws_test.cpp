@@ -55,7 +55,7 @@ TEST(AwsInstances, are_an_error_when_the_answer_is_odd) {
   for (const std::string& xml :
        {std::string(), std::string("<"), std::string("{}"), std::string("<html/>"),
         aws_list(kOne).substr(0, 200), std::string(1'000'000, '<')}) {
-    EXPECT_EQ(aws_addresses(xml), "error: the answer of the API is no list of instances");
+    EXPECT_EQ(aws_addresses(xml), "error: the API response is not a list of instances");
   }
   std::string deep;
   for (int i = 0; i < 1'000'000; ++i) deep += "<a>";
@@ -141,7 +141,7 @@ TEST_F(AwsTest, tells_the_code_and_message_of_the_api_but_no_secret) {
   on("POST /", "<html>\nmore", 502);
   EXPECT_EQ(ask_with_keys(), "error: discover-aws: error describing instances: 502 \"<html>\"");
   on("POST /", "<html>");
-  EXPECT_EQ(ask_with_keys(), "error: discover-aws: the answer of the API is no list of instances");
+  EXPECT_EQ(ask_with_keys(), "error: discover-aws: the API response is not a list of instances");
 }
 
 TEST_F(AwsTest, follows_no_redirect_and_reads_no_endless_answer) {
@@ -159,7 +159,7 @@ TEST_F(AwsTest, follows_no_redirect_and_reads_no_endless_answer) {
   EXPECT_LT(told.size(), 400U);
   on("POST /", body + body);
   EXPECT_EQ(ask_with_keys(),
-            "error: discover-aws: error describing instances: an answer of more than 16777216 "
+            "error: discover-aws: error describing instances: the response is larger than 16777216 "
             "bytes");
 }
 
@@ -229,15 +229,15 @@ TEST_F(AwsTest, takes_the_first_credentials_that_there_are) {
 
 TEST_F(AwsTest, says_that_there_are_no_credentials) {
   EXPECT_EQ(ask({{"region", "eu-west-1"}}),
-            "error: discover-aws: error asking the instance's metadata: 404 \"nothing here\"; "
-            "credentials or a role of the instance are needed, none were found");
+            "error: discover-aws: error querying instance metadata: 404 \"nothing here\"; "
+            "no credentials were found: configure an access key or an instance role");
 }
 
 TEST_F(AwsTest, takes_no_other_identity_for_one_that_is_broken) {
   variables_["AWS_REGION"] = "eu-west-1";
   EXPECT_EQ(ask({{"access_key_id", "A"}}),
-            "error: discover-aws: only one of access key id and secret access key in the keys of "
-            "the provider");
+            "error: discover-aws: either the access key ID or the secret access key is missing in "
+            "the provider settings");
   variables_["AWS_PROFILE"] = "gone";
   EXPECT_EQ(ask().find("error: discover-aws: credentials file: "), 0U);
   write(".aws/credentials", "[default]\naws_access_key_id=FILE\naws_secret_access_key=s\n");
@@ -246,7 +246,7 @@ TEST_F(AwsTest, takes_no_other_identity_for_one_that_is_broken) {
   std::filesystem::remove(directory_.path() / ".aws/credentials");
   on("GET /container", R"({"AccessKeyId":"TASK"})");
   variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = url_ + "/container";
-  EXPECT_EQ(ask(), "error: discover-aws: the answer has no credentials");
+  EXPECT_EQ(ask(), "error: discover-aws: the response contains no credentials");
 }
 
 TEST_F(AwsTest, sends_the_token_of_a_container_to_no_strange_host) {
@@ -278,27 +278,27 @@ TEST_F(AwsTest, finds_the_region_of_its_instance) {
   EXPECT_EQ(ask(), "10.0.0.1:8946");
   EXPECT_NE(header(2, "Authorization").find("/ap-south-1/ec2/"), std::string::npos);
   on("GET /latest/meta-data/placement/region", "evil.example.com/");
-  EXPECT_EQ(ask(), "error: discover-aws: no region: \"evil.example.com/\"");
+  EXPECT_EQ(ask(), "error: discover-aws: invalid region \"evil.example.com/\"");
   on("GET /latest/meta-data/placement/region", "not for imds-token", 403);
   EXPECT_EQ(ask(),
-            "error: discover-aws: error asking the instance's metadata: 403 \"not for ***\"; "
-            "outside of AWS a region is needed");
+            "error: discover-aws: error querying instance metadata: 403 \"not for ***\"; "
+            "region is required outside AWS");
   variables_["AWS_EC2_METADATA_DISABLED"] = "true";
-  EXPECT_EQ(ask(),
-            "error: discover-aws: AWS_EC2_METADATA_DISABLED is set; outside of AWS a region is "
-            "needed");
+  EXPECT_EQ(
+      ask(),
+      "error: discover-aws: AWS_EC2_METADATA_DISABLED is set; region is required outside AWS");
 }
 
 TEST_F(AwsTest, tells_wrong_keys_before_it_asks_anybody) {
-  EXPECT_EQ(ask({{"tag_key", ""}}), "error: discover-aws: tag_key and tag_value are needed");
+  EXPECT_EQ(ask({{"tag_key", ""}}), "error: discover-aws: tag_key and tag_value are required");
   EXPECT_EQ(ask({{"addr_type", "v4"}}),
-            "error: discover-aws: addr_type is private_v4, public_v4 or public_v6");
+            "error: discover-aws: addr_type must be private_v4, public_v4 or public_v6");
   for (const Parameters& ecs : {Parameters{{"service", "ecs"}}, Parameters{{"ecs_family", "x"}}}) {
-    EXPECT_EQ(ask(ecs).find("error: discover-aws: only service=ec2 is supported; for tasks of ECS"),
+    EXPECT_EQ(ask(ecs).find("error: discover-aws: only service=ec2 is supported; for ECS tasks"),
               0U);
   }
   EXPECT_EQ(ask_with_keys({{"endpoint", "ec2.example.com"}}),
-            "error: discover-aws: the address of the API is no http or https URL");
+            "error: discover-aws: the API address is not an http or https URL");
   EXPECT_EQ(requests().size(), 0U);
   EXPECT_EQ(ask_with_keys({{"endpoint", url_}, {"service", "ec2"}}), "10.0.0.1:8946");
 }

@@ -49,7 +49,7 @@ std::string without_slash(std::string url) {
 Result<std::string> ask_azure_machine(const CloudSession& session, const std::string& path) {
   std::string host = session.setting("", {"AZURE_POD_IDENTITY_AUTHORITY_HOST"});
   if (host.empty()) host = kAzureMetadataHost;
-  CloudRequest request{.what = "error asking the machine's metadata",
+  CloudRequest request{.what = "error querying instance metadata",
                        .url = without_slash(host) + "/metadata/" + path};
   request.headers = {{"Metadata", "true"}};
   request.is_metadata = true;
@@ -64,7 +64,7 @@ Result<std::string> ask_identity(const CloudSession& session, const AzureCloud& 
   if (!client.empty()) path += "&client_id=" + net::encode_query(client);
   auto body = ask_azure_machine(session, path);
   if (body) return body;
-  return fail_with_hint(body.error(), "without a managed identity secret_access_key is needed");
+  return fail_with_hint(body.error(), "secret_access_key is required without a managed identity");
 }
 
 // As an application, with a secret.
@@ -73,7 +73,7 @@ Result<std::string> log_in(CloudSession* session, const AzureCloud& cloud,
   const std::string tenant = session->setting("tenant_id", {"ARM_TENANT_ID", "AZURE_TENANT_ID"});
   if (tenant.empty() || client.empty()) {
     return session->failed(ErrorCode::InvalidArgument,
-                           "secret_access_key needs tenant_id and client_id");
+                           "secret_access_key requires tenant_id and client_id");
   }
   CloudRequest request{
       .what = "error getting a token",
@@ -96,7 +96,7 @@ Result<std::string> find_token(CloudSession* session, const AzureCloud& cloud) {
   if (!body) return fail(body.error());
   const auto answer = parse_object(*body);
   std::string token(find_text(answer ? &*answer : nullptr, "access_token"));
-  if (token.empty()) return session->failed(ErrorCode::Corrupt, "no token in the answer");
+  if (token.empty()) return session->failed(ErrorCode::Corrupt, "the response contains no token");
   session->add_secret(token);
   return token;
 }
@@ -108,7 +108,7 @@ Result<std::string> find_subscription(const CloudSession& session) {
   const auto own = ask_azure_machine(
       session, "instance/compute/subscriptionId?api-version=2021-02-01&format=text");
   if (!own) {
-    return fail_with_hint(own.error(), "outside of Azure subscription_id is needed");
+    return fail_with_hint(own.error(), "subscription_id is required outside Azure");
   }
   return std::string(go::trim_space(*own));
 }
@@ -125,7 +125,7 @@ Result<AzureListing> make_azure_listing(CloudSession* session) {
       listing.tag_name.empty() != listing.tag_value.empty() || group.empty() != set.empty();
   if (has_tag == has_set || has_half) {
     return session->failed(ErrorCode::InvalidArgument,
-                           "either tag_name and tag_value are needed, or resource_group and "
+                           "set either tag_name and tag_value, or resource_group and "
                            "vm_scale_set");
   }
   const auto cloud = find_azure_cloud(*session);
@@ -158,7 +158,7 @@ Result<AddressPage> ask_azure_page(const CloudSession& session, const AzureListi
   if (!page.empty()) {
     const auto next = split_api_url(page);
     if (!next || next->origin != listing.manager.origin) {
-      return session.failed(ErrorCode::Corrupt, "the next page of the list is at another host");
+      return session.failed(ErrorCode::Corrupt, "the next page of the list is on a different host");
     }
     path = next->path;
   }
@@ -199,9 +199,10 @@ Result<AzureCloud> find_azure_cloud(const CloudSession& session) {
         return std::find(entry.names.begin(), entry.names.end(), name) != entry.names.end();
       });
   if (known == kAzureClouds.end()) {
-    return session.failed(ErrorCode::InvalidArgument,
-                          "environment is public, usgovernment or china; for another one set "
-                          "AZURE_AUTHORITY_HOST and ARM_ENDPOINT");
+    return session.failed(
+        ErrorCode::InvalidArgument,
+        "environment must be public, usgovernment or china; for other clouds, set "
+        "AZURE_AUTHORITY_HOST and ARM_ENDPOINT");
   }
   if (cloud.authority.empty()) cloud.authority = known->authority;
   if (cloud.manager.empty()) cloud.manager = known->manager;

@@ -49,7 +49,7 @@ Result<AddressPage> parse_azure_interfaces(std::string_view text, std::string_vi
   const auto list = parse_object(text);
   const json::array* interfaces = find_array(list ? &*list : nullptr, "value");
   if (interfaces == nullptr) {
-    return fail(ErrorCode::Corrupt, "the answer of the API is no list of network interfaces");
+    return fail(ErrorCode::Corrupt, "the API response is not a list of network interfaces");
   }
   AddressPage page;
   page.next_page = find_text(&*list, "nextLink");

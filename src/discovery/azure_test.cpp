@@ -46,8 +46,7 @@ TEST(AzureInterfaces, are_left_out_or_an_error_when_their_json_is_odd) {
                              {"properties":{"privateIPAddress":"10.0.0.1","primary":"x"}}]}}]})"),
             "10.0.0.1:8946");
   for (const char* text : {"", "[]", "{", "{}", R"({"value":{}})"}) {
-    EXPECT_EQ(azure_addresses(text),
-              "error: the answer of the API is no list of network interfaces");
+    EXPECT_EQ(azure_addresses(text), "error: the API response is not a list of network interfaces");
   }
 }
 
@@ -130,7 +129,7 @@ TEST_F(AzureTest, follows_the_pages_on_the_same_host_only) {
         "https" + url_.substr(4) + "/next", url_ + "@example.com/next", url_ + "0/next"}) {
     on(kInterfaces, azure_list(first, link));
     EXPECT_EQ(ask_for_tag(kApplication),
-              "error: discover-azure: the next page of the list is at another host")
+              "error: discover-azure: the next page of the list is on a different host")
         << link;
   }
 }
@@ -146,19 +145,19 @@ TEST_F(AzureTest, tells_what_the_services_say_but_no_secret) {
             "error: discover-azure: error getting a token: 401 invalid_client: *** or *** is "
             "wrong");
   on("POST /login/ten/oauth2/v2.0/token", "[]");
-  EXPECT_EQ(ask_for_tag(kApplication), "error: discover-azure: no token in the answer");
+  EXPECT_EQ(ask_for_tag(kApplication), "error: discover-azure: the response contains no token");
 }
 
 TEST_F(AzureTest, tells_wrong_keys_before_it_asks_anybody) {
   const std::string needed =
-      "error: discover-azure: either tag_name and tag_value are needed, or resource_group and "
+      "error: discover-azure: set either tag_name and tag_value, or resource_group and "
       "vm_scale_set";
   EXPECT_EQ(ask({}), needed);
   EXPECT_EQ(ask({{"tag_name", "a"}}), needed);
   EXPECT_EQ(ask_for_tag({{"vm_scale_set", "a"}}), needed);
   EXPECT_EQ(ask_for_tag({{"resource_group", "a"}, {"vm_scale_set", "a"}}), needed);
   EXPECT_EQ(ask_for_tag({{"secret_access_key", "hidden"}}),
-            "error: discover-azure: secret_access_key needs tenant_id and client_id");
+            "error: discover-azure: secret_access_key requires tenant_id and client_id");
   EXPECT_EQ(requests().size(), 0U);
 }
 
@@ -173,8 +172,9 @@ TEST_F(AzureTest, knows_the_clouds_by_their_names) {
   EXPECT_EQ(cloud("AzurePublicCloud"), cloud("public"));
   EXPECT_EQ(cloud("AzureUSGovernmentCloud"),
             "https://login.microsoftonline.us https://management.usgovcloudapi.net");
-  EXPECT_EQ(cloud("german").find("discover-azure: environment is public, usgovernment or china"),
-            0U);
+  EXPECT_EQ(
+      cloud("german").find("discover-azure: environment must be public, usgovernment or china"),
+      0U);
   variables_["AZURE_AUTHORITY_HOST"] = "https://login.example.com/";
   EXPECT_EQ(cloud("china"), "https://login.example.com https://management.chinacloudapi.cn");
 }

@@ -111,7 +111,7 @@ Result<std::string> CloudSession::fetch(const CloudRequest& request) const {
   auto answer = net::http_fetch(options);
   if (!answer) return failed(answer.error().code, request.what + ": " + answer.error().message);
   if (answer->body_truncated) {
-    return failed(ErrorCode::TooLarge, request.what + ": an answer of more than " +
+    return failed(ErrorCode::TooLarge, request.what + ": the response is larger than " +
                                            std::to_string(kAnswerLimit) + " bytes");
   }
   if (answer->status != 200) {
@@ -148,17 +148,17 @@ std::optional<config::HostPort> to_address(std::string_view ip, std::uint16_t po
 
 Result<ApiUrl> split_api_url(std::string_view url) {
   const auto wrong = [](const std::string& text) {
-    return fail(ErrorCode::InvalidArgument, "the address of the API " + text);
+    return fail(ErrorCode::InvalidArgument, "the API address " + text);
   };
   if (!net::check_url_syntax(url) || !net::check_url_target(url)) {
-    return wrong("is no http or https URL");
+    return wrong("is not an http or https URL");
   }
   const std::size_t begin = url.find("://");
-  if (begin == url.npos) return wrong("is no http or https URL");
+  if (begin == url.npos) return wrong("is not an http or https URL");
   const std::size_t end = std::min(url.size(), url.find_first_of("/?#", begin + 3));
   const std::string scheme = ascii_lower(url.substr(0, begin));
   std::string host = ascii_lower(url.substr(begin + 3, end - begin - 3));
-  if (host.find('@') != host.npos) return wrong("has a user name");
+  if (host.find('@') != host.npos) return wrong("must not contain a user name");
   const std::string_view usual_port = scheme == "https" ? ":443" : ":80";
   if (host.ends_with(usual_port)) host.resize(host.size() - usual_port.size());
   std::string path(url.substr(end));

@@ -29,8 +29,10 @@ TEST(Discovery, resolves_names_by_the_provider_dns) {
   ASSERT_TRUE(result) << result.error().message;
   EXPECT_EQ(result->front().port, 7);
   EXPECT_EQ(found("provider=dns"), "error: discover-dns: missing name");
-  EXPECT_EQ(found("provider=dns name=x port=0"), "error: discover-dns: port must be 1 to 65535");
-  EXPECT_EQ(found("provider=dns name=\"a b\""), "error: discover-dns: address \"a b\": not a host");
+  EXPECT_EQ(found("provider=dns name=x port=0"),
+            "error: discover-dns: port must be between 1 and 65535");
+  EXPECT_EQ(found("provider=dns name=\"a b\""),
+            "error: discover-dns: address \"a b\": invalid host");
 }
 
 TEST(Discovery, gives_each_address_once) {
@@ -44,7 +46,7 @@ TEST(Discovery, tells_what_is_wrong_with_a_provider_text) {
   EXPECT_EQ(found("xprovider=a"), "error: discover: no provider");
   EXPECT_EQ(found("provider=nowhere"), "error: discover: unknown provider nowhere");
   EXPECT_EQ(found("provider=k8s label=x"),
-            "error: discover-k8s: unknown key \"label\", known are: kubeconfig namespace "
+            "error: discover-k8s: unknown key \"label\"; the valid keys are: kubeconfig namespace "
             "label_selector field_selector host_network");
 }
 
@@ -89,11 +91,11 @@ TEST(Exec, tells_how_the_command_failed_and_what_it_said_first) {
 
 TEST(Exec, refuses_a_list_with_a_line_that_is_no_address) {
   EXPECT_EQ(ran("echo 10.0.0.1; echo '<html>'"),
-            "error: discover-exec: the command printed \"<html>\", which is no address");
+            "error: discover-exec: the command printed \"<html>\", which is not an address");
 }
 
 TEST(Exec, is_bounded_in_time_bytes_and_lines) {
-  EXPECT_EQ(ran("sleep 1000", "20ms"), "error: discover-exec: no end within 20ms");
+  EXPECT_EQ(ran("sleep 1000", "20ms"), "error: discover-exec: did not finish within 20ms");
   EXPECT_EQ(ran("while :; do echo 10.0.0.1; done", "30s"),
             "error: discover-exec: more than 65536 bytes of output");
   EXPECT_EQ(ran("i=0; while [ $i -lt 1025 ]; do echo a; i=$((i+1)); done", "30s"),
@@ -103,7 +105,7 @@ TEST(Exec, is_bounded_in_time_bytes_and_lines) {
 TEST(Exec, wants_a_command_and_a_readable_timeout) {
   EXPECT_EQ(ran(""), "error: discover-exec: missing command");
   EXPECT_EQ(ran("true", "5"),
-            "error: discover-exec: Failed to parse timeout: time: missing unit in duration \"5\"");
+            "error: discover-exec: invalid timeout: time: missing unit in duration \"5\"");
 }
 
 }  // namespace

@@ -85,14 +85,14 @@ Result<std::vector<DnsRecord>> parse_dns_answer(std::string_view message) {
     return fail(ErrorCode::Corrupt, std::string("dns: ") + what);
   };
   if (message.size() < NS_HFIXEDSZ || message.size() > kDnsMessageLimit) {
-    return corrupt("a message of impossible length");
+    return corrupt("invalid message length");
   }
   ns_msg handle;
   const auto* bytes = reinterpret_cast<const unsigned char*>(message.data());
   if (::ns_initparse(bytes, static_cast<int>(message.size()), &handle) != 0) {
     return corrupt("malformed message");
   }
-  if ((bytes[2] & 0x80) == 0) return corrupt("a question where an answer was expected");
+  if ((bytes[2] & 0x80) == 0) return corrupt("received a query instead of a response");
   std::vector<DnsRecord> records;
   std::size_t seen = 0;
   for (const ns_sect section : {ns_s_an, ns_s_ns, ns_s_ar}) {
@@ -113,7 +113,7 @@ Result<std::string> make_dns_question(const std::string& name, RecordType type, 
                        ? ::ns_name_compress(name.c_str(), packed, sizeof packed, nullptr, nullptr)
                        : -1;
   if (size <= 1) {
-    return fail(ErrorCode::InvalidArgument, "dns: " + go::quote(name) + " is no DNS name");
+    return fail(ErrorCode::InvalidArgument, "dns: " + go::quote(name) + " is not a valid DNS name");
   }
   std::string message;
   append_u16(id, &message);

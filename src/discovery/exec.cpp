@@ -35,8 +35,7 @@ Result<process::CaptureLimits> read_limits(const Query& query) {
   if (const std::string_view text = query.parameter("timeout"); !text.empty()) {
     const auto timeout = parse_duration(text);
     if (!timeout) {
-      return exec_failed(ErrorCode::InvalidArgument,
-                         "Failed to parse timeout: " + timeout.error().message);
+      return exec_failed(ErrorCode::InvalidArgument, "invalid timeout: " + timeout.error().message);
     }
     limits.timeout = *timeout;
   }
@@ -53,7 +52,7 @@ Result<Addresses> parse_lines(std::string_view output, std::uint16_t default_por
     if (!host) {
       return exec_failed(ErrorCode::Corrupt, "the command printed " +
                                                  go::quote(line.substr(0, kShownOutputLimit)) +
-                                                 ", which is no address");
+                                                 ", which is not an address");
     }
     if (hosts.size() >= kMaxAddresses) {
       return exec_failed(ErrorCode::TooLarge, "the command printed more than " +

@@ -26,11 +26,12 @@ Result<GceFilter> read_filter(const CloudSession& session) {
   GceFilter filter{session.setting("tag_value"), session.setting("label_key"),
                    session.setting("label_value"), session.setting("zone_pattern")};
   if (filter.label_key.empty() != filter.label_value.empty()) {
-    return session.failed(ErrorCode::InvalidArgument, "label_key and label_value need each other");
+    return session.failed(ErrorCode::InvalidArgument,
+                          "label_key and label_value must be set together");
   }
   if (filter.tag.empty() && filter.label_key.empty()) {
     return session.failed(ErrorCode::InvalidArgument,
-                          "tag_value or label_key with label_value is needed");
+                          "set either tag_value, or label_key and label_value");
   }
   const re2::RE2 zones(filter.zone_pattern, re2::RE2::Quiet);
   if (zones.ok()) return filter;
@@ -102,7 +103,7 @@ Result<Addresses> find_gce_instances(const Query& query, const Environment& envi
   if (project.empty()) project = access->project;
   if (project.empty()) {
     return session.failed(ErrorCode::InvalidArgument,
-                          "project_name is needed, the credentials name no project");
+                          "project_name is required because the credentials do not name a project");
   }
   const std::string url = list_url(session, project);
   return session.collect([&](const std::string& page) {
@@ -114,7 +115,7 @@ Result<AddressPage> parse_gce_instances(std::string_view text, const GceFilter& 
                                         std::uint16_t port) {
   const auto list = parse_object(text);
   if (!list || (list->contains("items") && !list->at("items").is_object())) {
-    return fail(ErrorCode::Corrupt, "the answer of the API is no list of instances");
+    return fail(ErrorCode::Corrupt, "the API response is not a list of instances");
   }
   AddressPage page;
   page.next_page = find_text(&*list, "nextPageToken");

@@ -62,7 +62,7 @@ TEST(GceInstances, are_left_out_or_an_error_when_their_json_is_odd) {
       "[fd00::2]:8946");
   EXPECT_EQ(addresses_of(R"({"kind":"compute#instanceAggregatedList"})", filter), "");
   for (const char* text : {"", "[]", "{", R"({"items":[]})"}) {
-    EXPECT_EQ(addresses_of(text, filter), "error: the answer of the API is no list of instances");
+    EXPECT_EQ(addresses_of(text, filter), "error: the API response is not a list of instances");
   }
 }
 
@@ -171,15 +171,15 @@ TEST_F(GceTest, tells_what_is_wrong_with_a_credentials_file) {
   for (const std::string& pem : {std::string("secret"), to_pem(curve.get())}) {
     const std::string path = write_account(pem);
     EXPECT_EQ(ask({{"credentials_file", path}}),
-              "error: discover-gce: " + path + ": private_key is no RSA key in PEM");
+              "error: discover-gce: " + path + ": private_key is not a PEM-encoded RSA key");
   }
   const std::string path = directory_.path() / "other";
   const auto told = [&](const std::string& content) {
     EXPECT_TRUE(write_file_durably(path, content));
     return ask({{"credentials_file", path}}).substr(("error: discover-gce: " + path).size());
   };
-  EXPECT_EQ(told("[]"), ": no JSON object");
-  EXPECT_EQ(told(R"({"type":"authorized_user"})"), ": not the key of a service account");
+  EXPECT_EQ(told("[]"), ": not a JSON object");
+  EXPECT_EQ(told(R"({"type":"authorized_user"})"), ": not a service account key");
   EXPECT_EQ(told(R"({"type":"service_account"})"),
             ": client_email, private_key or token_uri is missing");
   EXPECT_EQ(ask({{"credentials_file", "/nowhere"}}).find("error: discover-gce: credentials: "), 0U);
@@ -193,7 +193,8 @@ TEST_F(GceTest, tells_what_the_api_says_but_not_the_token) {
             "error: discover-gce: error listing instances: 403 PERMISSION_DENIED: *** lacks "
             "scopes");
   on("GET /computeMetadata/v1/instance/service-accounts/default/token", "{}");
-  EXPECT_EQ(ask(), "error: discover-gce: the machine's service account: no token in the answer");
+  EXPECT_EQ(ask(),
+            "error: discover-gce: the machine's service account: the response contains no token");
   on("GET /computeMetadata/v1/instance/service-accounts/default/token",
      R"({"access_token":"a\r\nX-Evil: 1"})");
   EXPECT_EQ(ask(),
@@ -206,9 +207,9 @@ TEST_F(GceTest, tells_what_the_api_says_but_not_the_token) {
 
 TEST_F(GceTest, tells_wrong_keys_before_it_asks_anybody) {
   EXPECT_EQ(ask({{"tag_value", ""}}),
-            "error: discover-gce: tag_value or label_key with label_value is needed");
+            "error: discover-gce: set either tag_value, or label_key and label_value");
   EXPECT_EQ(ask({{"label_key", "a"}}),
-            "error: discover-gce: label_key and label_value need each other");
+            "error: discover-gce: label_key and label_value must be set together");
   EXPECT_EQ(ask({{"zone_pattern", "("}}), "error: discover-gce: zone_pattern: missing ): (");
   EXPECT_EQ(requests().size(), 0U);
 }

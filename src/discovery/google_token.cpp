@@ -41,7 +41,7 @@ Result<std::string> sign_rs256(const std::string& private_key, const std::string
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
       PEM_read_bio_PrivateKey(source.get(), nullptr, &no_passphrase, nullptr), &EVP_PKEY_free);
   if (!key || EVP_PKEY_get_base_id(key.get()) != EVP_PKEY_RSA) {
-    return fail(ErrorCode::InvalidArgument, "private_key is no RSA key in PEM");
+    return fail(ErrorCode::InvalidArgument, "private_key is not a PEM-encoded RSA key");
   }
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(),
                                                                         &EVP_MD_CTX_free);
@@ -51,7 +51,7 @@ Result<std::string> sign_rs256(const std::string& private_key, const std::string
   if (EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key.get()) != 1 ||
       EVP_DigestSign(context.get(), reinterpret_cast<unsigned char*>(signature.data()), &size,
                      bytes, text.size()) != 1) {
-    return fail(ErrorCode::InvalidArgument, "private_key cannot sign");
+    return fail(ErrorCode::InvalidArgument, "cannot sign with private_key");
   }
   signature.resize(size);
   return signature;
@@ -62,7 +62,8 @@ Result<std::string> read_token(CloudSession* session, const std::string& what,
   if (!body) return fail(body.error());
   const auto answer = parse_object(*body);
   std::string token(find_text(answer ? &*answer : nullptr, "access_token"));
-  if (token.empty()) return session->failed(ErrorCode::Corrupt, what + ": no token in the answer");
+  if (token.empty())
+    return session->failed(ErrorCode::Corrupt, what + ": the response contains no token");
   session->add_secret(token);
   return token;
 }
@@ -90,13 +91,13 @@ Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& p
 Result<std::string> ask_google_machine(const CloudSession& session, const std::string& path) {
   std::string host = session.setting("", {"GCE_METADATA_HOST"});
   if (host.empty()) host = kGoogleMetadataHost;
-  CloudRequest request{.what = "error asking the machine's metadata",
+  CloudRequest request{.what = "error querying instance metadata",
                        .url = "http://" + host + "/computeMetadata/v1/" + path};
   request.headers = {{"Metadata-Flavor", "Google"}};
   request.is_metadata = true;
   auto body = session.fetch(request);
   if (body) return body;
-  return fail_with_hint(body.error(), "outside of Google Cloud credentials_file is needed");
+  return fail_with_hint(body.error(), "credentials_file is required outside Google Cloud");
 }
 
 Result<GoogleAccess> from_machine(CloudSession* session, bool needs_project) {
@@ -120,9 +121,9 @@ Result<GoogleAccess> find_google_access(CloudSession* session, bool needs_projec
 
 Result<ServiceAccount> parse_service_account(std::string_view text) {
   const auto file = parse_object(text);
-  if (!file) return fail(ErrorCode::Corrupt, "no JSON object");
+  if (!file) return fail(ErrorCode::Corrupt, "not a JSON object");
   if (find_text(&*file, "type") != "service_account") {
-    return fail(ErrorCode::InvalidArgument, "not the key of a service account");
+    return fail(ErrorCode::InvalidArgument, "not a service account key");
   }
   const auto field = [&file](const char* name) { return std::string(find_text(&*file, name)); };
   ServiceAccount account{field("client_email"), field("private_key_id"), field("private_key"),

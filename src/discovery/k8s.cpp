@@ -62,7 +62,7 @@ Result<PodListing> make_listing(const Query& query, const KubernetesAccess& acce
     const auto flag = go::parse_bool(text);
     if (!flag) {
       return k8s_failed(ErrorCode::InvalidArgument,
-                        "host_network must be boolean value: " + flag.error().message);
+                        "invalid host_network: " + flag.error().message);
     }
     listing.host_network = *flag;
   }
@@ -106,12 +106,12 @@ Result<std::string> fetch_page(const PodListing& listing, const std::string& pag
     return k8s_failed(answer.error().code, "error listing pods: " + answer.error().message);
   }
   if (answer->status != 200) {
-    return k8s_failed(ErrorCode::Unavailable, "error listing pods: the API server answered " +
+    return k8s_failed(ErrorCode::Unavailable, "error listing pods: the API server returned " +
                                                   std::to_string(answer->status) + " " +
                                                   shown(answer->body));
   }
   if (answer->body_truncated) {
-    return k8s_failed(ErrorCode::TooLarge, "error listing pods: an answer of more than " +
+    return k8s_failed(ErrorCode::TooLarge, "error listing pods: the response is larger than " +
                                                std::to_string(kPageBytesLimit) + " bytes");
   }
   return std::move(answer->body);
@@ -129,7 +129,7 @@ Result<KubernetesAccess> in_cluster_access() {
   }
   const auto number = go::parse_int(port);
   if (!number || *number < 1 || *number > 65'535) {
-    return k8s_failed(ErrorCode::InvalidArgument, "KUBERNETES_SERVICE_PORT is no port");
+    return k8s_failed(ErrorCode::InvalidArgument, "KUBERNETES_SERVICE_PORT is not a valid port");
   }
   return KubernetesAccess{
       "https://" + config::join_host_port(host, static_cast<std::uint16_t>(*number)),
@@ -138,10 +138,9 @@ Result<KubernetesAccess> in_cluster_access() {
 
 Result<Addresses> k8s_provider(const Query& query) {
   if (!query.parameter("kubeconfig").empty()) {
-    return k8s_failed(
-        ErrorCode::InvalidArgument,
-        "kubeconfig is not supported, only the service account of the pod; outside of a "
-        "cluster use provider=exec with kubectl");
+    return k8s_failed(ErrorCode::InvalidArgument,
+                      "kubeconfig is not supported, only the pod's service account; outside a "
+                      "Kubernetes cluster, use provider=exec with kubectl");
   }
   const auto access = in_cluster_access();
   if (!access) return fail(access.error());

@@ -72,7 +72,7 @@ Result<PodPage> parse_pods(std::string_view text, bool host_network, std::uint16
   const json::object* root = list ? &*list : nullptr;
   const json::array* items = find_array(root, "items");
   if (items == nullptr) {
-    return fail(ErrorCode::Corrupt, "the answer of the API server is no list of pods");
+    return fail(ErrorCode::Corrupt, "the API server's response is not a list of pods");
   }
   PodPage page;
   page.next_page = find_text(find_object(root, "metadata"), "continue");

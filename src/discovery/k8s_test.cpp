@@ -66,7 +66,7 @@ TEST(KubernetesPods, are_left_out_when_their_json_is_odd) {
                               "metadata":{"annotations":7}}]})"),
             "10.0.0.1:8946");
   for (const char* text : {"", "{", "[]", "{}", R"({"items":{}})"}) {
-    EXPECT_EQ(pod_addresses(text), "error: the answer of the API server is no list of pods")
+    EXPECT_EQ(pod_addresses(text), "error: the API server's response is not a list of pods")
         << text;
   }
   EXPECT_FALSE(parse_pods(std::string(100'000, '['), false, 1));
@@ -143,7 +143,7 @@ TEST_F(KubernetesTest, tells_what_the_server_said_but_not_the_token) {
   status_ = 403;
   first_page_ = R"({"message":"pods is forbidden"})";
   EXPECT_EQ(ask({}),
-            "error: discover-k8s: error listing pods: the API server answered 403 "
+            "error: discover-k8s: error listing pods: the API server returned 403 "
             R"("{\"message\":\"pods is forbidden\"}")");
 }
 
@@ -153,12 +153,12 @@ TEST_F(KubernetesTest, tells_a_missing_token) {
 }
 
 TEST_F(KubernetesTest, tells_wrong_keys) {
-  EXPECT_EQ(ask({{"host_network", "maybe"}}),
-            "error: discover-k8s: host_network must be boolean value: strconv.ParseBool: parsing "
-            "\"maybe\": invalid syntax");
+  EXPECT_EQ(
+      ask({{"host_network", "maybe"}}),
+      "error: discover-k8s: invalid host_network: \"maybe\" is not a boolean; use true or false");
   EXPECT_EQ(show(k8s_provider(make_query({{"kubeconfig", "/x"}}))),
-            "error: discover-k8s: kubeconfig is not supported, only the service account of the "
-            "pod; outside of a cluster use provider=exec with kubectl");
+            "error: discover-k8s: kubeconfig is not supported, only the pod's service account; "
+            "outside a Kubernetes cluster, use provider=exec with kubectl");
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ Result<Addresses> run_until(Duration deadline, const std::string& what,
                             std::function<Result<Addresses>()> work) {
   if (++lookup_threads > kLookupThreadLimit) {
     --lookup_threads;
-    return fail(ErrorCode::Overloaded, what + ": too many lookups hang already");
+    return fail(ErrorCode::Overloaded, what + ": too many earlier lookups are stalled");
   }
   const auto answer = std::make_shared<Answer>();
   try {

@@ -100,7 +100,7 @@ Result<void> Conversation::start(const std::string& service, const Addresses& pe
   }
   if (ask(question)) return {};
   return fail(ErrorCode::Unavailable,
-              "discover-mdns: cannot ask: " + (reasons.empty() ? "not sent" : reasons));
+              "discover-mdns: cannot send the query: " + (reasons.empty() ? "not sent" : reasons));
 }
 
 bool Conversation::ask(const DnsQuestion& question) {

@@ -52,7 +52,7 @@ Result<MdnsSocket> MdnsSocket::open(const config::HostPort& peer) {
     std::memcpy(&socket.peer_, &v6, sizeof v6);
     socket.peer_size_ = sizeof v6;
   } else {
-    return fail(ErrorCode::InvalidArgument, peer.host + " is no IP");
+    return fail(ErrorCode::InvalidArgument, peer.host + " is not an IP address");
   }
   const int family = socket.peer_.ss_family;
   socket.fd_ = UniqueFd(::socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));

@@ -110,14 +110,14 @@ TEST(Mdns, tells_wrong_keys_in_the_words_of_the_original) {
             "for the mDNS lookup.");
   EXPECT_EQ(error_of(service("10")),
             "error: discover-mdns: Failed to parse timeout: time: missing unit in duration \"10\"");
-  EXPECT_EQ(error_of({{"service", "x"}, {"v6", "maybe"}}),
-            "error: discover-mdns: Failed to parse v6: strconv.ParseBool: parsing \"maybe\": "
-            "invalid syntax");
+  EXPECT_EQ(
+      error_of({{"service", "x"}, {"v6", "maybe"}}),
+      "error: discover-mdns: Failed to parse v6: \"maybe\" is not a boolean; use true or false");
 }
 
 TEST(Mdns, says_that_it_cannot_ask) {
   EXPECT_EQ(show(ask_mdns(make_query(service("1s")), {{"nowhere", 1}})),
-            "error: discover-mdns: cannot ask: nowhere is no IP");
+            "error: discover-mdns: cannot send the query: nowhere is not an IP address");
 }
 
 }  // namespace

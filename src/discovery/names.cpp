@@ -129,7 +129,7 @@ Result<config::HostPort> parse_plain(std::string_view text, std::uint16_t defaul
   const bool is_host = is_name(parsed->host) ||
                        (parsed->host.find('\0') == parsed->host.npos && is_ip(parsed->host));
   if (!is_host) {
-    return fail(ErrorCode::InvalidArgument, "address " + go::quote(text) + ": not a host");
+    return fail(ErrorCode::InvalidArgument, "address " + go::quote(text) + ": invalid host");
   }
   if (parsed->port == 0) {
     return fail(ErrorCode::InvalidArgument, "address " + go::quote(text) + ": invalid port");

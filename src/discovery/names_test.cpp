@@ -26,13 +26,13 @@ TEST(Names, reads_every_plain_form) {
 }
 
 TEST(Names, refuses_what_is_no_address) {
-  EXPECT_EQ(parsed(""), "error: address \"\": not a host");
-  EXPECT_EQ(parsed(":8946"), "error: address \":8946\": not a host");
-  EXPECT_EQ(parsed("a b"), "error: address \"a b\": not a host");
+  EXPECT_EQ(parsed(""), "error: address \"\": invalid host");
+  EXPECT_EQ(parsed(":8946"), "error: address \":8946\": invalid host");
+  EXPECT_EQ(parsed("a b"), "error: address \"a b\": invalid host");
   EXPECT_EQ(parsed("node:0"), "error: address \"node:0\": invalid port");
   EXPECT_EQ(parsed("node:70000"), "error: address node:70000: invalid port");
   EXPECT_EQ(parsed("1:2:3:x"), "error: address 1:2:3:x: too many colons in address");
-  EXPECT_EQ(parsed(std::string("10.0.0.1\0", 9)), "error: address \"10.0.0.1\\x00\": not a host");
+  EXPECT_EQ(parsed(std::string("10.0.0.1\0", 9)), "error: address \"10.0.0.1\\x00\": invalid host");
   EXPECT_FALSE(parse_plain(std::string(254, 'a'), 1));
 }
 

@@ -28,7 +28,8 @@ Result<Addresses> dns_provider(const Query& query) {
   std::uint16_t port = query.default_port;
   if (const std::string_view text = query.parameter("port"); !text.empty()) {
     const auto number = go::parse_int(text);
-    if (!number || *number < 1 || *number > 65'535) return wrong("port must be 1 to 65535");
+    if (!number || *number < 1 || *number > 65'535)
+      return wrong("port must be between 1 and 65535");
     port = static_cast<std::uint16_t>(*number);
   }
   const auto host = parse_plain(name, port);
@@ -94,7 +95,7 @@ tl::unexpected<Error> not_built_in(const Cloud& cloud) {
               "discover-" + name + ": the provider " + name +
                   " is not built in; use a DNS name with the addresses of all servers, "
                   "provider=srv, or provider=exec with a command that prints one address per "
-                  "line, such as one around `" +
+                  "line, such as a script that calls `" +
                   std::string(cloud.program) + "`");
 }
 
@@ -113,9 +114,9 @@ Result<void> check_keys(const Query& query, const Provider& provider) {
   const auto known = go::fields(provider.keys);
   for (const auto& [key, value] : query.parameters) {
     if (key == "provider" || std::find(known.begin(), known.end(), key) != known.end()) continue;
-    return fail(ErrorCode::InvalidArgument, "discover-" + std::string(provider.name) +
-                                                ": unknown key " + go::quote(key) +
-                                                ", known are: " + std::string(provider.keys));
+    return fail(ErrorCode::InvalidArgument,
+                "discover-" + std::string(provider.name) + ": unknown key " + go::quote(key) +
+                    "; the valid keys are: " + std::string(provider.keys));
   }
   return {};
 }

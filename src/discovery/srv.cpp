@@ -41,7 +41,7 @@ tl::unexpected<Error> lookup_error(const std::string& name, int h_errno_value) {
   switch (h_errno_value) {
     case HOST_NOT_FOUND: return fail(ErrorCode::NotFound, what + "no such host");
     case NO_DATA: return fail(ErrorCode::NotFound, what + "no SRV record");
-    default: return fail(ErrorCode::Unavailable, what + "no answer of a name server");
+    default: return fail(ErrorCode::Unavailable, what + "no response from a name server");
   }
 }
 

@@ -59,7 +59,7 @@ TEST(Srv, tells_a_missing_name_from_a_server_that_fails) {
        {std::tuple(3, ErrorCode::NotFound, "lookup _dkron._tcp.example.com: no such host"),
         std::tuple(0, ErrorCode::NotFound, "lookup _dkron._tcp.example.com: no SRV record"),
         std::tuple(2, ErrorCode::Unavailable,
-                   "lookup _dkron._tcp.example.com: no answer of a name server")}) {
+                   "lookup _dkron._tcp.example.com: no response from a name server")}) {
     UdpPeer server([rcode = rcode](const std::string& question) {
       return std::vector<std::string>{Answer(question, rcode).bytes()};
     });
@@ -83,7 +83,7 @@ TEST(Srv, wants_service_and_domain) {
   EXPECT_EQ(show(srv_provider(make_query({{"service", "x"}}))),
             "error: discover-srv: missing domain");
   EXPECT_EQ(show(srv_provider(make_query({{"service", "x"}, {"domain", "a..b"}}))),
-            "error: discover-srv: dns: \"_x._tcp.a..b\" is no DNS name");
+            "error: discover-srv: dns: \"_x._tcp.a..b\" is not a valid DNS name");
 }
 
 }  // namespace

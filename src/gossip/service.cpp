@@ -30,11 +30,12 @@ Result<Keyring> choose_keys(const Path& file, Keyring given, const std::string& 
   const std::string& key = given.keys().front();
   if (std::ranges::find(kept->keys(), key) != kept->keys().end()) return kept;
   if (given_before == encode_base64(key)) {
-    log::warning("gossip: the configured key is out of date, the keys of the file are used",
-                 {{"file", file.string()}});
+    log::warning(
+        "gossip: The configured encryption key is out of date; using the keys in the keyring file",
+        {{"file", file.string()}});
     return kept;
   }
-  log::info("gossip: another key was configured, it is used before those of the file",
+  log::info("gossip: A new encryption key is configured; making it the primary key",
             {{"file", file.string()}});
   if (auto added = kept->install(key); !added) return fail(added.error());
   if (auto used = kept->use(key); !used) return fail(used.error());

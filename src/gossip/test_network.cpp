@@ -94,7 +94,9 @@ class TestNetwork::LinkTransport final : public Transport {
     self_.traffic.stream_bytes_out += call->request.size();
     network_.later(timeout, [&network = network_, call] {
       if (call->alive.expired() || !call->on_reply) return;
-      const auto time_out = [call] { finish(call, fail(ErrorCode::Timeout, "no answer in time")); };
+      const auto time_out = [call] {
+        finish(call, fail(ErrorCode::Timeout, "timed out waiting for a response"));
+      };
       if (call->from->is_frozen) return call->from->held.push_back(time_out);
       call->from->clock.move_to(network.now());
       time_out();

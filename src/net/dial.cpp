@@ -66,7 +66,7 @@ class Dial final : public std::enable_shared_from_this<Dial> {
     std::string host;
     std::string port;
     if (!split(options_.address, &host, &port)) {
-      finish_later({ErrorCode::InvalidArgument, "dial tcp: not an address: " + options_.address});
+      finish_later({ErrorCode::InvalidArgument, "dial tcp: invalid address: " + options_.address});
       return;
     }
     if (options_.server_name.empty()) options_.server_name = host;
@@ -77,7 +77,7 @@ class Dial final : public std::enable_shared_from_this<Dial> {
             self->on_resolved(std::move(endpoints));
           });
         });
-    if (!accepted) finish_later({ErrorCode::Overloaded, "dial tcp: the workers are busy"});
+    if (!accepted) finish_later({ErrorCode::Overloaded, "dial tcp: all worker threads are busy"});
   }
 
  private:

@@ -15,7 +15,7 @@ class HandlerWatch {
   HandlerWatch() : before_(system_clock().steady()) {}
   ~HandlerWatch() {
     const Duration took = system_clock().steady() - before_;
-    if (took > kSlow) log::debug("main: a handler blocked the loop", {{"took", took}});
+    if (took > kSlow) log::debug("main: A handler blocked the event loop", {{"took", took}});
   }
   HandlerWatch(const HandlerWatch&) = delete;
   HandlerWatch& operator=(const HandlerWatch&) = delete;

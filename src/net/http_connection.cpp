@@ -183,7 +183,7 @@ class RequestSink final : public Responder::Sink {
   RequestSink(std::weak_ptr<Connection> connection, std::shared_ptr<LoopLink> link)
       : connection_(std::move(connection)), link_(std::move(link)) {}
   ~RequestSink() override {
-    if (!is_answered_.load()) send(plain(500, "no answer"));
+    if (!is_answered_.load()) send(plain(500, "internal error: the server produced no response"));
   }
   void send(Response response) override {
     if (is_answered_.exchange(true)) return;
@@ -311,7 +311,8 @@ void Connection::dispatch() {
 
 void Connection::respond(Response response) {
   if (state_ != State::Handling) return;
-  if (response.status < 200 || response.status > 999) response = plain(500, "no valid answer");
+  if (response.status < 200 || response.status > 999)
+    response = plain(500, "internal error: the server produced an invalid response");
   const bool keep_alive =
       keep_alive_ && !host_.is_stopping && !wants_close(response) && response.stream == nullptr;
   write_response(std::move(response), keep_alive);

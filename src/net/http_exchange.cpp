@@ -127,7 +127,7 @@ CURL* Exchange::Impl::begin() {
 }
 
 Result<void> Exchange::Impl::prepare() {
-  if (!initialise_curl()) return fail(ErrorCode::Internal, "curl cannot be initialised");
+  if (!initialise_curl()) return fail(ErrorCode::Internal, "cannot initialize libcurl");
   easy_.reset(curl_easy_init());
   if (!easy_) return fail(ErrorCode::Internal, "curl: out of memory");
   if (options_.timeout > Duration(0)) {

@@ -162,9 +162,9 @@ bool MultiFetcher::take_orders() {
 
 void MultiFetcher::begin(Order order) {
   if (open_.size() >= open_limit_) {
-    order.done(fail(ErrorCode::Overloaded, "http: " + std::to_string(open_limit_) +
-                                               " requests are under way on this node, more are "
-                                               "not begun"));
+    order.done(fail(ErrorCode::Overloaded,
+                    "http: this node has reached its limit of concurrent requests (" +
+                        std::to_string(open_limit_) + ")"));
     return;
   }
   const std::uint64_t id = order.id;

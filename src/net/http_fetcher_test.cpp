@@ -130,7 +130,7 @@ TEST_F(HttpFetcherTest, refuses_what_exceeds_its_limit) {
   fetch(1, "/hold");
   fetch(2, "/hold");
   fetch(3, "/now");
-  EXPECT_EQ(wait(3), "http: 2 requests are under way on this node, more are not begun");
+  EXPECT_EQ(wait(3), "http: this node has reached its limit of concurrent requests (2)");
   fetcher_->cancel(1);
   wait(1);
   fetch(4, "/now");

@@ -115,7 +115,7 @@ void ListeningServer::on_handshake(std::uint64_t id, Result<UniqueFd> plain) {
   }
   if (!plain.error().message.empty() &&
       log_limit_.admits(peer.substr(0, peer.rfind(':')) + plain.error().message)) {
-    log::warning("http: a connection was refused", {{"peer", peer}, {"error", plain.error()}});
+    log::warning("http: Rejected connection", {{"peer", peer}, {"error", plain.error()}});
   }
 }
 

@@ -235,7 +235,7 @@ class AsioListener final : public Listener {
   }
 
   void back_off(int error) {
-    log::warning(who_ + ": cannot accept connections, trying again",
+    log::warning(who_ + ": Cannot accept connections; retrying",
                  {{"error", go_strerror(error)}, {"after", next_back_off_}});
     back_off_timer_->start(next_back_off_, [this] {
       if (!is_paused_) accept_batch();

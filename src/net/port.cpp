@@ -51,7 +51,7 @@ class SharedPort final : public Port {
     pending.accepted_at = system_clock().steady();
     pending.timer = loop_.make_timer();
     pending.timer->start(options_.first_byte_limit, [this, id] {
-      log::debug("port: a connection said nothing", {{"peer", pending_.at(id).peer}});
+      log::debug("port: Connection sent no data", {{"peer", pending_.at(id).peer}});
       drop(id);
     });
     if (pending_.size() > kPendingLimit) make_room();
@@ -70,7 +70,7 @@ class SharedPort final : public Port {
     if (!plain) {
       const std::string host = pending.peer.substr(0, pending.peer.rfind(':'));
       if (!plain.error().message.empty() && log_limit_.admits(host + plain.error().message)) {
-        log::warning("port: a connection was refused",
+        log::warning("port: Rejected connection",
                      {{"peer", pending.peer}, {"error", plain.error()}});
       }
       drop(id);
@@ -108,7 +108,7 @@ class SharedPort final : public Port {
       return;
     }
     log::debug(
-        "port: nobody is there for a connection",
+        "port: No handler for the connection's protocol",
         {{"peer", peer}, {"first_byte", static_cast<int>(static_cast<unsigned char>(byte))}});
   }
 
@@ -131,7 +131,7 @@ class SharedPort final : public Port {
   void drop_oldest() {
     const auto oldest = pending_.begin();
     if (log_limit_.admits("silent")) {
-      log::warning("port: too many connections say nothing, the oldest are closed",
+      log::warning("port: Too many connections have sent no data; closing the oldest",
                    {{"limit", kPendingLimit}, {"peer", oldest->second.peer}});
     }
     drop(oldest->first);

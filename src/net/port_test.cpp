@@ -369,7 +369,7 @@ TEST_F(TlsPortTest, names_the_file_that_is_wrong) {
   EXPECT_NE(Tls::open(files).error().message.find(files.key.string()), std::string::npos);
   files = write("node", authority_.issue(), authority_.pem());
   files.key = write("other", authority_.issue(), authority_.pem()).key;
-  EXPECT_NE(Tls::open(files).error().message.find("not the key of the certificate"),
+  EXPECT_NE(Tls::open(files).error().message.find("the key does not match the certificate"),
             std::string::npos);
   files.trusted = directory_.path() / "missing";
   EXPECT_NE(Tls::open(files).error().message.find("missing"), std::string::npos);

@@ -68,7 +68,7 @@ Result<void> use_key(SSL_CTX* context, const Path& file, const std::string& text
   if (key == nullptr) return unusable_file(file, last_cause());
   if (::SSL_CTX_use_PrivateKey(context, key.get()) != 1 ||
       ::SSL_CTX_check_private_key(context) != 1)
-    return unusable_file(file, "is not the key of the certificate");
+    return unusable_file(file, "the key does not match the certificate");
   return {};
 }
 
@@ -144,10 +144,10 @@ Result<void> fill(SSL_CTX* context, const TlsFiles& files, const TlsTexts& texts
 
 Result<Loaded> load(const TlsFiles& files) {
   if (files.certificate.empty() != files.key.empty())
-    return fail(ErrorCode::InvalidArgument, "tls: a certificate and its key belong together");
+    return fail(ErrorCode::InvalidArgument, "tls: a certificate and its key must be set together");
   if (files.verify_clients && files.trusted.empty())
     return fail(ErrorCode::InvalidArgument,
-                "tls: certificates of clients cannot be checked without trusted ones");
+                "tls: verifying client certificates requires a trusted CA file");
   auto certificate = read_text(files.certificate);
   auto key = read_text(files.key);
   auto trusted = read_text(files.trusted);

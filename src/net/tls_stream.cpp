@@ -158,7 +158,8 @@ Result<void> TlsStream::open(UniqueFd connection, const TlsRole& role) {
   const int set = is_ip ? ::X509_VERIFY_PARAM_set1_ip_asc(parameters, name.c_str())
                         : ::SSL_set1_host(session(), name.c_str());
   if (set != 1 || name.empty())
-    return fail(ErrorCode::InvalidArgument, "tls: no name to expect in the certificate");
+    return fail(ErrorCode::InvalidArgument,
+                "tls: no server name to verify the certificate against");
   if (!is_ip) ::SSL_set_tlsext_host_name(session(), name.c_str());
   return {};
 }
@@ -211,11 +212,11 @@ void TlsStream::fail_handshake() {
   const unsigned long code = ::ERR_peek_last_error();
   const char* reason = code == 0 ? nullptr : ::ERR_reason_error_string(code);
   if (verified != X509_V_OK) {
-    cause = std::string("certificate refused: ") + ::X509_verify_cert_error_string(verified);
+    cause = std::string("certificate rejected: ") + ::X509_verify_cert_error_string(verified);
   } else if (reason != nullptr) {
     cause = reason;
   } else if (has_heard_) {
-    cause = "the connection was closed in the handshake";
+    cause = "the connection was closed during the handshake";
   }
   ::ERR_clear_error();
   const Done done = std::exchange(done_, nullptr);

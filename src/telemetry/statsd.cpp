@@ -70,7 +70,7 @@ Result<void> StatsdSink::connect() {
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, &::freeaddrinfo);
   UniqueFd socket(::socket(list->ai_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!socket.is_open() || ::connect(socket.get(), list->ai_addr, list->ai_addrlen) != 0)
-    return fail(ErrorCode::Io, "no socket to " + address);
+    return fail(ErrorCode::Io, "cannot open a socket to " + address);
   socket_ = std::move(socket);
   return {};
 }
@@ -82,7 +82,8 @@ void StatsdSink::send(const std::vector<Reading>& readings) {
     const bool is_first = next_try_ == Duration(0);
     next_try_ = system_clock().steady() + kAgain;
     if (!connected) {
-      if (is_first) log::warning("metrics do not reach StatsD yet", {{"error", connected.error()}});
+      if (is_first)
+        log::warning("Cannot send metrics to StatsD; retrying", {{"error", connected.error()}});
       return;
     }
   }

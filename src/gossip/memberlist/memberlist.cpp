@@ -91,8 +91,7 @@ void Memberlist::on_packet(const Endpoint& from, std::string_view datagram) {
   const Result<OpenedPacket> packet = open_packet(datagram, env_.framing);
   if (!packet) {
     ++counters_.packets_dropped;
-    log::debug("gossip: a packet was dropped",
-               {{"from", from.to_string()}, {"reason", packet.error()}});
+    log::debug("gossip: Dropped packet", {{"from", from.to_string()}, {"reason", packet.error()}});
     return;
   }
   if (packet->truncated > 0) ++counters_.packets_dropped;
@@ -103,7 +102,7 @@ void Memberlist::handle(const Endpoint& from, std::string_view bytes) {
   Result<Message> message = decode_message(bytes);
   if (!message) {
     ++counters_.messages_dropped;
-    log::debug("gossip: a message was dropped",
+    log::debug("gossip: Dropped message",
                {{"from", from.to_string()}, {"reason", message.error()}});
     return;
   }
@@ -207,7 +206,7 @@ void Memberlist::send(const Endpoint& to, const std::vector<std::string>& messag
   // What is passed on for others may be larger than the messages of ours.
   if (!fit_packet(messages)) {
     ++counters_.messages_dropped;
-    log::debug("gossip: a message is too large to be sent", {{"to", to.to_string()}});
+    log::debug("gossip: Message is too large to send", {{"to", to.to_string()}});
     return;
   }
   std::string datagram = seal_packet(messages, with_crc, env_.framing);
@@ -253,7 +252,7 @@ void Memberlist::finish_when_sent(std::string message, Duration timeout, Done do
     if (!wait.empty()) wait.mapped().second(std::move(result));
   };
   auto on_timeout = [finish] {
-    finish(fail(ErrorCode::Timeout, "the others were not told in time"));
+    finish(fail(ErrorCode::Timeout, "timed out notifying the other members"));
   };
   waits_[id] = {env_.timers.after(timeout, on_timeout), std::move(done)};
   broadcast(std::move(message), options_.name, [finish] { finish({}); });

@@ -399,7 +399,7 @@ TEST_F(MemberlistTest, a_join_fails_with_the_reason_of_the_remote) {
   list_->join(at(2), [&](Result<> done) { joined = std::move(done); });
   net_.exchanges.at(0).reply(StreamMessage(RemoteError{"not you"}));
   ASSERT_FALSE(joined);
-  EXPECT_EQ(joined.error().message, "the remote says: not you");
+  EXPECT_EQ(joined.error().message, "remote error: not you");
 }
 
 TEST_F(MemberlistTest, exchanges_states_with_a_living_member_now_and_then) {

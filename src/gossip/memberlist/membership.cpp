@@ -121,7 +121,8 @@ bool Memberlist::is_news(Node& node, const Alive& alive) {
 Result<> Memberlist::check_protocol(const std::string& name, const Versions& theirs) const {
   const Versions& ours = options_.versions;
   if (speaks(theirs, ours) && speaks(ours, theirs)) return {};
-  return fail(ErrorCode::Unsupported, "member \"" + name + "\" speaks another protocol");
+  return fail(ErrorCode::Unsupported,
+              "member \"" + name + "\" uses an incompatible protocol version");
 }
 
 // Whether a node may be a member.
@@ -135,7 +136,7 @@ Node* Memberlist::add(const NodeRecord& record) {
   Node* added = make_room() ? nodes_.add(record, env_.timers.now()) : nullptr;
   if (added != nullptr) return added;
   ++counters_.messages_dropped;
-  log::warning("gossip: the table of members is full, a member is ignored",
+  log::warning("gossip: Ignoring member: the member table is full",
                {{"member", record.name}, {"limit", NodeTable::kMaxNodes}});
   return nullptr;
 }
@@ -210,7 +211,7 @@ void Memberlist::on_alive(Alive alive, bool is_bootstrap) {
   if (is_ours && !is_bootstrap) {
     // Our own words come back, unless an earlier life of ours speaks.
     if (alive.incarnation == node->record.incarnation && is_same) return;
-    log::warning("gossip: refuting what an earlier life of ours announced");
+    log::warning("gossip: Refuting alive message from a previous incarnation of this node");
     return refute(*node, alive.incarnation);
   }
   ++counters_.alives;
@@ -269,7 +270,7 @@ void Memberlist::on_suspect(const Suspect& message) {
   }
   if (node->record.state != NodeState::Alive) return;
   if (is_self(message.node)) {
-    log::warning("gossip: refuting that we are suspect", {{"from", message.from}});
+    log::warning("gossip: Refuting suspect message about this node", {{"from", message.from}});
     return refute(*node, message.incarnation);
   }
   ++counters_.suspicions;
@@ -295,7 +296,7 @@ void Memberlist::on_suspicion_timeout(const std::string& name) {
   const Node* node = nodes_.find(name);
   if (node == nullptr || node->record.state != NodeState::Suspect) return;
   if (!node->suspicion->is_confirmed()) ++counters_.lonely_deaths;
-  log::warning("gossip: a suspect did not answer in time, it counts as dead", {{"member", name}});
+  log::warning("gossip: Marking member as failed: suspect timeout reached", {{"member", name}});
   on_dead({node->record.incarnation, name, options_.name});
 }
 
@@ -310,7 +311,7 @@ void Memberlist::on_dead(const Dead& message) {
   end_suspicion(*node);
   if (node->is_gone()) return;
   if (is_self(message.node)) {
-    log::warning("gossip: refuting that we are dead", {{"from", message.from}});
+    log::warning("gossip: Refuting dead message about this node", {{"from", message.from}});
     return refute(*node, message.incarnation);
   }
   broadcast(encode(message), message.node);

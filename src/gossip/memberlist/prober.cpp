@@ -62,7 +62,8 @@ Ping Prober::ping_for(std::uint32_t sequence, const std::string& node) const {
 
 void Prober::go_indirect() {
   probe_.is_indirect = true;
-  log::debug("gossip: no answer to a ping, asking through others", {{"member", probe_.node}});
+  log::debug("gossip: No response to ping; probing through other members",
+             {{"member", probe_.node}});
   const auto relays = list_.nodes_.pick(
       static_cast<std::size_t>(list_.options_.profile.indirect_checks), [this](const Node& n) {
         return n.record.state == NodeState::Alive && !list_.is_self(n.record.name) &&
@@ -121,7 +122,8 @@ void Prober::on_nack(const Nack& nack) {
 
 void Prober::on_deadline() {
   if (probe_.is_tcp_answered) {
-    log::warning("gossip: a member answers over TCP but not over UDP", {{"member", probe_.node}});
+    log::warning("gossip: Member responds over TCP but not UDP; check the firewall",
+                 {{"member", probe_.node}});
     end(true);
     return;
   }
@@ -144,7 +146,7 @@ void Prober::end(bool is_alive) {
     list_.change_health(ended.nacks_expected > 0 ? static_cast<int>(missing) : 1);
     ++list_.counters_.probes_failed;
     if (node != nullptr) {
-      log::info("gossip: a member does not answer, suspected", {{"member", ended.node}});
+      log::info("gossip: Member is unresponsive; marking it as suspect", {{"member", ended.node}});
       list_.on_suspect({node->record.incarnation, ended.node, list_.name()});
     }
   }

@@ -40,7 +40,7 @@ Result<Profile> find_profile(std::string_view name) {
   if (name == "wan") return wan_profile();
   if (name == "local") return local_profile();
   return fail(ErrorCode::InvalidArgument,
-              "unknown profile \"" + std::string(name) + "\": lan, wan or local");
+              "unknown profile \"" + std::string(name) + "\": use lan, wan or local");
 }
 
 int retransmit_limit(int mult, std::size_t nodes) {

@@ -115,7 +115,7 @@ class SocketTransport::Connection : public std::enable_shared_from_this<Connecti
   void set_deadline(Duration timeout) {
     timer_.expires_after(timeout);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
-      if (!error) self->end(fail(ErrorCode::Timeout, "no answer in time"));
+      if (!error) self->end(fail(ErrorCode::Timeout, "timed out waiting for a response"));
     });
   }
   void read() {
@@ -174,7 +174,7 @@ class SocketTransport::Connection : public std::enable_shared_from_this<Connecti
     pending_bytes_ += size_bytes;
     shared_->pending_bytes += size_bytes;
     if (shared_->pending_bytes > kMaxPendingBytes) {
-      return end(fail(ErrorCode::Overloaded, "too much arrives at once"));
+      return end(fail(ErrorCode::Overloaded, "too much data is being received at once"));
     }
     const auto message = reader_.feed({buffer_.data(), size_bytes});
     if (!message) return end(fail(message.error()));
@@ -193,7 +193,8 @@ class SocketTransport::Connection : public std::enable_shared_from_this<Connecti
     if (remote_ == StreamRole::Dialler || pending_bytes_ > 0) {
       return "the connection was closed early";
     }
-    return "the connection was closed without an answer; is the encryption key the same there?";
+    return "the connection was closed without a response; check that both nodes use the same "
+           "encryption key";
   }
 
   asio::steady_timer timer_;
@@ -226,7 +227,9 @@ class SocketTransport::Incoming final : public Connection {
   bool is_open() const { return !has_ended(); }
   std::uint64_t last_arrival() const { return last_arrival_; }
   const std::string& from() const { return from_; }
-  void make_room() { end(fail(ErrorCode::Overloaded, "silent while others want to connect")); }
+  void make_room() {
+    end(fail(ErrorCode::Overloaded, "closed an idle connection to accept a new one"));
+  }
 
  private:
   void on_arrival() override {
@@ -245,10 +248,10 @@ class SocketTransport::Incoming final : public Connection {
   void on_end(const Error& error) override {
     const bool is_unreadable = error.code == ErrorCode::Corrupt;
     if (is_unreadable && shared_->refusals.admits(from_)) {
-      log::warning("gossip: a node was turned away, what it sent cannot be read",
+      log::warning("gossip: Rejected connection: cannot read its message",
                    {{"from", from_}, {"reason", error}});
     } else {
-      log::debug("gossip: a connection ended early", {{"from", from_}, {"reason", error}});
+      log::debug("gossip: Connection closed early", {{"from", from_}, {"reason", error}});
     }
   }
 
@@ -388,7 +391,7 @@ bool SocketTransport::has_room(Shared& shared) {
   }
   if (open < kMaxIncoming) return true;
   if (shared.refusals.admits("")) {
-    log::warning("gossip: too many connections from other nodes, the most silent ones are closed",
+    log::warning("gossip: Too many incoming connections; closing those that have been idle longest",
                  {{"limit", kMaxIncoming}, {"from", silent == nullptr ? "" : silent->from()}});
   }
   if (silent != nullptr) silent->make_room();
@@ -421,7 +424,7 @@ void SocketTransport::send_packet(const Endpoint& to, std::string datagram) {
   error_code error;
   shared_->packets.send_to(asio::buffer(datagram), {shared_->reachable(to.ip), to.port}, 0, error);
   if (error) {
-    log::debug("gossip: a packet could not be sent",
+    log::debug("gossip: Failed to send packet",
                {{"to", to.to_string()}, {"reason", error.message()}});
   }
 }
@@ -430,7 +433,7 @@ void SocketTransport::exchange(const Endpoint& to, StreamMessage request, Durati
                                Reply on_reply) {
   if (shared_->outgoing >= kMaxOutgoing) {
     asio::post(shared_->context, [on_reply = std::move(on_reply)] {
-      on_reply(fail(ErrorCode::Overloaded, "too many connections at once"));
+      on_reply(fail(ErrorCode::Overloaded, "too many concurrent connections"));
     });
     return;
   }

@@ -29,7 +29,7 @@ PushPull Memberlist::local_state(bool is_join) {
 std::optional<StreamMessage> Memberlist::on_stream(const StreamMessage& message) {
   if (const auto* remote = std::get_if<PushPull>(&message)) {
     if (const Result<> checked = check(*remote); !checked) {
-      log::warning("gossip: a member's state was refused", {{"reason", checked.error()}});
+      log::warning("gossip: Rejected a member's state", {{"reason", checked.error()}});
       return RemoteError{checked.error().message};
     }
     PushPull reply = local_state(remote->is_join);
@@ -38,7 +38,7 @@ std::optional<StreamMessage> Memberlist::on_stream(const StreamMessage& message)
   }
   if (const auto* ping = std::get_if<Ping>(&message)) {
     if (!ping->node.empty() && !is_self(ping->node)) {
-      log::warning("gossip: a ping for another member arrived here", {{"member", ping->node}});
+      log::warning("gossip: Received a ping intended for another member", {{"member", ping->node}});
       return std::nullopt;
     }
     return Ack{ping->sequence, {}};
@@ -57,7 +57,7 @@ void Memberlist::exchange_states() {
   push_pull_with(partner[0]->endpoint(), false,
                  [this, name = partner[0]->record.name](const Result<>& done) {
                    if (done) return;
-                   log::warning("gossip: exchanging states with a member failed",
+                   log::warning("gossip: Failed to exchange state with member",
                                 {{"member", name}, {"reason", done.error()}});
                    // It may live anew, as a member of others. We have not heard of that while it
                    // does not know how far its earlier life had counted.
@@ -81,10 +81,11 @@ void Memberlist::push_pull_with(const Endpoint& to, bool is_join, Done done) {
           env_.observer->took(Observer::Work::ExchangeStates, env_.timers.now() - began);
         if (!reply) return done(fail(reply.error()));
         if (const auto* error = std::get_if<RemoteError>(&*reply)) {
-          return done(fail(ErrorCode::Conflict, "the remote says: " + error->message));
+          return done(fail(ErrorCode::Conflict, "remote error: " + error->message));
         }
         const auto* remote = std::get_if<PushPull>(&*reply);
-        if (remote == nullptr) return done(fail(ErrorCode::Corrupt, "not a state that came back"));
+        if (remote == nullptr)
+          return done(fail(ErrorCode::Corrupt, "the response is not a state message"));
         if (Result<> checked = check(*remote); !checked) return done(std::move(checked));
         merge(*remote);
         done({});

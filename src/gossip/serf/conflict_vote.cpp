@@ -25,7 +25,8 @@ void ConflictVote::begin(const Endpoint& rival, bool is_newcomer) {
   handlers.on_done = [this] { decide(); };
   const Result<> asked = ask_(kQuery, name_, {}, std::move(handlers));
   if (!asked) {
-    log::error("gossip: the members cannot be asked about our name", {{"reason", asked.error()}});
+    log::error("gossip: Cannot query members to resolve a node name conflict",
+               {{"reason", asked.error()}});
     return;
   }
   is_running_ = true;
@@ -34,7 +35,8 @@ void ConflictVote::begin(const Endpoint& rival, bool is_newcomer) {
 void ConflictVote::on_response(std::string_view payload) {
   const auto response = decode_conflict_response(payload);
   if (!response) {
-    log::warning("gossip: a malformed answer about our name", {{"reason", response.error()}});
+    log::warning("gossip: Malformed response to a name conflict query",
+                 {{"reason", response.error()}});
     return;
   }
   ++answers_;
@@ -47,8 +49,9 @@ void ConflictVote::decide() {
   const std::size_t majority = answers_ / 2 + 1;
   const bool is_ours = answers_ > 0 ? for_us_ >= majority : !is_newcomer_;
   log::write(is_ours ? log::Level::Info : log::Level::Error,
-             is_ours ? "gossip: our name stays ours"
-                     : "gossip: the members know our name at another address",
+             is_ours ? "gossip: Name conflict resolved: this node keeps its name"
+                     : "gossip: Name conflict lost: no majority of members knows this name at this "
+                       "node's address",
              {{"name", name_}, {"answers", answers_}, {"for_us", for_us_}});
   if (!is_ours) on_lost_(rival_);
 }

@@ -57,11 +57,12 @@ Duration CoordinateClient::distance(const CoordinateRecord& a, const CoordinateR
 Result<> CoordinateClient::update(std::string_view node, const CoordinateRecord& other,
                                   Duration round_trip) {
   if (!is_usable(other)) {
-    return fail(ErrorCode::InvalidArgument, "coordinate: not finite, or of another dimension");
+    return fail(ErrorCode::InvalidArgument,
+                "coordinate: a value is not finite, or the dimensions do not match");
   }
   if (round_trip < Duration::zero() || round_trip > kMaxRoundTrip) {
     return fail(ErrorCode::InvalidArgument,
-                "round trip of " + format_duration(round_trip) + " is no measurement");
+                "round-trip time " + format_duration(round_trip) + " is out of range");
   }
   const double measured = filtered(node, to_seconds(round_trip));
   approach(other, measured);

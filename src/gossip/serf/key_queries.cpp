@@ -70,11 +70,11 @@ KeyResponse KeyKeeper::answer(KeyAction action, std::string_view request, std::s
   if (!decoded) return failed(decoded.error().message);
   if (is_list) return list(limit_bytes);
   if (const Result<> changed = change(action, decoded->key); !changed) {
-    log::warning("gossip: a change of keys failed",
+    log::warning("gossip: Failed to update the keyring",
                  {{"query", query_name(action)}, {"reason", changed.error()}});
     return failed(changed.error().message);
   }
-  log::info("gossip: the keys were changed",
+  log::info("gossip: Updated the keyring",
             {{"query", query_name(action)}, {"keys", keyring_->keys().size()}});
   return succeeded();
 }
@@ -126,7 +126,7 @@ Result<> KeyManager::ask(KeyAction action, const std::string& key, std::set<std:
   const Result<std::string> raw = decode_base64(key);
   if (!raw) return fail(raw.error());
   if (raw->empty() && action != KeyAction::List) {
-    return fail(ErrorCode::InvalidArgument, "a key is needed");
+    return fail(ErrorCode::InvalidArgument, "a key is required");
   }
   const auto change = std::make_shared<Change>();
   change->action = action;
@@ -149,7 +149,7 @@ Result<> KeyManager::ask_all(const std::shared_ptr<Change>& change) {
     const bool is_whole = change->report.responses >= change->report.members;
     if (!is_whole && change->rounds < kRounds && ask_all(change)) return;
     for (const std::string& member : change->members) {
-      if (!change->answered.contains(member)) change->report.messages[member] = "did not answer";
+      if (!change->answered.contains(member)) change->report.messages[member] = "did not respond";
     }
     change->done(change->report);
   };

@@ -33,7 +33,7 @@ void QueryAnswers::relay(const Query& query, const std::string& answer) {
   if (count == 0 || members_.size() < count + 1) return;
   const std::string wrapped = encode(Relay{{query.ip, query.port}, {}, query.source_node, answer});
   if (wrapped.size() > limit_bytes_) {
-    log::debug("gossip: an answer is too large to be relayed", {{"query", query.name}});
+    log::debug("gossip: Query response is too large to relay", {{"query", query.name}});
     return;
   }
   const auto relays = members_.pick(count, random_, [&](const Member& member) {

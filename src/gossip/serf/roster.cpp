@@ -39,7 +39,7 @@ KnownMember& Roster::admit(const NodeRecord& node) {
   if (members_.is_full()) {
     const KnownMember* gone = members_.gone_longest();
     if (gone != nullptr && !is_self(gone->member.name)) {
-      log::warning("gossip: the table of members is full, a gone one is forgotten",
+      log::warning("gossip: The member table is full; removing a member that failed or left",
                    {{"member", gone->member.name}, {"limit", MemberTable::kMaxMembers}});
       forget(std::string(gone->member.name));
     }
@@ -69,7 +69,7 @@ void Roster::on_leave(const NodeRecord& node) {
     case MemberStatus::None:
     case MemberStatus::Left:
     case MemberStatus::Failed:
-      log::warning("gossip: a member left that was gone before",
+      log::warning("gossip: Received a leave event for a member that had already failed or left",
                    {{"member", node.name}, {"status", to_string(known->member.status)}});
   }
 }

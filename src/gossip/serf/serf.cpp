@@ -46,13 +46,13 @@ Memberlist::Options memberlist_options(const Serf::Options& options) {
 Result<std::unique_ptr<Serf>> Serf::make(Options options, Handlers handlers,
                                          Environment environment) {
   if (options.name.empty() || options.name.size() > kMaxNameBytes) {
-    return fail(ErrorCode::InvalidArgument, "a node's name has 1 to " +
-                                                std::to_string(kMaxNameBytes) + " bytes, not " +
-                                                std::to_string(options.name.size()));
+    return fail(ErrorCode::InvalidArgument,
+                "a node name must be 1 to " + std::to_string(kMaxNameBytes) + " bytes long, not " +
+                    std::to_string(options.name.size()));
   }
   if (const Result<std::string> meta = meta_of(options.tags); !meta) return fail(meta.error());
   if (options.event_buffer == 0 || options.query_buffer == 0) {
-    return fail(ErrorCode::InvalidArgument, "the buffers of events and queries cannot be empty");
+    return fail(ErrorCode::InvalidArgument, "the event and query buffers cannot be empty");
   }
   return std::unique_ptr<Serf>(new Serf(std::move(options), std::move(handlers), environment));
 }
@@ -131,7 +131,7 @@ void Serf::join(const std::vector<Endpoint>& endpoints, bool ignore_old,
                 std::function<void(Result<std::size_t>)> done) {
   if (phase_ != Phase::Running) {
     mailbox_.post(
-        [done = std::move(done)] { done(fail(ErrorCode::Unavailable, "gossip does not run")); });
+        [done = std::move(done)] { done(fail(ErrorCode::Unavailable, "gossip is not running")); });
     return;
   }
   struct Progress {
@@ -172,7 +172,7 @@ void Serf::join(const std::vector<Endpoint>& endpoints, bool ignore_old,
 
 Result<> Serf::set_tags(Tags tags, Done done) {
   if (phase_ != Phase::Running) {
-    return fail(ErrorCode::Unavailable, "tags can be changed only while gossip runs");
+    return fail(ErrorCode::Unavailable, "tags can be changed only while gossip is running");
   }
   Result<std::string> meta = meta_of(tags);
   if (!meta) return fail(meta.error());
@@ -184,7 +184,7 @@ Result<> Serf::set_tags(Tags tags, Done done) {
 }
 
 Result<> Serf::send_event(std::string_view name, std::string_view payload, bool may_coalesce) {
-  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip does not run");
+  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip is not running");
   const UserEvent event{events_.clock().time(), std::string(name), std::string(payload),
                         may_coalesce};
   std::string message = encode(event);

@@ -25,7 +25,7 @@ TEST(SerfConflict, a_member_of_another_cluster_is_refused_and_both_sides_know_wh
   const auto joined = cluster.join(stranger, cluster["a"].endpoint());
   ASSERT_FALSE(joined);
   EXPECT_EQ(joined.error().message,
-            "10.0.0.1:8946: the remote says: node \"stranger\" is of another cluster");
+            "10.0.0.1:8946: remote error: node \"stranger\" is of another cluster");
   cluster.run(seconds(30));
   EXPECT_TRUE(cluster["a"].sees("stranger", kGone));
   EXPECT_TRUE(cluster["b"].sees("stranger", kGone));

@@ -39,8 +39,8 @@ void Serf::on_conflict(const NodeRecord& known, const Alive& other) {
   ++counters_.name_conflicts;
   const Endpoint rival{other.ip, other.port};
   log::warning(
-      "gossip: a name is used at two addresses, by two nodes or by one that crashed and "
-      "is elsewhere now",
+      "gossip: Node name conflict: two nodes share a name, or a node crashed and restarted at a "
+      "new address",
       {{"member", known.name},
        {"known", Endpoint{known.ip, known.port}.to_string()},
        {"other", rival.to_string()}});
@@ -55,8 +55,8 @@ void Serf::look_for_namesake(const Endpoint& rival) {
     if (alive.expired() || phase_ != Phase::Running) return;
     if (is_there && handlers_.on_name_lost) return handlers_.on_name_lost(rival);
     log::warning(
-        "gossip: nobody answers to our name there: this node is a member again when the "
-        "others take its earlier life for dead",
+        "gossip: No node with this name responds at the conflicting address; this node will rejoin "
+        "once its previous incarnation is marked as failed",
         {{"address", rival.to_string()}});
   });
 }
@@ -67,7 +67,7 @@ void Serf::on_user_message(std::string_view payload) {
   const Result<SerfMessage> message = decode_serf_message(payload);
   if (!message) {
     ++counters_.messages_dropped;
-    log::debug("gossip: a message of Serf was dropped", {{"reason", message.error()}});
+    log::debug("gossip: Dropped Serf message", {{"reason", message.error()}});
     return;
   }
   const bool is_passed_on = std::visit([this](const auto& m) { return on_message(m); }, *message);
@@ -82,7 +82,7 @@ void Serf::broadcast(SerfBroadcasts::Kind kind, std::string message) {
 bool Serf::on_message(const LeaveIntent& intent) {
   const Roster::Effect effect = roster_.on_intent(intent);
   if (effect == Roster::Effect::Refute) {
-    log::warning("gossip: contradicting that we leave");
+    log::warning("gossip: Refuting stale leave message");
     broadcast_join();
   }
   if (effect != Roster::Effect::Gossip) return false;
@@ -131,9 +131,9 @@ bool Serf::on_message(const Relay& relay) {
 
 void Serf::on_member_change(MemberEvent::Type type, const Member& member) {
   if (type == MemberEvent::Type::Reap) round_trips_.forget(member.name);
-  log::debug("gossip: a member changed", {{"event", to_string(type)},
-                                          {"member", member.name},
-                                          {"address", member.endpoint.to_string()}});
+  log::debug("gossip: Member changed", {{"event", to_string(type)},
+                                        {"member", member.name},
+                                        {"address", member.endpoint.to_string()}});
   member_events_.add(type, member);
 }
 
@@ -165,7 +165,7 @@ void Serf::merge_remote_state(std::string_view bytes, bool is_join) {
   Result<SerfState> state = decode_serf_state(bytes);
   if (!state) {
     ++counters_.messages_dropped;
-    log::warning("gossip: a member's state of Serf was dropped", {{"reason", state.error()}});
+    log::warning("gossip: Dropped a member's Serf state", {{"reason", state.error()}});
     return;
   }
   witness_clock(roster_.clock(), state->time);

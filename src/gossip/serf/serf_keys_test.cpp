@@ -135,7 +135,7 @@ TEST_F(SerfKeys, a_member_that_is_silent_is_missing_in_the_report) {
   const KeyReport report = manage("a", KeyAction::Install, kNew);
   EXPECT_EQ(report.members, 3u);
   EXPECT_EQ(report.responses, 2u);
-  EXPECT_EQ(report.messages, (std::map<std::string, std::string>{{"c", "did not answer"}}));
+  EXPECT_EQ(report.messages, (std::map<std::string, std::string>{{"c", "did not respond"}}));
 }
 
 TEST_F(SerfKeys, a_member_that_a_query_missed_is_asked_again) {

@@ -28,7 +28,7 @@ AskQuery Serf::asker() {
 
 Result<> Serf::ask(std::string_view name, std::string_view payload, const QueryOptions& options,
                    QueryHandlers handlers) {
-  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip does not run");
+  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip is not running");
   if (open_queries_.is_full()) return fail(ErrorCode::Overloaded, "too many queries are open");
   constexpr std::uint32_t kIdMask = 0x7fff'ffff;
   Query query;
@@ -91,11 +91,11 @@ void Serf::answer_internally(const Query& query) {
     answer = encode(
         key_keeper_.answer(*action, query.payload, limit - std::min(limit, used + kLengthBytes)));
   } else {
-    log::warning("gossip: an unknown query of Serf itself", {{"query", query.name}});
+    log::warning("gossip: Unknown internal Serf query", {{"query", query.name}});
   }
   if (!answer) return;
   if (const Result<> sent = answers_.respond(query, *answer); !sent) {
-    log::warning("gossip: a query was not answered",
+    log::warning("gossip: Failed to respond to query",
                  {{"query", query.name}, {"reason", sent.error()}});
   }
 }
@@ -127,8 +127,10 @@ void Serf::hand_over(const Query& query) {
                       is_answered =
                           std::make_shared<bool>(false)](std::string_view payload) -> Result<> {
     if (alive.expired()) return fail(ErrorCode::Canceled, "gossip was stopped");
-    if (*is_answered) return fail(ErrorCode::Conflict, "the query was answered already");
-    if (env_.timers.now() > deadline) return fail(ErrorCode::Timeout, "the query is over");
+    if (*is_answered)
+      return fail(ErrorCode::Conflict, "a response to the query has already been sent");
+    if (env_.timers.now() > deadline)
+      return fail(ErrorCode::Timeout, "the query's deadline has passed");
     Result<> sent = answers_.respond(query, payload);
     *is_answered = sent.has_value();
     return sent;

@@ -11,7 +11,7 @@ namespace dkron::gossip {
 void Serf::leave(Done done) {
   if (phase_ != Phase::Running) {
     mailbox_.post([done = std::move(done)] {
-      done(fail(ErrorCode::Conflict, "gossip does not run, or leaves already"));
+      done(fail(ErrorCode::Conflict, "gossip is not running, or the node is already leaving"));
     });
     return;
   }
@@ -35,7 +35,9 @@ void Serf::leave(Done done) {
 void Serf::leave_memberlist() {
   const bool had_others = memberlist_->others_alive();
   memberlist_->leave(options_.broadcast_timeout, [this, had_others](const Result<>& told) {
-    if (!told) log::warning("gossip: leaving, but not all know", {{"reason", told.error()}});
+    if (!told)
+      log::warning("gossip: Leaving, but some members may not have been notified",
+                   {{"reason", told.error()}});
     on_memberlist_left(had_others);
   });
 }
@@ -59,12 +61,13 @@ void Serf::on_memberlist_left(bool had_others) {
 }
 
 Result<> Serf::force_leave(const std::string& name, bool prune) {
-  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip does not run");
+  if (phase_ != Phase::Running) return fail(ErrorCode::Unavailable, "gossip is not running");
   if (roster_.is_self(name)) {
-    return fail(ErrorCode::InvalidArgument, "that is this node itself: let it leave");
+    return fail(ErrorCode::InvalidArgument,
+                "a node cannot force itself to leave; make it leave gracefully instead");
   }
   if (roster_.members().find(name) == nullptr) {
-    return fail(ErrorCode::NotFound, "no member is called \"" + name + "\"");
+    return fail(ErrorCode::NotFound, "no member is named \"" + name + "\"");
   }
   const LeaveIntent intent{roster_.clock().time(), name, prune};
   roster_.clock().increment();
@@ -88,10 +91,10 @@ void Serf::reconnect() {
   if (env_.random.below(std::max<std::size_t>(1, present)) >= failed) return;
   const auto picked = members.pick(
       1, env_.random, [](const Member& member) { return member.status == MemberStatus::Failed; });
-  log::info("gossip: trying to reach a failed member again", {{"member", picked[0]->name}});
+  log::info("gossip: Attempting to reconnect to failed member", {{"member", picked[0]->name}});
   memberlist_->join(picked[0]->endpoint, [name = picked[0]->name](const Result<>& joined) {
     if (joined) return;
-    log::info("gossip: a failed member is still away",
+    log::info("gossip: Failed member is still unreachable",
               {{"member", name}, {"reason", joined.error()}});
   });
 }

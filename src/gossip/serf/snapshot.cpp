@@ -23,7 +23,7 @@ Result<> Snapshot::read() {
     Result<SnapshotRecords> records = parse_snapshot(*text, after_leave_);
     if (!records) return fail(records.error());
     if (records->unreadable > 0) {
-      log::warning("gossip: lines of the snapshot are unreadable",
+      log::warning("gossip: Skipped unreadable lines in the gossip snapshot",
                    {{"path", path_.string()}, {"lines", records->unreadable}});
     }
     restored_ = std::move(*records);
@@ -78,7 +78,7 @@ void Snapshot::append(std::string line) {
   pending_ += line;
   if (pending_.size() <= kMaxPendingBytes) return;
   if (const Result<> flushed = flush(); !flushed) {
-    log::warning("gossip: the snapshot cannot be written", {{"reason", flushed.error()}});
+    log::warning("gossip: Cannot write the gossip snapshot", {{"reason", flushed.error()}});
   }
 }
 

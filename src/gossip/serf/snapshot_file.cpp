@@ -69,14 +69,15 @@ std::string clock_line(std::string_view key, LamportTime time) {
 
 Result<SnapshotRecords> parse_snapshot(std::string_view text, AfterLeave after_leave) {
   if (text.size() > kMaxSnapshotBytes) {
-    return fail(ErrorCode::TooLarge, "snapshot of " + std::to_string(text.size()) + " bytes");
+    return fail(ErrorCode::TooLarge,
+                "the snapshot is too large (" + std::to_string(text.size()) + " bytes)");
   }
   SnapshotRecords records;
   std::size_t lines = 0;
   for (std::size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
     if (++lines > kMaxSnapshotLines) {
       return fail(ErrorCode::TooLarge,
-                  "snapshot of more than " + std::to_string(kMaxSnapshotLines) + " lines");
+                  "the snapshot has more than " + std::to_string(kMaxSnapshotLines) + " lines");
     }
     if (!replay(text.substr(0, end), records, after_leave)) ++records.unreadable;
     text.remove_prefix(end + 1);

@@ -17,9 +17,9 @@ bool read_short(std::string_view text, std::size_t most, std::string& out, Flaw 
 std::string_view describe(Flaw flaw) {
   switch (flaw) {
     case Flaw::None: return "";
-    case Flaw::Address: return "not an address";
-    case Flaw::Name: return "too long a name";
-    case Flaw::Meta: return "too large a meta";
+    case Flaw::Address: return "invalid address";
+    case Flaw::Name: return "name is too long";
+    case Flaw::Meta: return "metadata is too large";
   }
   return "";
 }
@@ -61,7 +61,7 @@ std::optional<Versions> versions_from(std::string_view bytes) {
 Result<> read_result(const MsgpackReader& in, std::string_view what, Flaw flaw) {
   if (in.failed()) {
     return fail(ErrorCode::Corrupt, std::string(what) + ": " +
-                                        (in.short_input() ? "ends early" : "wrong type of value") +
+                                        (in.short_input() ? "truncated" : "wrong value type") +
                                         " at byte " + std::to_string(in.position()));
   }
   if (flaw == Flaw::None) return {};
@@ -72,7 +72,7 @@ Result<> read_result(const MsgpackReader& in, std::string_view what, Flaw flaw) 
 Result<std::string_view> body_of(std::string_view bytes, std::uint8_t type, std::string_view what) {
   if (bytes.empty()) return fail(ErrorCode::Corrupt, std::string(what) + ": empty");
   if (static_cast<std::uint8_t>(bytes[0]) != type) {
-    return fail(ErrorCode::Corrupt, std::string(what) + ": begins with type " +
+    return fail(ErrorCode::Corrupt, std::string(what) + ": unexpected message type " +
                                         std::to_string(static_cast<std::uint8_t>(bytes[0])));
   }
   return bytes.substr(1);

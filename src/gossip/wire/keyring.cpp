@@ -86,7 +86,7 @@ std::optional<std::string> decrypt(std::string_view key, std::string_view nonce,
 Result<> cut_padding(std::string& plain) {
   const std::size_t padding = plain.empty() ? 0 : static_cast<unsigned char>(plain.back());
   if (padding == 0 || padding > kBlockBytes || padding > plain.size()) {
-    return fail(ErrorCode::Corrupt, "encrypted message with broken padding");
+    return fail(ErrorCode::Corrupt, "encrypted message has invalid padding");
   }
   plain.resize(plain.size() - padding);
   return {};
@@ -95,7 +95,8 @@ Result<> cut_padding(std::string& plain) {
 }  // namespace
 
 Result<Keyring> Keyring::make(std::vector<std::string> keys) {
-  if (keys.empty()) return fail(ErrorCode::InvalidArgument, "a keyring needs a key");
+  if (keys.empty())
+    return fail(ErrorCode::InvalidArgument, "a keyring must contain at least one key");
   Keyring ring;
   for (std::string& key : keys) {
     if (auto installed = ring.install(std::move(key)); !installed) return fail(installed.error());
@@ -108,7 +109,7 @@ Result<> Keyring::install(std::string key) {
   if (std::find(keys_.begin(), keys_.end(), key) != keys_.end()) return {};
   if (keys_.size() == kMaxKeys) {
     return fail(ErrorCode::TooLarge,
-                "the keyring holds " + std::to_string(kMaxKeys) + " keys already");
+                "the keyring is full (" + std::to_string(kMaxKeys) + " keys); remove a key first");
   }
   keys_.push_back(std::move(key));
   return {};
@@ -181,7 +182,8 @@ Result<std::string> Keyring::open(std::string_view sealed, std::string_view asso
 Result<Keyring> parse_keyring(std::string_view text) {
   namespace json = boost::json;
   if (text.size() > kMaxKeyringFileBytes) {
-    return fail(ErrorCode::TooLarge, "keyring file of " + std::to_string(text.size()) + " bytes");
+    return fail(ErrorCode::TooLarge,
+                "keyring file is too large (" + std::to_string(text.size()) + " bytes)");
   }
   boost::system::error_code error;
   const json::value document = json::parse(json::string_view(text.data(), text.size()), error);
@@ -191,7 +193,7 @@ Result<Keyring> parse_keyring(std::string_view text) {
   std::vector<std::string> keys;
   for (const json::value& entry : *list) {
     const json::string* encoded = entry.if_string();
-    if (encoded == nullptr) return fail(ErrorCode::Corrupt, "keyring file: a key is not a text");
+    if (encoded == nullptr) return fail(ErrorCode::Corrupt, "keyring file: a key is not a string");
     auto key = decode_base64({encoded->data(), encoded->size()});
     if (!key) return fail(ErrorCode::Corrupt, "keyring file: " + key.error().message);
     keys.push_back(std::move(*key));

@@ -176,7 +176,7 @@ Result<Versions> sane_versions(std::string_view bytes) {
       versions->protocol_min > versions->protocol_max) {
     return fail(ErrorCode::Corrupt, "alive: protocol versions from " +
                                         std::to_string(versions->protocol_min) + " to " +
-                                        std::to_string(versions->protocol_max) + " make no sense");
+                                        std::to_string(versions->protocol_max) + " are invalid");
   }
   return *versions;
 }
@@ -204,7 +204,7 @@ Result<Message> decode_alive(MsgpackReader in) {
 }  // namespace
 
 Result<Message> decode_message(std::string_view bytes) {
-  if (bytes.empty()) return fail(ErrorCode::Corrupt, "message without a type");
+  if (bytes.empty()) return fail(ErrorCode::Corrupt, "message has no type");
   const std::string_view body = bytes.substr(1);
   const auto type = static_cast<std::uint8_t>(bytes[0]);
   switch (static_cast<MessageType>(type)) {
@@ -218,7 +218,8 @@ Result<Message> decode_message(std::string_view bytes) {
     case MessageType::User: return User{std::string(body)};
     default: break;
   }
-  return fail(ErrorCode::Corrupt, "message type " + std::to_string(type) + " is none of packets");
+  return fail(ErrorCode::Corrupt,
+              "message type " + std::to_string(type) + " is not valid in a packet");
 }
 
 }  // namespace dkron::gossip

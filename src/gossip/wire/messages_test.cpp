@@ -73,16 +73,16 @@ TEST(Messages, take_text_and_bytes_in_every_form) {
 }
 
 TEST(Messages, say_why_they_are_refused) {
-  EXPECT_EQ(message_error(""), "message without a type");
-  EXPECT_EQ(message_error("\x06\x80"), "message type 6 is none of packets");
-  EXPECT_EQ(message_error("\xf4"), "message type 244 is none of packets");
-  EXPECT_EQ(message_error("\x03"), "suspect: ends early at byte 0");
-  EXPECT_EQ(message_error("\x03\x81\xa4Node"), "suspect: ends early at byte 6");
-  EXPECT_EQ(message_error("\x03\x81\xa4Node\x07"), "suspect: wrong type of value at byte 6");
-  EXPECT_EQ(message_error("\x03\xa1x"), "suspect: wrong type of value at byte 0");
+  EXPECT_EQ(message_error(""), "message has no type");
+  EXPECT_EQ(message_error("\x06\x80"), "message type 6 is not valid in a packet");
+  EXPECT_EQ(message_error("\xf4"), "message type 244 is not valid in a packet");
+  EXPECT_EQ(message_error("\x03"), "suspect: truncated at byte 0");
+  EXPECT_EQ(message_error("\x03\x81\xa4Node"), "suspect: truncated at byte 6");
+  EXPECT_EQ(message_error("\x03\x81\xa4Node\x07"), "suspect: wrong value type at byte 6");
+  EXPECT_EQ(message_error("\x03\xa1x"), "suspect: wrong value type at byte 0");
   EXPECT_EQ(message_error(from_hex("0281a55365714e6fcf0000000100000000")),
-            "ack: wrong type of value at byte 16");
-  EXPECT_EQ(message_error(from_hex("0081aa536f7572636541646472a3010203")), "ping: not an address");
+            "ack: wrong value type at byte 16");
+  EXPECT_EQ(message_error(from_hex("0081aa536f7572636541646472a3010203")), "ping: invalid address");
 }
 
 TEST(Messages, end_anywhere_without_harm) {
@@ -112,7 +112,7 @@ TEST(Alive, is_refused_unless_it_has_six_sane_versions) {
   EXPECT_EQ(message_error(alive_with("\1\5\2\2\5")), "alive: 5 bytes of versions instead of 6");
   EXPECT_EQ(message_error(alive_with("\1\5\2\2\5\4\1")), "alive: 7 bytes of versions instead of 6");
   for (const char* insane : {"000502020504", "010002020504", "050402020504"}) {
-    EXPECT_NE(message_error(alive_with(from_hex(insane))).find("make no sense"), std::string::npos);
+    EXPECT_NE(message_error(alive_with(from_hex(insane))).find("are invalid"), std::string::npos);
   }
 }
 

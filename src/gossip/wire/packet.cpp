@@ -37,12 +37,12 @@ Result<std::string_view> without_label(std::string_view datagram, const std::str
   if (has_type(datagram, MessageType::HasLabel)) {
     const std::size_t size = datagram.size() < 2 ? 0 : static_cast<std::uint8_t>(datagram[1]);
     if (size == 0 || datagram.size() < 2 + size) {
-      return fail(ErrorCode::Corrupt, "packet with a broken label");
+      return fail(ErrorCode::Corrupt, "packet has a malformed label");
     }
     found = datagram.substr(2, size);
     datagram.remove_prefix(2 + size);
   }
-  if (found != label) return fail(ErrorCode::Corrupt, "packet with another label");
+  if (found != label) return fail(ErrorCode::Corrupt, "packet has an unexpected label");
   return datagram;
 }
 
@@ -50,7 +50,7 @@ Result<std::string_view> without_crc(std::string_view bytes) {
   if (bytes.size() < kCrcBytes || !has_type(bytes, MessageType::HasCrc)) return bytes;
   const std::string_view rest = bytes.substr(kCrcBytes);
   if (crc32(rest) != big_endian(bytes.substr(1, 4))) {
-    return fail(ErrorCode::Corrupt, "packet with a wrong checksum");
+    return fail(ErrorCode::Corrupt, "packet has an invalid checksum");
   }
   return rest;
 }
@@ -59,19 +59,20 @@ Result<std::string_view> without_crc(std::string_view bytes) {
 class Unwrapper {
  public:
   Result<> unwrap(std::string_view bytes, int levels) {
-    if (bytes.empty()) return fail(ErrorCode::Corrupt, "message without a type");
+    if (bytes.empty()) return fail(ErrorCode::Corrupt, "message has no type");
     const bool is_compound = has_type(bytes, MessageType::Compound);
     const bool is_compressed = has_type(bytes, MessageType::Compress);
     if ((is_compound || is_compressed) && levels == kMaxNesting) {
-      return fail(ErrorCode::Corrupt, "packet nested too deeply");
+      return fail(ErrorCode::Corrupt, "packet is nested too deeply");
     }
     if (is_compound) return unwrap_compound(bytes.substr(1), levels);
     if (is_compressed) return unwrap_compressed(bytes.substr(1), levels);
     for (const auto type : {MessageType::Encrypt, MessageType::HasCrc, MessageType::HasLabel}) {
-      if (has_type(bytes, type)) return fail(ErrorCode::Corrupt, "framing where a message belongs");
+      if (has_type(bytes, type))
+        return fail(ErrorCode::Corrupt, "found a framing header instead of a message");
     }
     if (opened.messages.size() == kMaxPacketMessages) {
-      return fail(ErrorCode::TooLarge, "packet with too many messages");
+      return fail(ErrorCode::TooLarge, "packet contains too many messages");
     }
     opened.messages.emplace_back(bytes);
     return {};
@@ -83,7 +84,7 @@ class Unwrapper {
   Result<> unwrap_compound(std::string_view body, int levels) {
     const std::size_t count = body.empty() ? 0 : static_cast<std::uint8_t>(body[0]);
     if (body.size() < 1 + 2 * count || body.empty()) {
-      return fail(ErrorCode::Corrupt, "compound without its lengths");
+      return fail(ErrorCode::Corrupt, "compound message has a truncated length table");
     }
     const std::string_view lengths = body.substr(1, 2 * count);
     std::string_view parts = body.substr(1 + 2 * count);

@@ -55,12 +55,12 @@ TEST(Packet, is_compressed_only_when_that_makes_it_smaller) {
 TEST(Packet, with_another_label_is_refused) {
   const std::string labelled = seal_packet({"\x02x"}, false, {"mine", nullptr, false});
   EXPECT_EQ(to_hex(labelled), "f4046d696e650278");
-  EXPECT_EQ(packet_error(labelled), "packet with another label");
-  EXPECT_EQ(packet_error(labelled, {"yours", nullptr, false}), "packet with another label");
-  EXPECT_EQ(packet_error("\x02x", {"mine", nullptr, false}), "packet with another label");
-  EXPECT_EQ(packet_error(from_hex("f400")), "packet with a broken label");
-  EXPECT_EQ(packet_error(from_hex("f4056d696e65")), "packet with a broken label");
-  EXPECT_EQ(packet_error(from_hex("f4")), "packet with a broken label");
+  EXPECT_EQ(packet_error(labelled), "packet has an unexpected label");
+  EXPECT_EQ(packet_error(labelled, {"yours", nullptr, false}), "packet has an unexpected label");
+  EXPECT_EQ(packet_error("\x02x", {"mine", nullptr, false}), "packet has an unexpected label");
+  EXPECT_EQ(packet_error(from_hex("f400")), "packet has a malformed label");
+  EXPECT_EQ(packet_error(from_hex("f4056d696e65")), "packet has a malformed label");
+  EXPECT_EQ(packet_error(from_hex("f4")), "packet has a malformed label");
 }
 
 TEST(Packet, of_a_node_with_other_encryption_is_refused) {
@@ -78,7 +78,7 @@ TEST(Packet, with_a_wrong_checksum_is_refused) {
   for (std::size_t i = 1; i < good.size(); ++i) {
     std::string bad = good;
     bad[i] = static_cast<char>(bad[i] ^ 0x10);
-    EXPECT_EQ(packet_error(bad), "packet with a wrong checksum");
+    EXPECT_EQ(packet_error(bad), "packet has an invalid checksum");
   }
 }
 
@@ -88,8 +88,8 @@ TEST(Packet, that_was_cut_off_gives_the_parts_that_are_whole) {
   ASSERT_TRUE(opened);
   EXPECT_EQ(opened->messages, (Messages{"\x02one", "\x02two"}));
   EXPECT_EQ(opened->truncated, 1u);
-  EXPECT_EQ(packet_error(from_hex("07020001")), "compound without its lengths");
-  EXPECT_EQ(packet_error(from_hex("07")), "compound without its lengths");
+  EXPECT_EQ(packet_error(from_hex("07020001")), "compound message has a truncated length table");
+  EXPECT_EQ(packet_error(from_hex("07")), "compound message has a truncated length table");
 }
 
 TEST(Packet, keeps_the_good_parts_beside_broken_ones) {
@@ -110,7 +110,7 @@ TEST(Packet, is_nested_to_a_bounded_depth) {
   std::string bytes = "\x02x";
   for (int level = 0; level < kMaxNesting; ++level) bytes = compress(bytes);
   EXPECT_TRUE(open_packet(bytes, {}));
-  EXPECT_EQ(packet_error(compress(bytes)), "packet nested too deeply");
+  EXPECT_EQ(packet_error(compress(bytes)), "packet is nested too deeply");
 }
 
 TEST(Packet, grows_to_a_bounded_size_by_decompression) {

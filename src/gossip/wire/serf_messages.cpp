@@ -188,14 +188,14 @@ Result<SerfMessage> decode_relay(MsgpackReader in) {
   });
   if (auto read = read_result(in, "relay", flaw); !read) return fail(read.error());
   relay.inner = in.rest();
-  if (relay.inner.empty()) return fail(ErrorCode::Corrupt, "relay: nothing to pass on");
+  if (relay.inner.empty()) return fail(ErrorCode::Corrupt, "relay: no message to forward");
   return relay;
 }
 
 }  // namespace
 
 Result<SerfMessage> decode_serf_message(std::string_view bytes) {
-  if (bytes.empty()) return fail(ErrorCode::Corrupt, "Serf message without a type");
+  if (bytes.empty()) return fail(ErrorCode::Corrupt, "Serf message has no type");
   const MsgpackReader in(bytes.substr(1));
   const auto type = static_cast<std::uint8_t>(bytes[0]);
   switch (static_cast<SerfType>(type)) {

@@ -28,12 +28,11 @@ TEST(SerfMessages, have_the_bytes_of_the_specification) {
 }
 
 TEST(SerfMessages, say_why_they_are_refused) {
-  EXPECT_EQ(error_of(decode_serf_message("")), "Serf message without a type");
+  EXPECT_EQ(error_of(decode_serf_message("")), "Serf message has no type");
   EXPECT_EQ(error_of(decode_serf_message("\x02\x80")), "Serf message type 2 is not gossiped");
   EXPECT_EQ(error_of(decode_serf_message("\x63\x80")), "Serf message type 99 is not gossiped");
-  EXPECT_EQ(error_of(decode_serf_message("\x09\x80")), "relay: nothing to pass on");
-  EXPECT_EQ(error_of(decode_serf_message("\x01\xa1x")),
-            "join intent: wrong type of value at byte 0");
+  EXPECT_EQ(error_of(decode_serf_message("\x09\x80")), "relay: no message to forward");
+  EXPECT_EQ(error_of(decode_serf_message("\x01\xa1x")), "join intent: wrong value type at byte 0");
 }
 
 TEST(SerfMessages, take_filters_that_are_empty) {
@@ -92,7 +91,7 @@ TEST(SerfState, is_bounded_in_every_list) {
 
 TEST(SerfState, is_refused_without_its_type) {
   EXPECT_EQ(error_of(decode_serf_state("")), "Serf state: empty");
-  EXPECT_EQ(error_of(decode_serf_state("\x03\x80")), "Serf state: begins with type 3");
+  EXPECT_EQ(error_of(decode_serf_state("\x03\x80")), "Serf state: unexpected message type 3");
 }
 
 TEST(ConflictResponse, may_say_that_the_node_is_unknown) {

@@ -191,7 +191,8 @@ std::string encode_tags(const Tags& tags) {
 
 Result<Tags> decode_tags(std::string_view meta) {
   if (meta.size() > kMaxMetaBytes) {
-    return fail(ErrorCode::TooLarge, "tags: " + std::to_string(meta.size()) + " bytes");
+    return fail(ErrorCode::TooLarge,
+                "tags are too large (" + std::to_string(meta.size()) + " bytes)");
   }
   if (meta.empty() || meta[0] != kTagsMark) return Tags{{"role", std::string(meta)}};
   MsgpackReader in(meta.substr(1));
@@ -241,7 +242,8 @@ Result<CoordinateRecord> decode_coordinate(std::string_view payload) {
   });
   if (auto read = read_result(in, "coordinate"); !read) return fail(read.error());
   if (!is_usable(coordinate)) {
-    return fail(ErrorCode::Corrupt, "coordinate: not finite, or of another dimension");
+    return fail(ErrorCode::Corrupt,
+                "coordinate: a value is not finite, or the dimensions do not match");
   }
   return coordinate;
 }

@@ -33,7 +33,7 @@ Result<std::optional<StreamMessage>> StreamReader::feed(std::string_view bytes) 
   auto message = advance();
   if (message && !*message && received_.size() > kMaxStreamBytes + kMaxHeadBytes) {
     message = fail(ErrorCode::TooLarge,
-                   "stream of more than " + std::to_string(kMaxStreamBytes) + " bytes");
+                   "stream is larger than " + std::to_string(kMaxStreamBytes) + " bytes");
   }
   if (!message) {
     error_ = message.error();
@@ -71,13 +71,13 @@ Result<bool> StreamReader::read_label() {
   if (has_type(received_, MessageType::HasLabel)) {
     if (received_.size() < 2) return false;
     const std::size_t size = static_cast<std::uint8_t>(received_[1]);
-    if (size == 0) return fail(ErrorCode::Corrupt, "stream with an empty label");
+    if (size == 0) return fail(ErrorCode::Corrupt, "stream has an empty label");
     if (received_.size() < 2 + size) return false;
     label = std::string_view(received_).substr(2, size);
     body_ = 2 + size;
   }
   const bool is_expected = sender_ == StreamRole::Dialler ? label == framing_.label : label.empty();
-  if (!is_expected) return fail(ErrorCode::Corrupt, "stream with another label");
+  if (!is_expected) return fail(ErrorCode::Corrupt, "stream has an unexpected label");
   return true;
 }
 
@@ -96,7 +96,7 @@ Result<std::optional<StreamMessage>> StreamReader::read_sealed() {
       framing_.keyring->open(sealed.substr(0, size), std::string(head) + framing_.label);
   if (!plain) return fail(plain.error());
   auto message = parser_.parse(*plain);
-  if (message && !*message) return fail(ErrorCode::Corrupt, "encrypted stream ends early");
+  if (message && !*message) return fail(ErrorCode::Corrupt, "encrypted stream is truncated");
   return message;
 }
 

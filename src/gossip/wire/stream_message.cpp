@@ -181,7 +181,8 @@ Result<std::optional<StreamMessage>> StreamMessageParser::parse(std::string_view
       break;
     default: break;
   }
-  return fail(ErrorCode::Corrupt, "message type " + std::to_string(type) + " is none of streams");
+  return fail(ErrorCode::Corrupt,
+              "message type " + std::to_string(type) + " is not valid in a stream");
 }
 
 Result<std::optional<StreamMessage>> StreamMessageParser::parse_simple(std::string_view bytes) {
@@ -206,7 +207,7 @@ Result<std::optional<StreamMessage>> StreamMessageParser::parse_compressed(std::
   const auto plain = decompress(**value, kMaxStreamPlainBytes);
   if (!plain) return fail(plain.error());
   auto message = StreamMessageParser(Compression::Refused).parse(*plain);
-  if (message && !*message) return fail(ErrorCode::Corrupt, "compressed stream ends early");
+  if (message && !*message) return fail(ErrorCode::Corrupt, "compressed stream is truncated");
   return message;
 }
 

@@ -102,10 +102,11 @@ TEST(Stream, carries_the_label_only_from_the_dialler) {
   const std::string request = seal_stream(ack, StreamRole::Dialler, labelled);
   const std::string reply = seal_stream(ack, StreamRole::Acceptor, labelled);
   EXPECT_EQ(request, std::string("\xf4\x04mine") + reply);
-  EXPECT_EQ(stream_error(reply, labelled), "stream with another label");
-  EXPECT_EQ(stream_error(request, labelled, StreamRole::Acceptor), "stream with another label");
-  EXPECT_EQ(stream_error(request), "stream with another label");
-  EXPECT_EQ(stream_error(from_hex("f400")), "stream with an empty label");
+  EXPECT_EQ(stream_error(reply, labelled), "stream has an unexpected label");
+  EXPECT_EQ(stream_error(request, labelled, StreamRole::Acceptor),
+            "stream has an unexpected label");
+  EXPECT_EQ(stream_error(request), "stream has an unexpected label");
+  EXPECT_EQ(stream_error(from_hex("f400")), "stream has an empty label");
 }
 
 TEST(Stream, is_encrypted_on_both_sides_or_on_none) {
@@ -117,7 +118,7 @@ TEST(Stream, is_encrypted_on_both_sides_or_on_none) {
   const Keyring others = Keyring::make({std::string(32, 'o')}).value();
   EXPECT_EQ(stream_error(bytes, {"", &others, true}),
             "no installed keys could decrypt the message");
-  EXPECT_EQ(stream_error(bytes, {"label", &stream_ring(), true}), "stream with another label");
+  EXPECT_EQ(stream_error(bytes, {"label", &stream_ring(), true}), "stream has an unexpected label");
 }
 
 TEST(Stream, that_is_too_long_when_encrypted_is_refused_at_once) {
@@ -157,12 +158,13 @@ TEST(Stream, without_an_end_is_given_up) {
 }
 
 TEST(Stream, refuses_broken_values_as_soon_as_they_show) {
-  EXPECT_EQ(stream_error("\x07"), "message type 7 is none of streams");
-  EXPECT_EQ(stream_error("\x03\x80"), "message type 3 is none of streams");
+  EXPECT_EQ(stream_error("\x07"), "message type 7 is not valid in a stream");
+  EXPECT_EQ(stream_error("\x03\x80"), "message type 3 is not valid in a stream");
   EXPECT_EQ(stream_error(from_hex("02c1")), "stream: no value at byte 1");
-  EXPECT_EQ(stream_error(from_hex("02a178")), "ack: wrong type of value at byte 0");
-  EXPECT_EQ(stream_error(compress(compress("\x02\x80"))), "message type 9 is none of streams");
-  EXPECT_EQ(stream_error(compress("\x02\x81")), "compressed stream ends early");
+  EXPECT_EQ(stream_error(from_hex("02a178")), "ack: wrong value type at byte 0");
+  EXPECT_EQ(stream_error(compress(compress("\x02\x80"))),
+            "message type 9 is not valid in a stream");
+  EXPECT_EQ(stream_error(compress("\x02\x81")), "compressed stream is truncated");
 }
 
 std::string one_node(std::string_view fields) {
@@ -179,7 +181,7 @@ TEST(Stream, takes_nodes_without_versions_and_no_other_length) {
   EXPECT_EQ(stream_error(one_node(from_hex("81a356736ea3010502"))),
             "node: 3 bytes of versions instead of 6");
   EXPECT_EQ(stream_error(one_node(from_hex("81a5537461746504"))), "node: unknown state 4");
-  EXPECT_EQ(stream_error(one_node(from_hex("81a441646472a101"))), "node: not an address");
+  EXPECT_EQ(stream_error(one_node(from_hex("81a441646472a101"))), "node: invalid address");
 }
 
 }  // namespace
