@@ -51,7 +51,7 @@ test('who needs a token is asked for it, and what was typed is still there', asy
   expect(await token.evaluate((field) => field === document.activeElement)).toBe(true);
   await token.fill('guessed');
   await page.getByRole('button', { name: 'Sign in' }).click();
-  await page.getByText('The server does not take this token.').waitFor();
+  await page.getByText('The server rejected this token.').waitFor();
   await screenshot(page, 'sign-in');
   expect(await violations(page)).toEqual([]);
   await token.fill('secret');
@@ -61,7 +61,7 @@ test('who needs a token is asked for it, and what was typed is still there', asy
   await page.reload();
   await page.getByRole('link', { name: 'Cluster', exact: true }).first().click();
   const file = page.waitForEvent('download');
-  await page.getByRole('link', { name: 'Download a snapshot' }).click();
+  await page.getByRole('link', { name: 'Download snapshot' }).click();
   expect((await file).suggestedFilename()).toBe('dkron.snapshot');
   expect(await (await file).failure()).toBeNull();
   await page.getByRole('link', { name: 'Settings', exact: true }).first().click();
@@ -118,8 +118,8 @@ test('the output of a run is followed while it grows, and the run is cancelled',
   expect(await isAtEnd()).toBe(true);
 
   await page.getByRole('button', { name: 'Cancel' }).click();
-  await page.getByRole('button', { name: 'Cancel the run' }).click();
-  await page.getByText('The run is being cancelled.').waitFor();
+  await page.getByRole('button', { name: 'Cancel execution' }).click();
+  await page.getByText('The execution is being canceled.').waitFor();
   expect(cancelled).toHaveLength(1);
   expect(cancelled[0]).toContain('/ops/dkron/v1/jobs/long/executions/');
   await finish(seen);

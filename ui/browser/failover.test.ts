@@ -36,15 +36,15 @@ test('another server takes over, and the open page goes on', async () => {
   await screenshot(page, 'timeline-of-three-nodes');
 
   await page.getByRole('link', { name: 'Cluster', exact: true }).click();
-  await page.getByText(`${old} leads, 3 of 3 servers alive`).waitFor();
+  await page.getByText(`${old} is the leader, 3 of 3 servers alive`).waitFor();
   await leader.kill();
   // Gossip takes some seconds to give a server up, the page none.
-  await page.getByText(/server\d leads, 2 of 3 servers alive/).waitFor({ timeout: 15_000 });
-  expect(await page.getByText(`${old} leads`).count()).toBe(0);
+  await page.getByText(/server\d is the leader, 2 of 3 servers alive/).waitFor({ timeout: 15_000 });
+  expect(await page.getByText(`${old} is the leader`).count()).toBe(0);
   await screenshot(page, 'after-a-fail-over');
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await page.getByRole('heading', { name: `${old} does not answer` }).waitFor();
-  await page.getByText('2 of 3 servers are there.').waitFor();
+  await page.getByRole('heading', { name: `${old} is unreachable` }).waitFor();
+  await page.getByText('2 of 3 servers reachable. Quorum requires 2.').waitFor();
   await screenshot(page, 'a-server-is-gone');
   expect(await violations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();

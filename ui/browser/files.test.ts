@@ -17,12 +17,12 @@ test('a snapshot is checked before anybody needs it', async () => {
   const { page } = seen;
   const give = async (name: string, buffer: Buffer) => {
     const chooser = page.waitForEvent('filechooser');
-    await page.getByRole('button', { name: 'Check a snapshot' }).click();
+    await page.getByRole('button', { name: 'Verify snapshot' }).click();
     await (await chooser).setFiles({ name, mimeType: 'application/gzip', buffer });
     return page.getByRole('dialog', { name });
   };
   const verdict = await give('monday.snapshot', good);
-  await verdict.getByText('it can be restored').waitFor();
+  await verdict.getByText('is valid and can be restored').waitFor();
   expect(await verdict.locator('dl').innerText()).toMatch(/Jobs\s+1\s/);
   await screenshot(page, 'snapshot-verdict');
   expect(await violations(page)).toEqual([]);
@@ -43,10 +43,10 @@ test('jobs are loaded from a file', async () => {
   const seen = await open('/cluster');
   const { page } = seen;
   const chooser = page.waitForEvent('filechooser');
-  await page.getByRole('button', { name: 'Load jobs from a file' }).click();
+  await page.getByRole('button', { name: 'Import jobs' }).click();
   await (await chooser).setFiles({ name: 'jobs.json', mimeType: 'application/json', buffer: file });
-  await page.getByRole('button', { name: 'Load the jobs' }).click();
-  await page.getByText('1 job was loaded.').waitFor();
+  await page.getByRole('button', { name: 'Import', exact: true }).click();
+  await page.getByText('1 job was imported.').waitFor();
   expect(await server.call('GET', '/v1/jobs/kept')).toMatchObject({ name: 'kept' });
   await finish(seen);
 });

@@ -9,15 +9,15 @@ test('a job declares its inputs, and a run by hand asks for them', async () => {
   await server.set('dump', 'echo "$TABLE, $MODE"');
   const seen = await open('/jobs/dump/show/settings');
   const { page } = seen;
-  await page.getByText('Inputs of a run').click();
+  await page.getByText('Inputs', { exact: true }).click();
   for (const name of ['TABLE', 'MODE']) {
-    await page.getByRole('button', { name: 'Add an input' }).click();
-    await page.getByLabel('Name of the input').last().fill(name);
+    await page.getByRole('button', { name: 'Add input' }).click();
+    await page.getByLabel('Input name').last().fill(name);
   }
-  await page.getByRole('group', { name: 'TABLE' }).getByLabel('Needed').check();
+  await page.getByRole('group', { name: 'TABLE' }).getByLabel('Required').check();
   const mode = page.getByRole('group', { name: 'MODE' });
-  await mode.getByLabel('Only these values').fill('full\nquick\n');
-  await mode.getByLabel('Usual value').fill('full');
+  await mode.getByLabel('Allowed values').fill('full\nquick\n');
+  await mode.getByLabel('Default value').fill('full');
   await screenshot(page, 'declared-inputs');
   expect(await violations(page)).toEqual([]);
   await page.getByRole('button', { name: 'Review and save' }).click();
@@ -31,7 +31,7 @@ test('a job declares its inputs, and a run by hand asks for them', async () => {
   await page.getByRole('button', { name: 'Run …' }).click();
   const dialog = page.getByRole('dialog');
   await page.keyboard.press('Enter');
-  await dialog.getByText('The run needs it.').waitFor();
+  await dialog.getByText('This input is required.').waitFor();
   await screenshot(page, 'run-with-inputs');
   expect(await violations(page)).toEqual([]);
   await dialog.getByLabel('TABLE').fill('users');
@@ -48,14 +48,14 @@ test('a run is repeated as it was, or with changes', async () => {
   const seen = await open(`/jobs/dump/show/executions?run=${first.id}`);
   const { page } = seen;
   await page.getByText('TABLE=users').waitFor();
-  await page.getByRole('button', { name: 'Run again' }).click();
+  await page.getByRole('button', { name: 'Replay' }).click();
   await page.getByText('dump was started again.').waitFor();
-  await page.getByRole('link', { name: 'again as before' }).waitFor();
+  await page.getByRole('link', { name: 'replay' }).waitFor();
   await page.getByLabel('Output').getByText('users, quick').waitFor();
   await screenshot(page, 'repeated-run');
   expect(await violations(page)).toEqual([]);
 
-  await page.getByRole('button', { name: 'Change and run …' }).click();
+  await page.getByRole('button', { name: 'Edit and run …' }).click();
   const dialog = page.getByRole('dialog');
   expect(await dialog.getByLabel('MODE').inputValue()).toBe('quick');
   await dialog.getByLabel('TABLE').fill('orders');
@@ -83,11 +83,11 @@ test('a run by hand starts only alone, or in place of the others, where the job 
     await page.getByRole('button', { name: 'More actions' }).click();
     await page.getByRole('menuitem', { name: text }).click();
   };
-  await choose('forbid', 'Run only if no other goes on');
+  await choose('forbid', 'Run if no other run is active');
   await page.getByRole('alert').getByText('forbid was not started:').waitFor();
-  await choose('replace', 'Run in place of the one that goes on');
-  await page.getByRole('navigation', { name: 'Runs' }).getByText('Cancelled').waitFor();
-  await choose('allow', 'Run with parameters …');
+  await choose('replace', 'Run and cancel the active run');
+  await page.getByRole('navigation', { name: 'Runs' }).getByText('Canceled').waitFor();
+  await choose('allow', 'Run with inputs …');
   expect(await page.getByRole('dialog').getByRole('switch').count()).toBe(0);
   await finish(seen);
 });
@@ -105,24 +105,24 @@ test('jobs with the same key keep each other away, and the due times tell it', a
   await server.call('POST', '/v1/jobs/load/run');
   const seen = await open('/jobs/clean/show/settings');
   const { page } = seen;
-  expect(await page.getByLabel('Runs that count').count()).toBe(0);
-  await page.getByLabel('While a run goes on').selectOption('is skipped');
-  await page.getByLabel('Runs that count').selectOption('on the same node');
-  await page.getByLabel('Runs that count').selectOption('on all nodes');
-  await page.getByLabel('Also those of jobs with the key').fill('warehouse');
+  expect(await page.getByLabel('Concurrency scope').count()).toBe(0);
+  await page.getByLabel('Concurrency', { exact: true }).selectOption('Forbid: skip the new run');
+  await page.getByLabel('Concurrency scope').selectOption('Node');
+  await page.getByLabel('Concurrency scope').selectOption('Cluster');
+  await page.getByLabel('Concurrency key').fill('warehouse');
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('clean was saved.').waitFor();
-  await page.getByRole('link', { name: 'Due times' }).click();
-  await page.getByText('A run of load was still going').first().waitFor();
+  await page.getByRole('link', { name: 'Ledger' }).click();
+  await page.getByText('A run of load was in progress').first().waitFor();
   await screenshot(page, 'kept-away');
   expect(await violations(page)).toEqual([]);
-  await page.getByRole('link', { name: 'What ran' }).first().click();
+  await page.getByRole('link', { name: 'Blocking run' }).first().click();
   await page.getByRole('heading', { name: 'load' }).waitFor();
 
   // Without such a policy the server takes neither of them.
   await page.goto(`${server.address}/ui/#/jobs/clean/show/settings`);
-  await page.getByLabel('While a run goes on').selectOption('starts beside it');
+  await page.getByLabel('Concurrency', { exact: true }).selectOption('Allow: both run');
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('clean was saved.').last().waitFor();

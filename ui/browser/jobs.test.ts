@@ -15,7 +15,7 @@ test('a job is created, run, and its output is read as text', async () => {
   await page.getByLabel('Run in a shell').check();
   await page.getByLabel('Schedule', { exact: true }).fill('0 30 2 * * 1-5');
   await page.getByText('At 02:30, on weekdays').waitFor();
-  await page.getByRole('button', { name: 'Create the job' }).click();
+  await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('heading', { name: 'hello' }).waitFor();
 
   await page.getByRole('button', { name: 'Run now' }).click();
@@ -48,7 +48,7 @@ test('a change is shown before it is saved, and outlives a reload', async () => 
   const { page } = seen;
   await page.getByLabel('Owner', { exact: true }).fill('platform');
   await page.reload();
-  await page.getByText('Your changes from before are still here.').waitFor();
+  await page.getByText('Your unsaved changes were restored.').waitFor();
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.locator('.diff .removed', { hasText: '"owner": "ops"' }).waitFor();
   await page.locator('.diff .added', { hasText: '"owner": "platform"' }).waitFor();
@@ -82,18 +82,18 @@ test('what a job says of its failures, its news and its days is set in the form'
   await page.reload();
   await page.getByRole('button', { name: 'old' }).click();
   await page.getByRole('button', { name: 'Delete', exact: true }).click();
-  await page.getByRole('button', { name: 'Delete the calendar' }).click();
+  await page.getByRole('button', { name: 'Delete calendar' }).click();
   await page.getByText('old was deleted.').waitFor();
 
   await page.goto(`${server.address}/ui/#/jobs/careful/show/settings`);
-  await page.getByText('Calendars, first and last day').click();
-  await page.getByRole('group', { name: 'Never on the days of' }).getByLabel('holidays').check();
-  await page.getByLabel('Only after these ends').fill('75, 100-120');
-  await page.getByLabel('First pause').fill('30s');
-  await page.getByLabel('The next attempt runs').selectOption('on another node');
+  await page.getByText('Calendars, start and end dates').click();
+  await page.getByRole('group', { name: 'Not on days in' }).getByLabel('holidays').check();
+  await page.getByLabel('Retry on').fill('75, 100-120');
+  await page.getByLabel('Initial delay').fill('30s');
+  await page.getByLabel('Retry node').selectOption('Another node');
   await page.getByText('Limits', { exact: true }).click();
-  await page.getByLabel('Longest run').fill('2h');
-  await page.getByLabel('While a run goes on').selectOption('takes its place');
+  await page.getByLabel('Maximum run time').fill('2h');
+  await page.getByLabel('Concurrency', { exact: true }).selectOption('Replace: cancel the earlier run');
   await page.getByLabel('Success', { exact: true }).uncheck();
   await page.getByLabel('Late start').check();
   await page.getByLabel('Late after').fill('10m');
@@ -117,13 +117,13 @@ test('a job runs behind several others', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
   await page.getByLabel('Name', { exact: true }).fill('merge');
-  await page.getByText('After other jobs').click();
-  await page.getByLabel('Runs after the job').fill('left');
-  await page.getByLabel('And after (2)').fill('right');
-  await page.getByLabel('Of several jobs').selectOption('run after each');
-  await page.getByRole('button', { name: 'Create the job' }).click();
+  await page.getByText('Dependencies').click();
+  await page.getByLabel('Parent job', { exact: true }).fill('left');
+  await page.getByLabel('Parent job 2').fill('right');
+  await page.getByLabel('Parents needed').selectOption('Any: run after each parent');
+  await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('heading', { name: 'merge' }).waitFor();
-  await page.getByText('It runs after left or right.').waitFor();
+  await page.getByText('This job runs after left or right.').waitFor();
   expect(await server.call('GET', '/v1/jobs/merge')).toMatchObject({
     parent_job: '',
     parents: ['left', 'right'],
@@ -140,7 +140,7 @@ test('what others save meanwhile is not taken back', async () => {
     owner: 'platform',
     metadata: { team: 'web' },
   });
-  await page.getByRole('button', { name: 'Put my changes on top of it' }).click();
+  await page.getByRole('button', { name: 'Merge my changes' }).click();
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('nightly was saved.').waitFor();
@@ -162,10 +162,10 @@ test('a page that missed what others saved changes nothing', async () => {
   await server.set('nightly', 'echo again somebody else', { owner: 'first' });
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
-  await page.getByText('Somebody saved this job meanwhile. Nothing was changed.').waitFor();
+  await page.getByText('Not saved: someone else changed this job.').waitFor();
   expect(await server.call('GET', '/v1/jobs/nightly')).toMatchObject({ owner: 'first' });
   isCutOff = false;
-  await page.getByRole('button', { name: 'Put my changes on top of it' }).click();
+  await page.getByRole('button', { name: 'Merge my changes' }).click();
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('nightly was saved.').waitFor();
@@ -192,11 +192,11 @@ test('a job that waits for its first retry says so, and the retries can be cance
   await server.call('POST', '/v1/jobs/again/run');
   const seen = await open('/jobs/again/show/executions');
   const { page } = seen;
-  await page.locator('.job-head').getByText('Waits for a retry').waitFor();
-  await page.getByRole('button', { name: 'Cancel the retries' }).click();
-  await page.getByRole('button', { name: 'Cancel the run' }).click();
-  await page.getByText('The run is being cancelled.').waitFor();
-  await page.locator('.job-head').getByText('Cancelled').waitFor();
+  await page.locator('.job-head').getByText('Waiting to retry').waitFor();
+  await page.getByRole('button', { name: 'Cancel retries' }).click();
+  await page.getByRole('button', { name: 'Cancel execution' }).click();
+  await page.getByText('The execution is being canceled.').waitFor();
+  await page.locator('.job-head').getByText('Canceled').waitFor();
   await finish(seen);
 });
 
@@ -211,9 +211,9 @@ test('a run is followed while it writes, and cancelled', async () => {
   await page.getByText('The output was copied.').waitFor();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^line 1\nline 2\n/);
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
-  await page.getByRole('button', { name: 'Cancel the run' }).click();
-  const run = page.getByRole('region', { name: 'Chosen run' });
-  await run.getByText('Cancelled', { exact: true }).waitFor();
+  await page.getByRole('button', { name: 'Cancel execution' }).click();
+  const run = page.getByRole('region', { name: 'Selected execution' });
+  await run.getByText('Canceled', { exact: true }).waitFor();
   await run.getByText('127.0.0.1', { exact: true }).waitFor(); // By whom.
   await finish(seen);
 });
@@ -227,8 +227,8 @@ test('all that runs on a node is cancelled together', async () => {
   const { page } = seen;
   await page.getByRole('link', { name: 'busy-b', exact: true }).waitFor();
   await page.getByRole('button', { name: 'Cancel all on node1' }).click();
-  await page.getByRole('button', { name: 'Cancel the runs' }).click();
-  await page.getByText('Nothing runs at the moment.').waitFor();
+  await page.getByRole('button', { name: 'Cancel runs' }).click();
+  await page.getByText('No jobs are running.').waitFor();
   await finish(seen);
 });
 
@@ -249,11 +249,11 @@ test('JSON that is not whole is kept, and what the server refuses is told', asyn
   await page.getByRole('button', { name: 'JSON' }).click();
   const editor = page.getByLabel('The job as JSON');
   await editor.fill('{ "schedule": ');
-  await page.getByText('This is not JSON yet').waitFor();
+  await page.getByText('Invalid JSON').waitFor();
   expect(await page.getByRole('button', { name: 'Review and save' }).isDisabled()).toBe(true);
   await editor.fill('{ "retries": "3", "scheduel": "@daily" }');
-  await page.getByText('retries must be a whole number').waitFor();
-  await page.getByText('scheduel is not known').waitFor();
+  await page.getByText('retries must be an integer').waitFor();
+  await page.getByText('scheduel is an unknown field').waitFor();
   await editor.fill('{ "schedule": "every day" }');
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
@@ -264,9 +264,9 @@ test('JSON that is not whole is kept, and what the server refuses is told', asyn
     '{ "schedule": "@daily", "retry_on": 75, "late_after": null, "max_run_time": 5, "parents": "a" }',
   );
   await page.getByRole('button', { name: 'Form', exact: true }).click();
-  await expect.poll(() => page.getByLabel('Longest run').inputValue()).toBe('5');
+  await expect.poll(() => page.getByLabel('Maximum run time').inputValue()).toBe('5');
   await page.getByRole('button', { name: 'Discard', exact: true }).click();
-  await page.getByRole('button', { name: 'Discard it' }).click();
+  await page.getByRole('button', { name: 'Discard changes' }).click();
   await finish(seen);
 });
 
@@ -288,7 +288,7 @@ test('the list is filtered, and many jobs are changed together', async () => {
   await expect.poll(() => rows.count()).toBe(3);
 
   await page.getByLabel('Select bulk-a').check();
-  await page.getByRole('button', { name: 'Choose all 3' }).click();
+  await page.getByRole('button', { name: 'Select all 3' }).click();
   await page.getByRole('button', { name: 'Disable', exact: true }).click();
   await page.getByRole('button', { name: 'Disable 3 jobs' }).click();
   await page.getByText('3 jobs were disabled.').waitFor();
@@ -307,7 +307,7 @@ test('a filter is saved under a name', async () => {
   const { page } = seen;
   expect(await page.getByLabel('Filter jobs').inputValue()).toBe('owner:bulk');
   await page.getByRole('button', { name: 'Save this filter' }).click();
-  await page.getByLabel('Name of the filter').fill('mine');
+  await page.getByLabel('Filter name').fill('mine');
   await page.keyboard.press('Enter');
   await page.getByRole('button', { name: /^All/ }).click();
   await page.getByLabel('Filter jobs').fill('');
@@ -343,7 +343,7 @@ test('a job is cloned', async () => {
   const { page } = seen;
   await page.getByRole('button', { name: 'More actions' }).click();
   await page.getByRole('menuitem', { name: 'Clone' }).click();
-  await page.getByRole('button', { name: 'Create the job' }).click();
+  await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('heading', { name: 'nightly-copy' }).waitFor();
   const [one, other] = await Promise.all(
     ['nightly', 'nightly-copy'].map((name) => server.call('GET', `/v1/jobs/${name}`)),
@@ -359,10 +359,10 @@ test('settings of the page hold, also after a reload', async () => {
   const light = await background();
   await page.getByLabel('Dark', { exact: true }).check();
   await expect.poll(background).not.toBe(light);
-  await page.getByLabel('Another').check();
-  await page.getByLabel('Name of the time zone').fill('Asia/Tokyo');
+  await page.getByLabel('Other', { exact: true }).check();
+  await page.getByLabel('Time zone name').fill('Asia/Tokyo');
   await page.reload();
-  await page.getByText(/It is .* GMT\+9/).waitFor();
+  await page.getByText(/Current time: .* GMT\+9/).waitFor();
   expect(await background()).not.toBe(light);
   await finish(seen);
 });
@@ -371,22 +371,22 @@ test('a pause of changes is told on every page, and why nothing can be saved', a
   const seen = await open('/cluster');
   const { page } = seen;
   await page.getByRole('button', { name: 'Pause changes' }).click();
-  await page.getByRole('status').getByText('Changes are paused.').waitFor();
+  await page.getByRole('status').getByText('Job changes are paused.').waitFor();
   await page.goto(`${server.address}/ui/#/jobs/create`);
   await page.getByLabel('Name', { exact: true }).fill('too-late');
-  await page.getByRole('button', { name: 'By hand' }).click();
-  await page.getByRole('button', { name: 'Create the job' }).click();
+  await page.getByRole('button', { name: 'Manual' }).click();
+  await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('alert').getByText('New job submissions are currently paused').waitFor();
   await page.getByRole('link', { name: 'Resume' }).click();
   await page.getByRole('button', { name: 'Resume changes' }).click();
-  await page.getByText('Changes are paused.').waitFor({ state: 'detached' });
+  await page.getByText('Job changes are paused.').waitFor({ state: 'detached' });
   await finish(seen);
 });
 
 test('why it did not run is told', async () => {
   await server.set('slow', 'sleep 600', { schedule: '@every 1s', concurrency: 'forbid' });
   const seen = await open('/jobs/slow/show/ledger');
-  await seen.page.getByText('The run before was still going').first().waitFor();
+  await seen.page.getByText('Another run was in progress').first().waitFor();
   await server.call('POST', '/v1/jobs/slow/toggle?disabled=true');
   await finish(seen);
 });
@@ -398,9 +398,9 @@ test('the overview tells what lasts too long, and leads to what has just ended',
   const { page } = seen;
   await page.getByText('Live', { exact: true }).waitFor();
   await server.call('POST', '/v1/jobs/endless/run');
-  await page.getByText('Takes longer than it should').waitFor();
+  await page.getByText('Running too long').waitFor();
   await server.run('brief');
-  const news = page.locator('section', { hasText: 'Just now' });
+  const news = page.locator('section', { hasText: 'Recent events' });
   await news.getByRole('link', { name: 'brief' }).click();
   await page.waitForURL(/brief\/show\/executions\?run=/);
   await page.getByLabel('Output').getByText('done').waitFor();
@@ -408,8 +408,8 @@ test('the overview tells what lasts too long, and leads to what has just ended',
   await page.goto(`${server.address}/ui/#/jobs/endless/show`);
   await page.getByRole('button', { name: 'More actions' }).click();
   await page.getByRole('menuitem', { name: 'Cancel all runs' }).click();
-  await page.getByRole('button', { name: 'Cancel the runs' }).click();
-  await page.locator('.job-head').getByText('Cancelled').waitFor();
+  await page.getByRole('button', { name: 'Cancel runs' }).click();
+  await page.locator('.job-head').getByText('Canceled').waitFor();
   await finish(seen);
 });
 
@@ -452,7 +452,7 @@ test('what was due while no server ran stands under "Missed" and on the overview
   const row = page.locator('.troubles li', { hasText: 'hasty' });
   await row.getByText('was due').waitFor();
   await row.getByRole('link', { name: 'hasty' }).click();
-  await page.getByText('Missed, and not made up for').first().waitFor();
+  await page.getByText('Missed, with no catch-up run').first().waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('button', { name: /^Missed/ }).click();
   await expect.poll(() => page.getByRole('table').getAttribute('aria-rowcount')).toBe('2');

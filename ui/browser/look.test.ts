@@ -56,18 +56,18 @@ const PAGES: [string, string, string][] = [
   ['job', '/jobs/send-invoices/show', 'The last run failed'],
   ['long-names', `/jobs/${LONG}/show`, 'The last run failed'],
   ['runs', '/jobs/send-invoices/show/executions', 'authentication failed'],
-  ['timeline', '/jobs/import-prices/show/timeline', 'From the moment each run was due'],
-  ['due-times', '/jobs/overlapping/show/ledger', 'The run before was still going'],
+  ['timeline', '/jobs/import-prices/show/timeline', 'Time since each run was due'],
+  ['due-times', '/jobs/overlapping/show/ledger', 'Another run was in progress'],
   ['dependencies', '/jobs/reindex/show/dependencies', 'warm-cache'],
-  ['history', '/jobs/send-invoices/show/history', 'The oldest version that is kept'],
-  ['job-settings', '/jobs/backup-orders/show/settings', 'Runs on the node node1.'],
-  ['job-with-all', '/jobs/month-report/show/settings', 'Longest run'],
-  ['job-with-parents', '/jobs/merge-prices/show/settings', 'Of several jobs'],
+  ['history', '/jobs/send-invoices/show/history', 'Oldest stored version'],
+  ['job-settings', '/jobs/backup-orders/show/settings', 'Runs on node1.'],
+  ['job-with-all', '/jobs/month-report/show/settings', 'Maximum run time'],
+  ['job-with-parents', '/jobs/merge-prices/show/settings', 'Parents needed'],
   ['calendars', '/calendars', '2090-12-25'],
-  ['new-job', '/jobs/create', 'Runs on the node node1.'],
+  ['new-job', '/jobs/create', 'Runs on node1.'],
   ['running', '/busy', 'overlapping'],
   ['cluster', '/cluster', 'Usable:'],
-  ['settings', '/settings', 'As the system'],
+  ['settings', '/settings', 'Keyboard shortcuts'],
 ];
 
 test.each([
@@ -113,7 +113,7 @@ test('what lies above the pages', async () => {
   const seen = await open('/jobs/send-invoices/show');
   const { page } = seen;
   await page.getByRole('button', { name: 'More actions' }).click();
-  await page.getByRole('menuitem', { name: 'Run with parameters …' }).click();
+  await page.getByRole('menuitem', { name: 'Run with inputs …' }).click();
   await page.getByRole('dialog').waitFor();
   await screenshot(page, 'run-with-parameters');
   expect(await violations(page)).toEqual([]);

@@ -94,6 +94,6 @@ test('scrolling leaves time for 50 frames a second', async () => {
 
 test('the load to come is estimated from some of them', async () => {
   const seen = await open('/');
-  await seen.page.getByText(/About 100,000 runs, most at \d\d:00 \(estimated from 1,000 jobs\)/).waitFor();
+  await seen.page.getByText(/About 100,000 runs, peak at \d\d:00 \(estimated from 1,000 jobs\)/).waitFor();
   await finish(seen);
 });

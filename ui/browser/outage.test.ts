@@ -22,8 +22,8 @@ test('a change is seen at once on every server', async () => {
   const follower = (await first.leader()) === 'server1' ? second : first;
   const seen = await visit(browser, `${follower.address}/ui/`, '/jobs/create');
   await seen.page.getByLabel('Name', { exact: true }).fill('hello');
-  await seen.page.getByRole('button', { name: 'By hand' }).click();
-  await seen.page.getByRole('button', { name: 'Create the job' }).click();
+  await seen.page.getByRole('button', { name: 'Manual' }).click();
+  await seen.page.getByRole('button', { name: 'Create job' }).click();
   await seen.page.getByRole('heading', { name: 'hello' }).waitFor();
   await seen.page.getByRole('button', { name: 'Disable' }).click();
   await seen.page.getByRole('button', { name: 'Enable' }).waitFor();
@@ -33,19 +33,19 @@ test('a change is seen at once on every server', async () => {
 test('without a leader the page names who is missing and the way back', async () => {
   const seen = await visit(browser, `${first.address}/ui/`, '/cluster');
   const { page } = seen;
-  await page.getByText(/server[12] leads, 2 of 2 servers alive/).waitFor();
+  await page.getByText(/server[12] is the leader, 2 of 2 servers alive/).waitFor();
   await screenshot(page, 'two-servers');
   await second.kill();
-  await page.getByText('Nothing is launched: there is no leader.').waitFor();
-  await page.getByText('Start the missing server, if you can').waitFor();
-  await page.getByText('server2: with its data, under any address.').waitFor();
+  await page.getByText('No leader: no new runs can start.').waitFor();
+  await page.getByText('Start the missing server, if possible').waitFor();
+  await page.getByText('Start server2 with its existing data, at any address.').waitFor();
   await page.getByText(/dkron recover --data-dir \S+data/).waitFor();
   await screenshot(page, 'no-leader');
   expect(await violations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await page.getByRole('heading', { name: 'There is no leader, nothing is launched' }).waitFor();
+  await page.getByRole('heading', { level: 1, name: 'No leader: quorum lost' }).waitFor();
   await screenshot(page, 'no-leader-overview');
   await second.start(first);
-  await page.getByText('Nothing is launched: there is no leader.').waitFor({ state: 'detached' });
+  await page.getByText('No leader: no new runs can start.').waitFor({ state: 'detached' });
   await finish(seen);
 });

@@ -9,6 +9,7 @@ import { Overlays } from './parts/overlay';
 import { Palette } from './parts/palette';
 import { RunDialogs } from './parts/run-dialog';
 import { useNow } from './parts/time';
+import { noLeaderReason } from './lib/leaderless';
 import { useScrollMemory } from './lib/scroll';
 import { formatClock, formatDuration } from './lib/time';
 import { BusyPage } from './pages/busy';
@@ -31,7 +32,7 @@ function Lost() {
       <Icon name="alert" />
       <span>
         <strong>No connection</strong> since {formatClock(new Date(since))} (
-        {formatDuration(Date.now() - since)}). You see what was known then. Trying again …
+        {formatDuration(Date.now() - since)}). The data shown may be stale. Reconnecting …
       </span>
     </div>
   );
@@ -48,8 +49,7 @@ function Banners() {
         <div className="banner error" role="alert">
           <Icon name="alert" />
           <span>
-            <strong>Nothing is launched: there is no leader.</strong>{' '}
-            {ready.issues?.join('; ').replace(/^no leader: /, '')}
+            <strong>No leader: no new runs can start.</strong> {noLeaderReason(ready)}
           </span>
           <Link to="/cluster">What to do</Link>
         </div>
@@ -58,7 +58,7 @@ function Banners() {
         <div className="banner warning" role="status">
           <Icon name="alert" />
           <span>
-            <strong>Changes are paused.</strong> Jobs run, but none can be created or changed.
+            <strong>Job changes are paused.</strong> Jobs keep running, but you cannot create or edit them.
           </span>
           <Link to="/cluster">Resume</Link>
         </div>
@@ -106,7 +106,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
   useLocation(); // The address of the jobs list changes with the page.
   return (
     <header className="bar">
-      <Link to="/" className="brand" aria-label="Dkron, to the overview">
+      <Link to="/" className="brand" aria-label="Dkron home">
         <Logo />
         <span>Dkron</span>
       </Link>
@@ -143,7 +143,7 @@ class Guard extends Component<{ children: ReactNode; place: string }, { error: E
       <div className="page">
         <div className="notice error" role="alert">
           <div>
-            <strong>This page cannot be shown.</strong> {this.state.error.message}
+            <strong>This page failed to load.</strong> {this.state.error.message}
           </div>
           <button type="button" onClick={() => this.setState({ error: null })}>
             Try again
@@ -205,7 +205,7 @@ export function App() {
   return (
     <>
       <button type="button" className="skip" onClick={() => main.current?.focus()}>
-        To the content
+        Skip to content
       </button>
       <div className="top">
         <Header openPalette={() => setPalette(true)} />

@@ -33,7 +33,7 @@ export function onReached(listener: Listener) {
 
 function unreached(): ApiError {
   for (const listener of listeners) listener(false);
-  return new ApiError(0, 'The server does not answer.');
+  return new ApiError(0, 'cannot reach the server. Check your connection and that dkron is running');
 }
 
 // Any server takes a change, and may read it a moment later than the leader. So for a while after one, reads

@@ -35,10 +35,10 @@ export const EMPTY_JOB: Draft = {
 
 /** What becomes of a run that is due while another one goes on. */
 export const CONCURRENCY: [string, string][] = [
-  ['allow', 'starts beside it'],
-  ['forbid', 'is skipped'],
-  ['queue', 'waits for its end'],
-  ['replace', 'takes its place'],
+  ['allow', 'Allow: both run'],
+  ['forbid', 'Forbid: skip the new run'],
+  ['queue', 'Queue: the new run waits'],
+  ['replace', 'Replace: cancel the earlier run'],
 ];
 
 /** Only these look at other runs before one begins; the server takes no scope and no key without them. */
@@ -47,9 +47,9 @@ export const countsOthers = (concurrency = '') => ['forbid', 'queue'].includes(c
 /** What a run by hand can do about the others; nothing where they run beside each other anyway. */
 export const respectText = ({ concurrency }: { concurrency: string }): string =>
   countsOthers(concurrency)
-    ? 'only if no other goes on'
+    ? 'if no other run is active'
     : concurrency === 'replace'
-      ? 'in place of the one that goes on'
+      ? 'and cancel the active run'
       : '';
 
 export const withConcurrency = (concurrency: string): Partial<Draft> =>
@@ -123,10 +123,10 @@ export function parseDraft(text: string): { draft: Draft } | { error: string } {
   try {
     const value = JSON.parse(text);
     if (value === null || typeof value !== 'object' || Array.isArray(value))
-      return { error: 'A job is an object: { … }' };
+      return { error: 'A job must be a JSON object: { … }' };
     return { draft: { name: '', ...value } };
   } catch (error) {
-    return { error: `This is not JSON yet: ${(error as Error).message}` };
+    return { error: `Invalid JSON: ${(error as Error).message}` };
   }
 }
 

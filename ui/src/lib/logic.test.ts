@@ -346,13 +346,13 @@ test('a server that keeps up is told from one that is behind or silent', () => {
     ],
   });
   const describe = (more: object) => describePeer(peers(more), 'b');
-  expect(describePeer(peers({}), 'a')).toBe('leads');
-  expect(describe({})).toBe('not known');
+  expect(describePeer(peers({}), 'a')).toBe('leader');
+  expect(describe({})).toBe('unknown');
   expect(describe({ lag_entries: 3, last_contact_ms: 90 })).toBe('up to date');
   expect(describe({ lag_entries: 4000, last_contact_ms: 90_000 })).toBe(
-    '4,000 entries behind, last heard 1 min 30 s ago',
+    '4,000 entries behind, last contact 1 min 30 s ago',
   );
-  expect(describe({ lag_entries: 0, last_contact_ms: 5_000 })).toBe('last heard 5 s ago');
+  expect(describe({ lag_entries: 0, last_contact_ms: 5_000 })).toBe('last contact 5 s ago');
   expect(describePeer(undefined, 'b')).toBe('');
 });
 
@@ -362,11 +362,11 @@ test('a server that is gone is told with what it means', () => {
   const all = [member('a', 'alive'), member('b', 'alive'), member('old', 'left'), member('x', 'alive', '')];
   expect(describeLoss([...all, member('c', 'alive')])).toBeNull();
   expect(describeLoss([...all, member('c', 'failed')])).toEqual({
-    title: 'c does not answer',
-    text: '2 of 3 servers are there. With fewer than 2 nothing is launched.',
+    title: 'c is unreachable',
+    text: '2 of 3 servers reachable. Quorum requires 2.',
   });
   expect(describeLoss([...all, member('y', 'failed', '')])).toEqual({
-    title: 'y does not answer',
-    text: 'What runs there is not known until it is back, or counts as lost.',
+    title: 'y is unreachable',
+    text: 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.',
   });
 });

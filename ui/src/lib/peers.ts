@@ -9,14 +9,14 @@ const BEHIND = 100; // Of a log that grows all the time; less is on its way.
 export function describePeer(peers: Peers | undefined, name: string): string {
   const server = peers?.servers.find((each) => each.node === name);
   if (!server) return '';
-  if (server.state === 'leader') return 'leads';
-  if (server.lag_entries === undefined) return 'not known';
+  if (server.state === 'leader') return 'leader';
+  if (server.lag_entries === undefined) return 'unknown';
   const isBehind = server.lag_entries >= BEHIND;
   const lag = isBehind ? `${formatCount(server.lag_entries)} entries behind` : 'up to date';
   const silence = server.last_contact_ms;
-  if (silence === undefined) return 'never heard';
+  if (silence === undefined) return 'no contact';
   if (silence < QUIET_MS) return lag;
-  return `${isBehind ? `${lag}, ` : ''}last heard ${formatDuration(silence)} ago`;
+  return `${isBehind ? `${lag}, ` : ''}last contact ${formatDuration(silence)} ago`;
 }
 
 /** The nodes that went without leaving, servers first, and what that means; null when all are there. */
@@ -30,10 +30,10 @@ export function describeLoss(members: Member[]): { title: string; text: string }
   const needed = Math.floor(servers.length / 2) + 1;
   const names = gone.length > 3 ? `${gone.length} nodes` : gone.join(' and ');
   return {
-    title: `${names} ${gone.length > 1 ? 'do' : 'does'} not answer`,
+    title: `${names} ${gone.length > 1 ? 'are' : 'is'} unreachable`,
     text:
       lost > 0
-        ? `${servers.length - lost} of ${servers.length} servers are there. With fewer than ${needed} nothing is launched.`
-        : 'What runs there is not known until it is back, or counts as lost.',
+        ? `${servers.length - lost} of ${servers.length} servers reachable. Quorum requires ${needed}.`
+        : 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.',
   };
 }

@@ -9,54 +9,60 @@ interface Reason {
 
 const REASONS: Record<string, Reason> = {
   concurrency: {
-    title: 'The run before was still going',
-    text: 'The job does not let runs overlap, so this instant was skipped.',
+    title: 'Another run was in progress',
+    text: 'This time was skipped because the job does not allow overlapping runs.',
   },
   queued: {
-    title: 'Waited for the run before',
-    text: 'The job’s runs queue (concurrency: queue): it ran when that one had ended.',
+    title: 'Queued after another run',
+    text: 'The job’s concurrency is “queue”, so a new run waits for the earlier one to finish.',
   },
-  disabled: { title: 'The job was disabled', text: 'Enable it to have it run again.' },
-  'not started yet': { title: 'Before its start', text: 'The job’s “starts at” lay in the future.' },
-  expired: { title: 'After its end', text: 'The job’s “expires at” had passed.' },
+  disabled: { title: 'The job was disabled', text: 'Enable the job to resume scheduled runs.' },
+  'not started yet': {
+    title: 'Before the start date',
+    text: 'This time was before the job’s “Starts at” time.',
+  },
+  expired: { title: 'The job had expired', text: 'This time was after the job’s “Expires at” time.' },
   'no target': {
     title: 'No node matched',
-    text: 'No living node had the job’s tags. Compare them with the tags on the cluster page.',
+    text: 'No live node had the job’s tags. Compare them with the node tags on the Cluster page.',
   },
   'outside window': {
     title: 'Too old to catch up',
-    text: 'Nothing could be launched at that time (no leader, say), and when it could again, the instant was older than the job’s missed-run window.',
+    text: 'The run could not be launched within the job’s missed-run window, for example during an outage.',
   },
   superseded: {
-    title: 'A later one ran instead',
-    text: 'It could not be launched before the next instant was due (no server led, or none could write), and the job’s missed-run policy runs only the latest.',
+    title: 'Superseded by a later run',
+    text: 'The run could not be launched before the next scheduled time, and the job’s missed-run policy is “latest”.',
   },
   'policy skip': {
-    title: 'Missed, and not made up for',
-    text: 'It could not be launched in time, and the job’s missed-run policy is “skip”.',
+    title: 'Missed, with no catch-up run',
+    text: 'The run could not be launched on time, and the job’s missed-run policy is “skip”.',
   },
   overload: {
-    title: 'Too much was due at once',
-    text: 'More runs were due than could be started. Spread schedules, for example with “~”.',
+    title: 'Too many runs were due at once',
+    text: 'More runs were due than the nodes could start. Spread the schedules with “~” or jitter.',
   },
   edited: {
     title: 'The schedule was changed',
-    text: 'The job was saved with another schedule before this run could start.',
+    text: 'The job’s schedule was changed before this run was launched.',
   },
   restored: {
-    title: 'Older than the restored state',
-    text: 'The state comes from a snapshot that is older; whether this instant ran is not known any more.',
+    title: 'Unknown after a restore',
+    text: 'The cluster state was restored or recovered from before this time. The job may have run.',
   },
 };
 
 export function explainRow(row: LedgerRow): Reason {
-  if (row.outcome === 'launched') return { title: 'Ran as planned', text: '' };
+  if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'late')
-    return { title: 'Ran late', text: 'It could not be launched in time and was made up for afterwards.' };
+    return {
+      title: 'Launched late',
+      text: 'The run was launched more than five seconds after its scheduled time.',
+    };
   if (row.blocked_by_job)
     return {
-      title: `A run of ${row.blocked_by_job} was still going`,
-      text: `Both jobs have the same concurrency key, so ${row.reason === 'queued' ? 'this one waited for its end' : 'this instant was skipped'}.`,
+      title: `A run of ${row.blocked_by_job} was in progress`,
+      text: `Both jobs have the same concurrency key, so ${row.reason === 'queued' ? 'this run was queued' : 'this time was skipped'}.`,
     };
   return REASONS[row.reason] ?? { title: row.reason || 'Did not run', text: '' };
 }

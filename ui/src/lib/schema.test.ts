@@ -18,17 +18,15 @@ test('what the page itself writes has no faults', () => {
 });
 
 test('each fault says where it is and what would be good', () => {
-  expect(faults({ retries: '3' })).toEqual(['retries must be a whole number']);
+  expect(faults({ retries: '3' })).toEqual(['retries must be an integer']);
   expect(faults({ retries: -1 })).toEqual(['retries must be at least 0']);
   expect(faults({ concurrency: 'never' })).toEqual([
     'concurrency must be one of allow, forbid, queue, replace',
   ]);
-  expect(faults({ executor_config: { timeout: 5 } })).toEqual([
-    'executor_config.timeout must be a text in quotes',
-  ]);
+  expect(faults({ executor_config: { timeout: 5 } })).toEqual(['executor_config.timeout must be a string']);
   expect(faults({ retry_on: ['75', 'always'] })).toEqual(['retry_on[1] cannot be "always"']);
-  expect(faults({ inputs: { A: { requierd: true } } })).toEqual(['inputs.A.requierd is not known']);
-  expect(faults({ scheduel: '@daily' })).toEqual(['scheduel is not known, and would be left out']);
+  expect(faults({ inputs: { A: { requierd: true } } })).toEqual(['inputs.A.requierd is an unknown field']);
+  expect(faults({ scheduel: '@daily' })).toEqual(['scheduel is an unknown field and will be ignored']);
 });
 
 test('a server that does not describe jobs has no objections', () => {

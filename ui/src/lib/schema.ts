@@ -17,12 +17,12 @@ export interface Schema {
 export type Schemas = Record<string, Schema>;
 
 const TYPE_NAMES: Record<string, string> = {
-  string: 'a text in quotes',
-  integer: 'a whole number',
+  string: 'a string',
+  integer: 'an integer',
   number: 'a number',
   boolean: 'true or false',
   object: 'an object: { … }',
-  array: 'a list: [ … ]',
+  array: 'an array: [ … ]',
 };
 
 function isOfType(value: unknown, type: string): boolean {
@@ -36,14 +36,15 @@ function rangeFault(value: unknown, { minimum = -Infinity, maximum = Infinity, .
   if (typeof value === 'number' && value < minimum) return `must be at least ${minimum}`;
   if (typeof value === 'number' && value > maximum) return `must be at most ${maximum}`;
   if (typeof value !== 'string') return '';
-  if (schema.maxLength && value.length > schema.maxLength) return `is longer than ${schema.maxLength}`;
+  if (schema.maxLength && value.length > schema.maxLength)
+    return `must be at most ${schema.maxLength} characters long`;
   return schema.pattern && !new RegExp(schema.pattern, 'u').test(value) ? `cannot be "${value}"` : '';
 }
 
 /** A line for each fault, which begins with where it is. */
 export function findFaults(value: unknown, given: Schema, schemas: Schemas, path = ''): string[] {
   const schema = given.$ref ? (schemas[given.$ref.split('/').at(-1)!] ?? {}) : given;
-  const fault = (text: string) => [`${path || 'It'} ${text}`];
+  const fault = (text: string) => [`${path || 'The value'} ${text}`];
   if (schema.oneOf) {
     const tries = schema.oneOf.map((one) => findFaults(value, one, schemas, path));
     return tries.some((faults) => faults.length === 0) ? [] : tries[0]!;
@@ -61,7 +62,7 @@ export function findFaults(value: unknown, given: Schema, schemas: Schemas, path
   return Object.entries(value).flatMap(([name, member]) => {
     const place = path ? `${path}.${name}` : name;
     const known = schema.properties?.[name] ?? schema.additionalProperties;
-    if (known === false) return [`${place} is not known`];
+    if (known === false) return [`${place} is an unknown field`];
     return typeof known === 'object' ? findFaults(member, known, schemas, place) : [];
   });
 }
@@ -74,7 +75,7 @@ export function findJobFaults(job: object, schemas: Schemas): string[] {
     (name) => !(name in written.properties!) && !(name in (computed?.properties ?? {})),
   );
   return [
-    ...unknown.map((name) => `${name} is not known, and would be left out`),
+    ...unknown.map((name) => `${name} is an unknown field and will be ignored`),
     ...findFaults(job, written, schemas),
   ];
 }

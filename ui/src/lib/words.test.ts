@@ -9,6 +9,8 @@ test.each([
   ['0 0 9 * * 1-5', 'At 09:00, on weekdays'],
   ['0 0 9 * * MON', 'At 09:00, on Monday'],
   ['0 0 9 1 * *', 'At 09:00, on day 1 of the month'],
+  ['0 0 9 1,15 * *', 'At 09:00, on days 1 and 15 of the month'],
+  ['0 0 9 * * 0,6', 'At 09:00, on weekends'],
   ['0 0 9 1 jan *', 'At 09:00, on day 1 of January'],
   ['0 0 9 * 6-8 *', 'At 09:00, in June, July and August'],
   ['0 0 12 13 * FRI', 'At 12:00, on day 13 or on Friday'],
@@ -27,8 +29,8 @@ test.each([
   ['@yearly', 'At 00:00, on day 1 of January'],
   ['@every 1h30m', 'Every 1 h 30 min'],
   ['@every 90s', 'Every 1 min 30 s'],
-  ['@manually', 'Only by hand'],
-  ['', 'Only by hand'],
+  ['@manually', 'Manual only'],
+  ['', 'Manual only'],
 ])('%s is "%s"', (expression, words) => expect(describeSchedule(expression)).toBe(words));
 
 test.each([
@@ -49,10 +51,10 @@ test('a value that hangs on the name is shown as it will be', () => {
 
 test('one time is told in the zone that was asked for', () => {
   expect(describeSchedule('@at 2031-07-01T10:00:00Z', '', 'Europe/Berlin')).toBe(
-    'Once, 1 Jul 2031, 12:00:00',
+    'Once on 1 Jul 2031, 12:00:00',
   );
   expect(describeSchedule('@after 2031-07-01T10:00:00Z <PT2H', '', 'UTC')).toBe(
-    'Once, 1 Jul 2031, 10:00:00, or up to PT2H late',
+    'Once on 1 Jul 2031, 10:00:00, or up to PT2H late',
   );
 });
 

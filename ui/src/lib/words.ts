@@ -50,16 +50,16 @@ function describeHours(hour: Field): string {
   const step = stepOf(hour, 24);
   if (step > 1) return ` of ${every(step, 'hour')}`;
   if (isRange(hour)) return ` from ${two(hour.values[0]!)}:00 to ${two(hour.values.at(-1)!)}:59`;
-  return ` in the hour${hour.values.length > 1 ? 's' : ''} ${list(hour.values.map((value) => `${two(value)}:00`))}`;
+  return ` in the hour${hour.values.length > 1 ? 's' : ''} starting at ${list(hour.values.map((value) => `${two(value)}:00`))}`;
 }
 
 function describeTime({ second, minute, hour }: Cron): string {
   const seconds = second.values;
   if (seconds.length > 1) {
     const step = seconds.length === 60 ? 1 : stepOf(second, 60);
-    const what = step > 0 ? every(step, 'second') : `at the seconds ${list(seconds.map(String))}`;
+    const what = step > 0 ? every(step, 'second') : `at seconds ${list(seconds.map(String))}`;
     if (minute.values.length === 60) return what + describeHours(hour);
-    return `${what} of the minute${minute.values.length > 1 ? 's' : ''} ${list(minute.values.map(String))}${describeHours(hour)}`;
+    return `${what} of minute${minute.values.length > 1 ? 's' : ''} ${list(minute.values.map(String))}${describeHours(hour)}`;
   }
   const tail = seconds[0] === 0 ? '' : `:${two(seconds[0]!)}`;
   if (hour.values.length * minute.values.length <= 4) {
@@ -85,12 +85,12 @@ function describeDays({ day, month, weekday }: Cron): string {
   const isAnyWeekday = weekday.values.length === 7;
   const names = weekday.values.map((value) => DAYS[value]!);
   const key = weekday.values.join('');
-  const weekdays = key === '12345' ? 'on weekdays' : key === '06' ? 'at the weekend' : `on ${list(names)}`;
+  const weekdays = key === '12345' ? 'on weekdays' : key === '06' ? 'on weekends' : `on ${list(names)}`;
   const step = stepOf({ ...day, values: day.values.map((value) => value - 1) }, 31);
   const days =
     step > 1
       ? `every ${step} days of the month`
-      : `on day ${isRange(day) ? `${day.values[0]} to ${day.values.at(-1)}` : list(day.values.map(String))}`;
+      : `on day${day.values.length > 1 ? 's' : ''} ${isRange(day) ? `${day.values[0]} to ${day.values.at(-1)}` : list(day.values.map(String))}`;
   const months = month.values.length === 12 ? '' : list(month.values.map((value) => MONTHS[value - 1]!));
   const parts: string[] = [];
   if (!isAnyDay && !isAnyWeekday)
@@ -109,11 +109,11 @@ export function describeSchedule(expression: string, name = '', zone = ''): stri
   const schedule = parseSchedule(expression, name);
   switch (schedule.kind) {
     case 'manually':
-      return 'Only by hand';
+      return 'Manual only';
     case 'every':
       return `Every ${formatDuration(schedule.seconds * 1000)}`;
     case 'once':
-      return `Once, ${formatTime(schedule.at.toISOString(), zone)}${schedule.grace ? `, or up to ${schedule.grace} late` : ''}`;
+      return `Once on ${formatTime(schedule.at.toISOString(), zone)}${schedule.grace ? `, or up to ${schedule.grace} late` : ''}`;
     case 'unknown':
       return '';
     case 'cron': {

@@ -22,7 +22,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
         <h2>
           {node || 'No node yet'} <span className="soft">{formatCount(runs.length)}</span>
         </h2>
-        {isGone && <span className="failures">does not answer</span>}
+        {isGone && <span className="failures">unreachable</span>}
         {node && runs.length > 1 && canCancel && (
           <button type="button" className="small danger-text" onClick={() => void actions.cancelNode(node)}>
             Cancel all on {node}
@@ -74,7 +74,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
                     onClick={() => void actions.cancel(run.job_name, run.id)}
                   >
                     <Icon name="stop" size={14} />
-                    {cancelled.includes(run.id) ? 'Being cancelled …' : 'Cancel'}
+                    {cancelled.includes(run.id) ? 'Canceling …' : 'Cancel'}
                   </button>
                 )}
               </td>
@@ -98,8 +98,8 @@ export function BusyPage() {
       <header className="page-head">
         <h1>Running now</h1>
         <span className="soft">
-          {data && (data.total === 1 ? '1 run' : `${formatCount(data.total)} runs`)}
-          {data && data.total > SHOWN && `, the oldest ${SHOWN} are shown`}
+          {data && (data.total === 1 ? '1 execution' : `${formatCount(data.total)} executions`)}
+          {data && data.total > SHOWN && `, showing the oldest ${SHOWN}`}
         </span>
       </header>
       {error && !data && (
@@ -109,13 +109,13 @@ export function BusyPage() {
       )}
       {data?.missing && (
         <div className="notice warning" role="status">
-          Runs of other nodes may be missing: {data.missing}
+          Executions on other nodes may be missing: {data.missing}
         </div>
       )}
       {data?.total === 0 && (
         <div className="empty">
-          <strong>Nothing runs at the moment.</strong>
-          <span className="soft">Runs are shown here from their start to their end.</span>
+          <strong>No jobs are running.</strong>
+          <span className="soft">Executions appear here while they run.</span>
         </div>
       )}
       <div className="stack">

@@ -36,7 +36,7 @@ function Users({ calendar }: { calendar: Calendar }) {
     enabled: wanted > 0,
     refetchInterval: false,
   });
-  if (wanted === 0) return <p className="soft">No job uses it.</p>;
+  if (wanted === 0) return <p className="soft">No job uses this calendar.</p>;
   return (
     <p>
       Used by{' '}
@@ -81,8 +81,8 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
   const remove = async () => {
     const yes = await ask({
       title: `Delete ${name}?`,
-      text: 'Its days are removed for good.',
-      action: 'Delete the calendar',
+      text: 'The calendar will be deleted permanently.',
+      action: 'Delete calendar',
       isDangerous: true,
     });
     if (yes) await attempt(() => change('DELETE', path(name)), `${name} was deleted.`);
@@ -105,7 +105,7 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
               required
               value={name}
               onChange={(next) => put({ name: next, text })}
-              error={isTaken ? 'There is a calendar of this name.' : ''}
+              error={isTaken ? 'A calendar with this name already exists.' : ''}
             />
           )}
           <TextField
@@ -114,12 +114,12 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
             rows={10}
             value={text}
             onChange={setText}
-            hint="As 2026-12-25 or 2026-12-28..2026-12-31, or the text of an .ics file."
+            hint="Dates (2026-12-25), ranges (2026-12-28..2026-12-31), or the contents of an .ics file."
           />
           <input
             type="file"
             accept=".ics,text/calendar"
-            aria-label="Take the days from an .ics file"
+            aria-label="Import days from an .ics file"
             onChange={async (event) => setText((await event.target.files?.[0]?.text()) ?? text)}
           />
           {problem && (
@@ -180,7 +180,7 @@ export function CalendarsPage() {
         <div className="empty">
           <strong>There are no calendars.</strong>
           <span className="soft">
-            A calendar is a list of days, such as holidays, on which jobs do not run.
+            A calendar is a list of days, such as holidays, that a job’s schedule can include or exclude.
           </span>
         </div>
       )}
@@ -190,7 +190,7 @@ export function CalendarsPage() {
             <thead>
               <tr>
                 <th scope="col">Name</th>
-                <th scope="col">Next days</th>
+                <th scope="col">Upcoming days</th>
                 <th scope="col">Jobs</th>
                 <th scope="col">Changed</th>
               </tr>
@@ -206,7 +206,7 @@ export function CalendarsPage() {
                       </button>
                     </td>
                     <td>
-                      {days.slice(0, SHOWN_DAYS).join(', ') || <span className="soft">None any more</span>}
+                      {days.slice(0, SHOWN_DAYS).join(', ') || <span className="soft">None</span>}
                       {days.length > SHOWN_DAYS && ' …'}
                     </td>
                     <td>{formatCount(calendar.jobs)}</td>

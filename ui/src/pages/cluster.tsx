@@ -11,6 +11,7 @@ import {
   useRecoveryReport,
 } from '../api/queries';
 import { formatCount } from '../lib/count';
+import { noLeaderTitle } from '../lib/leaderless';
 import { formatDuration } from '../lib/time';
 import { useActions } from '../parts/actions';
 import { Download } from '../parts/download';
@@ -32,11 +33,13 @@ function Data() {
   return (
     <section className="card">
       <header>
-        <h2>Data of {report?.node ?? 'this server'}</h2>
+        <h2>Data on {report?.node ?? 'this server'}</h2>
       </header>
-      {!report && !error && <p className="calm">Reading it …</p>}
+      {!report && !error && <p className="calm">Loading …</p>}
       {error && !report && (
-        <p className="calm">{isMissing(error) ? 'This server does not tell.' : error.message}</p>
+        <p className="calm">
+          {isMissing(error) ? 'This server does not provide a recovery report.' : error.message}
+        </p>
       )}
       {report && (
         <>
@@ -48,19 +51,17 @@ function Data() {
             <Fact name="Last entry">
               {formatCount(report.last_index)}, term {formatCount(report.last_term)}
             </Fact>
-            <Fact name="Committed for certain">{formatCount(report.certain_index)}</Fact>
+            <Fact name="Known committed">{formatCount(report.certain_index)}</Fact>
             {/* Without a leader nobody knows what is committed, and little is applied. */}
             {leader && last !== undefined && applied !== undefined && (
-              <Fact name="Behind">
-                {last === applied ? 'nothing' : `${formatCount(last - applied)} entries`}
-              </Fact>
+              <Fact name="Unapplied entries">{formatCount(last - applied)}</Fact>
             )}
             {lag !== undefined && (
-              <Fact name="Runs start within">
-                {lag === Infinity ? 'over 60 s' : formatDuration(lag * 1000)} (99 %)
+              <Fact name="Start delay">
+                {lag === Infinity ? 'over 60 s' : `under ${formatDuration(lag * 1000)}`} (99th percentile)
               </Fact>
             )}
-            <Fact name="Voting servers">
+            <Fact name="Voters">
               {report.servers
                 .filter((server) => server.voter)
                 .map((server) => server.id)
@@ -82,15 +83,17 @@ function Backup() {
         <h2>Backup</h2>
       </header>
       <p>
-        A snapshot holds all jobs, runs and due times. <code>dkron snapshot restore</code> brings it back.
+        A snapshot contains all jobs, executions and ledgers. To restore one, run{' '}
+        <code>dkron snapshot restore</code>.
       </p>
       {age !== undefined && (
         <p className="soft">
           {age >= 0 ? (
-            `The last one that this server saved by itself is ${formatDuration(age * 1000)} old.`
+            `The latest scheduled snapshot on this server is ${formatDuration(age * 1000)} old.`
           ) : (
             <>
-              This server has saved none by itself: <code>snapshot-interval</code> has the leader do it.
+              This server has no scheduled snapshots. The leader saves them if <code>snapshot-interval</code>{' '}
+              is set.
             </>
           )}
         </p>
@@ -98,7 +101,7 @@ function Backup() {
       <div className="row">
         <Download className="button" path="v1/snapshot" name="dkron.snapshot">
           <Icon name="download" size={16} />
-          Download a snapshot
+          Download snapshot
         </Download>
         <VerifyButton />
         <RestoreButton />
@@ -112,17 +115,18 @@ function Keyring() {
   return (
     <section className="card">
       <header>
-        <h2>Keys between nodes</h2>
+        <h2>Gossip encryption</h2>
       </header>
       {error && <p className="calm">{error.message.charAt(0).toUpperCase() + error.message.slice(1)}.</p>}
-      {isPending && <p className="calm">Asking all nodes …</p>}
+      {isPending && <p className="calm">Querying all nodes …</p>}
       {data && (
         <ul className="brief">
           {Object.entries(data.keys).map(([key, nodes]) => (
             <li key={key}>
               <code>{key}</code>
               <span>
-                {data.primary_keys[key] ? 'in use' : 'installed'} on {nodes} of {data.members} nodes
+                {data.primary_keys[key] ? 'in use' : 'installed'} on {nodes} of {data.members}{' '}
+                {data.members === 1 ? 'node' : 'nodes'}
               </span>
             </li>
           ))}
@@ -130,8 +134,8 @@ function Keyring() {
       )}
       {data && (
         <p className="soft">
-          Named by the beginning of their SHA-256. <code>dkron keys</code> changes them, on a node’s own
-          machine.
+          Each key is identified by the start of its SHA-256 hash. To change the keys, run{' '}
+          <code>dkron keys</code> on a server.
         </p>
       )}
     </section>
@@ -148,8 +152,8 @@ function Pause() {
       </header>
       <p>
         {paused
-          ? 'Jobs run, but none can be created or changed.'
-          : 'Pause changes, and jobs run on while none can be created or changed.'}
+          ? 'Jobs keep running, but you cannot create or edit them.'
+          : 'Pause changes to prevent jobs from being created or edited. Jobs keep running.'}
       </p>
       <div className="row">
         <button
@@ -203,11 +207,11 @@ export function ClusterPage() {
           {ready &&
             (ready.leader ? (
               <>
-                {ready.leader} leads, {alive} of {servers.length}{' '}
+                {ready.leader} is the leader, {alive} of {servers.length}{' '}
                 {servers.length === 1 ? 'server' : 'servers'} alive
               </>
             ) : (
-              'no leader'
+              `${noLeaderTitle(ready)}. See below for what to do.`
             ))}
         </span>
       </header>

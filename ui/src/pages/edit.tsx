@@ -61,9 +61,9 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
   };
   const discard = async () => {
     const yes = await ask({
-      title: 'Discard what was typed?',
-      text: 'It cannot be brought back.',
-      action: 'Discard it',
+      title: 'Discard your changes?',
+      text: 'This cannot be undone.',
+      action: 'Discard changes',
       isDangerous: true,
     });
     if (!yes) return;
@@ -92,8 +92,8 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
       onSaved(value);
     } catch (error) {
       if (!isOvertaken(error)) setProblem(messageOf(error));
-      else if (isNew) setProblem(`There is a job ${parsed.draft.name} already.`);
-      else setProblem('Somebody saved this job meanwhile. Nothing was changed.');
+      else if (isNew) setProblem(`A job named ${parsed.draft.name} already exists. Choose another name.`);
+      else setProblem('Not saved: someone else changed this job. Merge your changes and save again.');
       if (isOvertaken(error)) void client.invalidateQueries(); // Shows what the others made of it.
     } finally {
       setSaving(false);
@@ -111,7 +111,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
     <form className="job-form" onSubmit={submit} noValidate>
       {isRestored && (
         <div className="notice" role="status">
-          <span>Your changes from before are still here.</span>
+          <span>Your unsaved changes were restored.</span>
           <button type="button" className="small" onClick={() => void discard()}>
             Discard them
           </button>
@@ -145,7 +145,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
           </p>
         )}
         <span className="soft">
-          {!problem && (isChanged ? 'Not saved yet. It is kept in this tab.' : isNew ? '' : 'No changes.')}
+          {!problem && (isChanged ? 'Unsaved changes are kept in this tab.' : isNew ? '' : 'No changes.')}
         </span>
         <span className="spring" />
         {isChanged && (
@@ -154,11 +154,11 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
           </button>
         )}
         <button type="submit" className="primary" disabled={!isReady || isSaving}>
-          {isSaving ? 'Saving …' : isNew ? 'Create the job' : 'Review and save'}
+          {isSaving ? 'Saving …' : isNew ? 'Create job' : 'Review and save'}
         </button>
       </div>
       {isReviewing && (
-        <Dialog title="These changes will be saved" wide onClose={() => setReviewing(false)}>
+        <Dialog title="Review changes" wide onClose={() => setReviewing(false)}>
           <div className="dialog-body">
             <Diff before={baseText} after={text} />
           </div>
@@ -196,11 +196,9 @@ export function JobForm({ stored }: { stored: Job }) {
     <>
       {isOutdated && !isUntouched && (
         <div className="notice warning" role="alert">
-          <span>
-            Somebody saved this job meanwhile. Your changes cannot be saved before you have seen it.
-          </span>
+          <span>Someone else changed this job. Merge your changes into the new version before you save.</span>
           <button type="button" className="small" onClick={follow}>
-            Put my changes on top of it
+            Merge my changes
           </button>
         </div>
       )}
@@ -231,7 +229,7 @@ export function EditPage() {
           <p className="crumbs">
             <Link to="/jobs">Jobs</Link>
           </p>
-          <h1>{from ? `New job like ${from}` : 'New job'}</h1>
+          <h1>{from ? `Clone ${from}` : 'New job'}</h1>
         </div>
       </header>
       <Form

@@ -24,7 +24,7 @@ const TABS: [string, string][] = [
   ['', 'Overview'],
   ['executions', 'Runs'],
   ['timeline', 'Timeline'],
-  ['ledger', 'Due times'],
+  ['ledger', 'Ledger'],
   ['dependencies', 'Dependencies'],
   ['settings', 'Settings'],
   ['history', 'History'],
@@ -47,14 +47,14 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
     ...(hasInputs(job)
       ? []
       : [
-          item('play', 'Run with parameters …', () => askRun(job)),
+          item('play', 'Run with inputs …', () => askRun(job)),
           ...(respectText(job)
             ? [item('play', `Run ${respectText(job)}`, () => void actions.run(job.name, undefined, true))]
             : []),
         ]),
     item('copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
     ...(isRunning ? [item('stop', 'Cancel all runs', () => void actions.cancelAll(job.name), true)] : []),
-    item('close', 'Clear runs', () => void actions.clear(job.name), true),
+    item('close', 'Clear executions', () => void actions.clear(job.name), true),
     item('trash', 'Delete', () => void remove(), true),
   ];
   return (
@@ -105,7 +105,7 @@ function JobHead({ job }: { job: Job }) {
             </span>
           )}
           {(job.timezone || hasHours(job.schedule)) && (
-            <span className="soft">{job.timezone || 'server’s time'}</span>
+            <span className="soft">{job.timezone || 'leader’s time zone'}</span>
           )}
         </p>
       </div>
@@ -130,12 +130,12 @@ export function JobPage({ tab: given }: { tab?: string }) {
     return (
       <div className="page">
         <h1 className={error ? '' : 'hidden'}>
-          {error ? (isMissing(error) ? `There is no job ${name}` : `${name} cannot be read`) : name}
+          {error ? (isMissing(error) ? `Job ${name} was not found` : `Could not load job ${name}`) : name}
         </h1>
         {error && (
           <p className="soft">
             {isMissing(error) ? 'It may have been deleted.' : `${error.message}.`}{' '}
-            <Link to="/jobs">To the jobs</Link>
+            <Link to="/jobs">Back to jobs</Link>
           </p>
         )}
       </div>
@@ -144,7 +144,7 @@ export function JobPage({ tab: given }: { tab?: string }) {
   return (
     <div className="page job">
       <JobHead job={job} />
-      <nav className="tabs" ref={tabs} aria-label="About the job">
+      <nav className="tabs" ref={tabs} aria-label="Job sections">
         {TABS.map(([path, text]) => (
           <NavLink key={path} to={jobAddress(name, path)} end className={tab === path ? 'active' : ''}>
             {text}

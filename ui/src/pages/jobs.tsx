@@ -43,7 +43,7 @@ export function JobsPage() {
     remember(KEY, query ? `/jobs?${query}` : '/jobs');
   }, [parameters]);
   const exportAll = () =>
-    exportJobs(search).catch((error) => tell(`The list was not exported: ${messageOf(error)}`, true));
+    exportJobs(search).catch((error) => tell(`Could not export the jobs: ${messageOf(error)}`, true));
   // The rows stay until those of the next filter are there.
   const first = useQuery(jobsPage(search, 0, PAGE));
   const [shown, setShown] = useState(search);

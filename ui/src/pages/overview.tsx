@@ -5,6 +5,7 @@ import { useDue } from '../api/outlook';
 import { useJobCount, useJobs, useMembers, useReadiness } from '../api/queries';
 import { formatCount } from '../lib/count';
 import { type Filter, filterAddress, MISSED, searchOf } from '../lib/filter';
+import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
 import { StateIcon } from '../parts/icon';
@@ -57,8 +58,8 @@ function useHeadline(
 ): { state: State; text: string } {
   const connection = useConnection();
   const ready = useReadiness().data;
-  if (connection === 'lost') return { state: 'lost', text: 'The server does not answer' };
-  if (ready && !ready.leader) return { state: 'failed', text: 'There is no leader, nothing is launched' };
+  if (connection === 'lost') return { state: 'lost', text: 'The server is unreachable' };
+  if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
   if (loss) return { state: 'failed', text: loss.title };
   if (late > 0)
     return {
@@ -70,7 +71,7 @@ function useHeadline(
   if (total === 0) return { state: 'new', text: 'No jobs yet' };
   return {
     state: total === undefined ? 'new' : 'success',
-    text: total === undefined ? 'Looking …' : 'All is well',
+    text: total === undefined ? 'Loading …' : 'No jobs are failing or late',
   };
 }
 
@@ -106,13 +107,14 @@ export function Overview() {
           <h1>{headline.text}</h1>
           <p>
             {total !== undefined && total > 0 && `${jobs(total)}. `}
+            {!isLed && !isLost && <Link to="/cluster">See what to do</Link>}
             {next && isLed && (
               <>
                 Next: <Link to={jobAddress(next.name)}>{next.displayname || next.name}</Link>{' '}
                 <When at={next.next} isDue />.
               </>
             )}
-            {total === 0 && headline.state === 'new' && <Link to="/jobs/create">Create the first one</Link>}
+            {total === 0 && headline.state === 'new' && <Link to="/jobs/create">Create your first job</Link>}
           </p>
         </div>
       </header>

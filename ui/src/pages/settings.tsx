@@ -31,7 +31,7 @@ export function SettingsPage() {
           value={theme}
           onChange={(value) => setPreferences({ theme: value })}
           options={[
-            ['system', 'As the system'],
+            ['system', 'System'],
             ['light', 'Light'],
             ['dark', 'Dark'],
           ]}
@@ -50,29 +50,29 @@ export function SettingsPage() {
           value={isOther ? 'other' : zone}
           onChange={chooseKind}
           options={[
-            ['', `Here (${localZone()})`],
+            ['', `Local (${localZone()})`],
             ['UTC', 'UTC'],
-            ['job', 'Each job’s own'],
-            ['other', 'Another'],
+            ['job', 'Job’s time zone'],
+            ['other', 'Other'],
           ]}
         />
         {isOther && (
           <TextField
-            label="Name of the time zone"
+            label="Time zone name"
             value={typed}
             options={ZONES}
-            error={typed && !isZone ? 'There is no such time zone.' : ''}
+            error={typed && !isZone ? 'Unknown time zone. Use a name such as Europe/Berlin.' : ''}
             onChange={(value) => {
               setTyped(value);
               if (ZONES.includes(value)) setPreferences({ zone: value });
             }}
           />
         )}
-        <p className="soft">It is {formatExact(new Date(now), zone === 'job' ? '' : zone)}.</p>
+        <p className="soft">Current time: {formatExact(new Date(now), zone === 'job' ? '' : zone)}</p>
       </section>
       <section className="card">
         <header>
-          <h2>Keyboard</h2>
+          <h2>Keyboard shortcuts</h2>
         </header>
         <dl className="keys">
           <div>
@@ -85,13 +85,13 @@ export function SettingsPage() {
             <dt>
               <kbd>↑</kbd> <kbd>↓</kbd>
             </dt>
-            <dd>From job to job in the list</dd>
+            <dd>Move through the job list</dd>
           </div>
           <div>
             <dt>
               <kbd>Esc</kbd>
             </dt>
-            <dd>Close what lies above the page</dd>
+            <dd>Close a dialog or menu</dd>
           </div>
         </dl>
       </section>
@@ -109,8 +109,8 @@ export function SettingsPage() {
         </p>
       )}
       <p className="soft">
-        These settings are kept in this browser. <a href="./licences.txt">Licences</a> of what this page is
-        made of.
+        These settings are stored in this browser. See also the{' '}
+        <a href="./licences.txt">third-party licenses</a>.
       </p>
     </div>
   );

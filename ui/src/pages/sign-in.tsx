@@ -16,7 +16,8 @@ export function SignInPage() {
   const signIn = async (event: React.FormEvent) => {
     event.preventDefault();
     try {
-      if (!(await isAccepted(text))) return setProblem('The server does not take this token.');
+      if (!(await isAccepted(text)))
+        return setProblem('The server rejected this token. Check it and try again.');
     } catch (error) {
       return setProblem(messageOf(error));
     }
@@ -36,13 +37,13 @@ export function SignInPage() {
             setProblem('');
           }}
           error={problem}
-          hint="From whoever runs this cluster."
+          hint="Ask your cluster administrator for a token."
         />
         <Switch
           label="Stay signed in"
           value={stays}
           onChange={setStays}
-          hint="This browser keeps the token. Else it ends with the tab."
+          hint="Stores the token in this browser. Otherwise, closing the tab signs you out."
         />
         <button type="submit" className="primary" disabled={text === ''}>
           Sign in

@@ -68,56 +68,56 @@ export function useActions() {
     remove: (name: string) =>
       confirmed(
         `Delete ${name}?`,
-        'The job, its runs and their output are removed for good.',
-        'Delete the job',
+        'The job, its executions and their output will be deleted permanently.',
+        'Delete job',
         () => change('DELETE', jobPath(name)),
         `${name} was deleted.`,
         `${name} was not deleted:`,
       ),
     clear: (name: string) =>
       confirmed(
-        `Clear the runs of ${name}?`,
-        'All runs and their output are removed, and its counters begin at zero.',
-        'Clear the runs',
+        `Clear the executions of ${name}?`,
+        'All executions and their output will be deleted, and the job’s counters will be reset.',
+        'Clear executions',
         () => change('DELETE', jobPath(name, '/executions')),
-        'The runs were cleared.',
-        'The runs were not cleared:',
+        'The executions were cleared.',
+        'The executions were not cleared:',
       ),
     cancel: (name: string, id: string) =>
       confirmed(
-        `Cancel this run of ${name}?`,
-        'Its process is told to end. What it has done so far is not undone.',
-        'Cancel the run',
+        `Cancel this execution of ${name}?`,
+        'The attempt will be stopped and not retried. Work that it has already done is not undone.',
+        'Cancel execution',
         async () => {
           await change('POST', jobPath(name, `/executions/${encodeURIComponent(id)}/cancel`));
           cancelled.set([...cancelled.get(), id]);
         },
-        'The run is being cancelled.',
-        'The run was not cancelled:',
+        'The execution is being canceled.',
+        'The execution was not canceled:',
       ),
     cancelAll: (name: string) =>
       confirmed(
         `Cancel all runs of ${name}?`,
-        'Their processes are told to end, on every node. What they have done so far is not undone.',
-        'Cancel the runs',
+        'The runs will be stopped on every node. Work that they have already done is not undone.',
+        'Cancel runs',
         () => change('POST', jobPath(name, '/cancel')),
-        'The runs are being cancelled.',
-        'The runs were not cancelled:',
+        'The runs are being canceled.',
+        'The runs were not canceled:',
       ),
     cancelNode: (node: string) =>
       confirmed(
         `Cancel all runs on ${node}?`,
-        'Their processes are told to end. What they have done so far is not undone.',
-        'Cancel the runs',
+        'The runs on this node will be stopped. Work that they have already done is not undone.',
+        'Cancel runs',
         () => change('POST', `v1/busy/cancel?node=${encodeURIComponent(node)}`),
-        'The runs are being cancelled.',
-        'The runs were not cancelled:',
+        'The runs are being canceled.',
+        'The runs were not canceled:',
       ),
     setPaused: (paused: boolean) =>
       attempt(
         () => change('POST', paused ? 'v1/pause' : 'v1/unpause'),
-        paused ? 'Changes of jobs are paused.' : 'Jobs can be changed again.',
-        'This did not work:',
+        paused ? 'Job changes were paused.' : 'Job changes were resumed.',
+        `Job changes were not ${paused ? 'paused' : 'resumed'}:`,
       ),
   };
 }

@@ -56,7 +56,7 @@ export async function runBulk(
   await Promise.all(Array.from({ length: AT_ONCE }, work));
   const good = done - failures.length;
   const parts = [`${formatCount(good)} ${good === 1 ? 'job was' : 'jobs were'} ${DONE[action]}`];
-  if (done < names.length) parts.push(`${formatCount(names.length - done)} left as they were`);
+  if (done < names.length) parts.push(`${formatCount(names.length - done)} skipped`);
   if (failures.length > 0) {
     const more = failures.length > 3 ? ` and ${failures.length - 3} more` : '';
     parts.push(`${failures.length} failed: ${failures.slice(0, 3).join(', ')}${more}`);

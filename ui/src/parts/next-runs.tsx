@@ -18,7 +18,11 @@ export function NextRuns({ job }: { job: Timed & { next?: string; jitter?: strin
   if (times.length === 0)
     return (
       <p className="calm">
-        {schedule === '@manually' ? 'It runs only by hand.' : preview.isFetching ? '…' : 'No run is due.'}
+        {schedule === '@manually'
+          ? 'This job only runs manually.'
+          : preview.isFetching
+            ? '…'
+            : 'No runs are scheduled.'}
       </p>
     );
   return (

@@ -59,7 +59,10 @@ function copy(box: HTMLElement) {
   selection?.selectAllChildren(box);
   const isDone = document.execCommand('copy'); // The newer way is closed to pages that come without TLS.
   selection?.removeAllRanges();
-  tell(isDone ? 'The output was copied.' : 'The browser does not let it be copied.', !isDone);
+  tell(
+    isDone ? 'The output was copied.' : 'The browser blocked copying. Download the output instead.',
+    !isDone,
+  );
 }
 
 /** What is shown; the server has the rest of what was cut, and of what is still written. */
@@ -116,11 +119,11 @@ export function Output({ job, execution }: { job: string; execution: Execution }
               <i className="pulse" /> live
             </>
           ) : whole.isPending ? (
-            'reading …'
+            'loading …'
           ) : (
-            `${formatCount(text.length)} characters`
+            `${formatCount(text.length)} ${text.length === 1 ? 'character' : 'characters'}`
           )}
-          {!isLive && written ? `, the last of ${formatCount(written)} bytes` : ''}
+          {!isLive && written ? `, truncated from ${formatCount(written)} bytes` : ''}
         </span>
         {isLive && (
           <button
@@ -159,8 +162,8 @@ export function Output({ job, execution }: { job: string; execution: Execution }
               : whole.isPending
                 ? ''
                 : isLive
-                  ? 'Nothing to show yet.'
-                  : 'It wrote nothing.'}
+                  ? 'No output yet.'
+                  : 'No output.'}
           </span>
         ) : (
           <AnsiText text={text} />

@@ -126,7 +126,7 @@ export function Overlays() {
             <button
               type="button"
               className="quiet square"
-              aria-label="Close the message"
+              aria-label="Dismiss message"
               onClick={() => remove(message.id)}
             >
               <Icon name="close" size={14} />

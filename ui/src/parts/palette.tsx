@@ -83,7 +83,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
   if (owned > 0 && jobs.length === 0)
     found.push({
       key: 'owner',
-      text: `Jobs of ${owner}`,
+      text: `Jobs owned by ${owner}`,
       note: formatCount(owned),
       icon: <Icon name="jobs" />,
       action: () => navigate(filterAddress({ owner })),
@@ -118,7 +118,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
             aria-controls="palette-list"
             aria-activedescendant={entries.length > 0 ? `palette-${index}` : undefined}
             aria-label="Search jobs and commands"
-            placeholder="A job, a page or a command"
+            placeholder="Search jobs, pages and commands"
             value={text}
             onChange={(event) => {
               setText(event.target.value);
@@ -148,7 +148,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           ))}
           {entries.length === 0 && (
             <li role="option" aria-selected="false" className="soft">
-              Nothing is called like that.
+              No results.
             </li>
           )}
         </ul>

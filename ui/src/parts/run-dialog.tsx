@@ -35,17 +35,13 @@ interface PartProps {
 function Free({ given, put, isHttp }: PartProps & { isHttp: boolean }) {
   const payload = (
     <TextField
-      label={isHttp ? 'Body' : 'Input'}
+      label={isHttp ? 'Request body' : 'Standard input'}
       wide
       mono
       rows={4}
       value={given.payload ?? ''}
       onChange={(text) => put({ payload: text })}
-      hint={
-        isHttp
-          ? 'The body of the request, in place of the usual one.'
-          : 'What the run reads on its standard input.'
-      }
+      hint={isHttp ? 'Replaces the job’s request body for this run.' : 'Passed to the command for this run.'}
     />
   );
   if (isHttp) return payload;
@@ -64,7 +60,7 @@ function Free({ given, put, isHttp }: PartProps & { isHttp: boolean }) {
         rows={2}
         value={given.args?.join('\n') ?? ''}
         onChange={(text) => put({ args: text.split('\n') })}
-        hint="One a line, added to the command."
+        hint="One per line. Appended to the command."
       />
       {payload}
     </>
@@ -76,17 +72,17 @@ function Declared(props: PartProps & { job: Job; missing: string[]; first?: stri
   return declaredInputs(job).map(([name, input]) => {
     const value = given.env?.[name] ?? '';
     const common = {
-      label: input.required ? `${name} (needed)` : name,
+      label: input.required ? `${name} (required)` : name,
       value,
       onChange: (next: string) => put({ env: { ...given.env, [name]: next } }),
-      hint: input.default && value !== input.default ? `Usually ${input.default}` : '',
-      error: missing.includes(name) ? 'The run needs it.' : '',
+      hint: input.default && value !== input.default ? `Default: ${input.default}` : '',
+      error: missing.includes(name) ? 'This input is required.' : '',
       focus: name === props.first,
     };
     if (!input.options?.length) return <TextField key={name} mono {...common} />;
     const isOptional = !input.required && input.default === undefined;
     const choices = input.options.map((option): [string, string] => [option, option]);
-    if (isOptional || value === '') choices.unshift(['', isOptional ? 'none' : 'Choose …']);
+    if (isOptional || value === '') choices.unshift(['', isOptional ? 'None' : 'Select …']);
     return <Select key={name} {...common} options={choices} />;
   });
 }
@@ -119,7 +115,7 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
     onClose();
   };
   return (
-    <Dialog title={`Run ${job.name}${isDeclared ? '' : ' with parameters'}`} onClose={onClose}>
+    <Dialog title={`Run ${job.name}${isDeclared ? '' : ' with inputs'}`} onClose={onClose}>
       <form onSubmit={(event) => void start(event)} noValidate>
         <div className="dialog-body form">
           {isDeclared ? (
@@ -129,10 +125,10 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
           )}
           {respectText(job) && (
             <Switch
-              label={`Run it ${respectText(job)}`}
+              label={`Run ${respectText(job)}`}
               value={respects}
               onChange={setRespects}
-              hint="Else it starts beside the others."
+              hint="Otherwise, the run ignores the job’s concurrency policy."
             />
           )}
         </div>

@@ -44,9 +44,9 @@ export function RestoreButton() {
   if (!isKnown) return null;
   const restore = async (file: File) => {
     const yes = await ask({
-      title: `Load the jobs of ${file.name}?`,
-      text: 'Jobs of the same names are replaced; others stay.',
-      action: 'Load the jobs',
+      title: `Import the jobs in ${file.name}?`,
+      text: 'Existing jobs with the same names will be replaced. Other jobs are not affected.',
+      action: 'Import',
       isDangerous: true,
     });
     if (!yes) return;
@@ -56,18 +56,18 @@ export function RestoreButton() {
       const failed = results.filter((result) => !result.startsWith('success'));
       tell(
         failed.length === 0
-          ? `${formatCount(results.length)} ${results.length === 1 ? 'job was' : 'jobs were'} loaded.`
-          : `${failed.length} of ${results.length} jobs were not loaded: ${failed.slice(0, 3).join(', ')}`,
+          ? `${formatCount(results.length)} ${results.length === 1 ? 'job was' : 'jobs were'} imported.`
+          : `Could not import ${failed.length} of ${results.length} ${results.length === 1 ? 'job' : 'jobs'}: ${failed.slice(0, 3).join(', ')}`,
         failed.length > 0,
       );
     } catch (error) {
-      tell(`Nothing was loaded: ${messageOf(error)}`, true);
+      tell(`The import failed: ${messageOf(error)}`, true);
     }
     void client.invalidateQueries();
   };
   return (
     <FileButton accept="application/json,.json" onFile={restore}>
-      Load jobs from a file
+      Import jobs
     </FileButton>
   );
 }
@@ -86,7 +86,7 @@ function Verdict({
       <div className="dialog-body stack">
         <p className="with-icon">
           <StateIcon state={verdict.good ? 'success' : 'failed'} label={false} />
-          {verdict.good ? 'The snapshot is good: it can be restored.' : 'The snapshot cannot be restored.'}
+          {verdict.good ? 'The snapshot is valid and can be restored.' : 'The snapshot cannot be restored.'}
         </p>
         {[...verdict.problems, ...(verdict.warnings ?? [])].map((line) => (
           <p key={line}>{line}</p>
@@ -97,7 +97,7 @@ function Verdict({
               <Moment at={verdict.time} /> (<When at={verdict.time} />)
             </Fact>
             <Fact name="Jobs">{formatCount(verdict.jobs ?? 0)}</Fact>
-            <Fact name="Runs">{formatCount(verdict.executions ?? 0)}</Fact>
+            <Fact name="Executions">{formatCount(verdict.executions ?? 0)}</Fact>
             <Fact name="Written by">dkron {verdict.version}</Fact>
           </dl>
         )}
@@ -113,13 +113,13 @@ export function VerifyButton() {
       const { value } = await change<SnapshotVerdict>('POST', 'v1/snapshot/verify', file);
       setShown({ file: file.name, verdict: value });
     } catch (error) {
-      tell(`${file.name} was not checked: ${messageOf(error)}`, true);
+      tell(`Could not verify ${file.name}: ${messageOf(error)}`, true);
     }
   };
   return (
     <>
       <FileButton accept=".snapshot,.gz,application/gzip" onFile={verify}>
-        Check a snapshot
+        Verify snapshot
       </FileButton>
       {shown && <Verdict {...shown} onClose={() => setShown(null)} />}
     </>

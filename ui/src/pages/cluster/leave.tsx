@@ -8,17 +8,17 @@ export function LeaveButton() {
   const name = useStatus().data?.agent.name ?? 'this server';
   const leave = async () => {
     const yes = await ask({
-      title: `Take ${name} out of the cluster?`,
-      text: 'It gives its vote back and ends, and this page with it. Start it again to let it join anew. To stop it only for a while, stop its service instead.',
-      action: `Take ${name} out`,
+      title: `Remove ${name} from the cluster?`,
+      text: 'The server will leave the cluster and shut down, and this page will disconnect. To add it back, start it and join it again. To stop it temporarily, stop its service instead.',
+      action: `Remove ${name}`,
       isDangerous: true,
     });
     if (!yes) return;
     try {
       await change('POST', 'v1/leave');
-      tell(`${name} leaves.`);
+      tell(`${name} is leaving the cluster.`);
     } catch (error) {
-      tell(`${name} stays: ${messageOf(error)}`, true);
+      tell(`Could not remove ${name}: ${messageOf(error)}`, true);
     }
   };
   return (

@@ -40,7 +40,7 @@ function MemberRow({
       ? 'Leader'
       : isServer
         ? voters.size > 0 && !voters.has(member.Name)
-          ? 'Server, no vote yet'
+          ? 'Server (non-voter)'
           : 'Server'
         : 'Agent';
   const tags = Object.entries(member.Tags).filter(([name]) => !HIDDEN_TAGS.has(name));
@@ -54,12 +54,12 @@ function MemberRow({
             label={false}
           />
           <strong>{member.Name}</strong>
-          {member.Name === own && <small className="soft">answers you</small>}
+          {member.Name === own && <small className="soft">(this server)</small>}
         </span>
       </td>
       <td>{role}</td>
       <td>
-        {member.refused ? <span className="error-text">refused: {member.refused}</span> : member.statusText}
+        {member.refused ? <span className="error-text">rejected: {member.refused}</span> : member.statusText}
       </td>
       <td>{isServer && describePeer(peers, member.Name)}</td>
       <td className="mono soft">{member.Tags.rpc_addr ?? `${member.Addr}:${member.Port}`}</td>
@@ -96,11 +96,13 @@ export function Members() {
         <table>
           <thead>
             <tr>
-              {['Name', 'Role', 'State', 'Log', 'Address', 'Region', 'Version', 'Tags'].map((text) => (
-                <th key={text} scope="col">
-                  {text}
-                </th>
-              ))}
+              {['Name', 'Role', 'State', 'Replication', 'Address', 'Region', 'Version', 'Tags'].map(
+                (text) => (
+                  <th key={text} scope="col">
+                    {text}
+                  </th>
+                ),
+              )}
             </tr>
           </thead>
           <tbody>

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { get } from '../../api/client';
 import { useRecoveryReport } from '../../api/queries';
 import type { Member, Readiness } from '../../api/types';
+import { noLeaderReason, noLeaderTitle } from '../../lib/leaderless';
 import { StateIcon } from '../../parts/icon';
 
 /** The data directory, where the server was started with one; otherwise the command finds it by itself. */
@@ -33,16 +34,16 @@ export function RecoveryGuide({ ready, members }: { ready: Readiness; members: M
       <header>
         <h2>
           <StateIcon state="failed" label={false} />
-          There is no leader
+          {noLeaderTitle(ready)}
         </h2>
       </header>
-      <p>{ready.issues?.join('; ')}</p>
+      <p>{noLeaderReason(ready)}</p>
       <p className="soft">
-        Nothing is launched and nothing can be changed. What runs goes on, and its result is kept at its node.
-        No data is lost by waiting.
+        No new runs start, and the API rejects writes. Running jobs continue, and their nodes keep the
+        results. Waiting does not lose data.
       </p>
       {voters.length > 0 && (
-        <ul className="voters" aria-label="Voting servers">
+        <ul className="voters" aria-label="Voters">
           {voters.map((server) => (
             <li key={server.id}>
               <StateIcon state={isAlive(server.id) ? 'success' : 'failed'} />
@@ -55,42 +56,44 @@ export function RecoveryGuide({ ready, members }: { ready: Readiness; members: M
       {there.length >= needed && (
         <p>
           <strong>
-            Enough servers are there ({there.length} of {voters.length}).
+            Quorum is available ({there.length} of {voters.length} voters reachable).
           </strong>{' '}
-          They choose a leader within seconds, unless they cannot reach each other at the addresses above.
+          An election normally takes a few seconds. If no leader is elected, check that the servers can reach
+          each other at the addresses above.
         </p>
       )}
       {missing.length > 0 && there.length < needed && (
         <ol className="steps">
           <li>
-            <h3>Start the missing {missing.length > 1 ? 'servers' : 'server'}, if you can</h3>
+            <h3>Start the missing {missing.length > 1 ? 'servers' : 'server'}, if possible</h3>
             <p>
-              {names(missing)}: with {missing.length > 1 ? 'their' : 'its'} data, under any address.{' '}
+              Start {names(missing)} with {missing.length > 1 ? 'their' : 'its'} existing data, at any
+              address.{' '}
               {missing.length > needed - there.length &&
-                `${needed - there.length} of them ${needed - there.length > 1 ? 'are' : 'is'} enough. `}
-              Nothing else is safer.
+                `Starting ${needed - there.length} of them restores quorum. `}
+              This is the safest option.
             </p>
             <pre>systemctl start dkron</pre>
           </li>
           <li>
-            <h3>Only when {missing.length > 1 ? 'their' : 'its'} data is gone for good</h3>
+            <h3>Recover only if {missing.length > 1 ? 'their' : 'its'} data is permanently lost</h3>
             <p>
-              Stop dkron on {names(there) || 'every server that is left'}, and see to it that {names(missing)}{' '}
-              cannot come back by {missing.length > 1 ? 'themselves' : 'itself'}. Then, on{' '}
-              {there.length > 1 ? 'one of them' : names(there) || 'the one that is left'}:
+              Stop dkron on {names(there) || 'every surviving server'}, and make sure that {names(missing)}{' '}
+              cannot restart. Then run these commands on{' '}
+              {there.length > 1 ? 'one survivor' : names(there) || 'a survivor'}:
             </p>
             <pre>{`systemctl stop dkron\nrunuser -u dkron -- dkron recover${directory && ` --data-dir ${directory}`}\nsystemctl start dkron`}</pre>
             <p>
-              It says what is safe and what would be lost, and asks before it changes anything. What it
-              replaces is kept.
+              <code>dkron recover</code> shows what would be kept and lost, and asks for confirmation before
+              it changes anything. It keeps a copy of the data that it replaces.
             </p>
           </li>
           <li>
-            <h3>Never empty a data directory because there is no leader</h3>
+            <h3>Never delete a data directory to fix an outage</h3>
             <p>
               {report
-                ? `${report.node} is ${report.verdict}.`
-                : 'It may be the last one that holds the jobs.'}
+                ? `It may hold the last copy of your jobs. Data on ${report.node}: ${report.verdict}.`
+                : 'It may hold the last copy of your jobs.'}
             </p>
           </li>
         </ol>

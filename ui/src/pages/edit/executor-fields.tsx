@@ -68,7 +68,7 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
         value={executor}
         options={executors.data?.map(({ name }) => name) ?? []}
         onChange={chooseExecutor}
-        hint="The kind of program that runs it."
+        hint="How the job runs, such as shell or http."
       />
       {known.filter(({ use }) => use !== 'rare').map(field)}
       {!executors.isPending && (
@@ -95,7 +95,7 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
         </More>
       )}
       {(executor !== 'http' || draft.inputs) && (
-        <More text="Inputs of a run" isSet={Object.keys(draft.inputs ?? {}).length > 0}>
+        <More text="Inputs" isSet={Object.keys(draft.inputs ?? {}).length > 0}>
           <Inputs draft={draft} put={put} />
         </More>
       )}

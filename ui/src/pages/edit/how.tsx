@@ -17,57 +17,58 @@ function Retries({ draft, put }: Props) {
   return (
     <>
       <WordsField
-        label="Only after these ends"
+        label="Retry on"
         mono
         value={listOf(draft.retry_on)}
         onChange={(retry_on) => put({ retry_on })}
-        hint="Exit codes as 75 or 100-120, timeout, lost. Empty: all failures."
+        hint="For example: 75, 100-120, timeout, lost. Leave empty to retry every failure."
       />
       <Select
-        label="The next attempt runs"
+        label="Retry node"
         value={draft.retry_node || 'same'}
         onChange={(retry_node) => put({ retry_node })}
         options={[
-          ['same', 'on the same node'],
-          ['other', 'on another node'],
+          ['same', 'Same node'],
+          ['other', 'Another node'],
         ]}
-        hint="Another one must match the tags and be free."
+        hint="Another node is used only if a matching one is available."
       />
       <DurationField
-        label="First pause"
+        label="Initial delay"
         placeholder="500ms"
         value={pauses.delay}
         onChange={(delay) => set({ delay })}
-        hint="As 30s or 5m."
+        hint="For example, 30s or 5m."
       />
       <DurationField
-        label="Longest pause"
+        label="Maximum delay"
         placeholder="5m"
         value={pauses.max_delay}
         onChange={(max_delay) => set({ max_delay })}
       />
       <Select
-        label="Each further pause is"
+        label="Backoff factor"
         value={String(pauses.factor ?? 2)}
         onChange={(factor) => set({ factor: Number(factor) })}
         options={[
-          ['1', 'as long'],
-          ['1.5', 'half as long again'],
-          ['2', 'twice as long'],
-          ['3', 'three times as long'],
+          ['1', '1 (constant delay)'],
+          ['1.5', '1.5'],
+          ['2', '2'],
+          ['3', '3'],
         ]}
+        hint="Multiplies the delay after each attempt."
       />
       <Select
-        label="Pauses differ by up to"
+        label="Retry jitter"
         value={String(pauses.jitter ?? 0.2)}
         onChange={(jitter) => set({ jitter: Number(jitter) })}
         options={[
-          ['0', 'nothing'],
-          ['0.1', '10 %'],
-          ['0.2', '20 %'],
-          ['0.5', '50 %'],
+          ['0', 'None'],
+          ['0.1', '10%'],
+          ['0.2', '20%'],
+          ['0.5', '50%'],
         ]}
-        hint="So that jobs do not all come back at once."
+        hint="Varies each delay at random, so that jobs do not all retry at once."
       />
     </>
   );
@@ -84,33 +85,34 @@ export function How({ draft, put }: Props) {
         type="number"
         value={String(draft.retries ?? 0)}
         onChange={(text) => put({ retries: number(text) })}
-        hint="More attempts after a failed one."
+        hint="Number of further attempts after a failure."
       />
       <Select
-        label="While a run goes on, the next one"
+        label="Concurrency"
         value={draft.concurrency || 'allow'}
         onChange={(concurrency) => put(withConcurrency(concurrency))}
         options={CONCURRENCY}
+        hint="Applies when a run is due while another is in progress."
       />
       {countsOthers(draft.concurrency) && (
         <>
           <Select
-            label="Runs that count"
+            label="Concurrency scope"
             value={draft.concurrency_scope || 'cluster'}
             onChange={(scope) => put({ concurrency_scope: scope === 'cluster' ? undefined : scope })}
             options={[
-              ['cluster', 'on all nodes'],
-              ['node', 'on the same node'],
+              ['cluster', 'Cluster'],
+              ['node', 'Node'],
             ]}
-            hint="A node that is free can take the next run."
+            hint="With “Node”, only runs on the same node conflict."
           />
           <TextField
-            label="Also those of jobs with the key"
+            label="Concurrency key"
             mono
             value={draft.concurrency_key ?? ''}
             placeholder="warehouse"
             onChange={(concurrency_key) => put({ concurrency_key })}
-            hint="Jobs with the same key never run together."
+            hint="Jobs with the same key exclude each other."
           />
         </>
       )}
@@ -118,33 +120,33 @@ export function How({ draft, put }: Props) {
         label="Enabled"
         value={!draft.disabled}
         onChange={(yes) => put({ disabled: !yes })}
-        hint="If not, it runs only by hand."
+        hint="You can still run a disabled job manually."
       />
       <More
-        text="When and where it is tried again"
+        text="Retry settings"
         isSet={!!(listOf(draft.retry_on).length || draft.retry_node || draft.retry)}
       >
         <Retries draft={draft} put={put} />
       </More>
       <More text="Limits" isSet={!!(draft.max_run_time || draft.keep_executions || draft.ephemeral)}>
         <DurationField
-          label="Longest run"
+          label="Maximum run time"
           value={draft.max_run_time}
           onChange={(max_run_time) => put({ max_run_time })}
-          hint="As 1h30m. Then it is ended, and not tried again."
+          hint="For example, 1h30m. A longer run is canceled and not retried."
         />
         <TextField
-          label="Runs to keep"
+          label="Executions to keep"
           type="number"
           value={draft.keep_executions ? String(draft.keep_executions) : ''}
           placeholder="100"
           onChange={(text) => put({ keep_executions: number(text) || undefined })}
         />
         <Switch
-          label="Only until it succeeds"
+          label="Ephemeral"
           value={!!draft.ephemeral}
           onChange={(ephemeral) => put({ ephemeral })}
-          hint="The job is deleted after its first success."
+          hint="Deletes the job after its first successful run."
         />
       </More>
     </section>

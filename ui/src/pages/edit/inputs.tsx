@@ -42,45 +42,45 @@ export function Inputs({ draft, put }: { draft: Draft; put: Put }) {
   return (
     <>
       <p className="wide soft">
-        With inputs, a run by hand asks for them, and takes no others. The command reads each as a variable of
-        its name.
+        If you declare inputs, a manual run prompts for them and accepts no others. The command receives each
+        input as an environment variable.
       </p>
       {rows.map(({ name, input, options }, i) => (
         <fieldset key={i} className="input form wide">
           <legend className="hidden">Input {name || i + 1}</legend>
           <TextField
-            label="Name of the input"
+            label="Input name"
             mono
             value={name}
             placeholder="TABLE"
             onChange={(next) => set(i, { name: next })}
           />
           <TextField
-            label="Usual value"
+            label="Default value"
             mono
             value={input.default ?? ''}
             onChange={(text) => set(i, { input: { ...input, default: text || undefined } })}
-            hint="For runs that are not given another one."
+            hint="Used when a run does not set the input."
           />
           <TextField
-            label="Only these values"
+            label="Allowed values"
             mono
             rows={Math.min(8, Math.max(2, options.split('\n').length))}
             value={options}
             onChange={(text) => set(i, { options: text })}
-            hint="One a line. Empty: any."
+            hint="One per line. Leave empty to allow any value."
           />
           <div className="input-end">
             <Switch
-              label="Needed"
+              label="Required"
               value={!!input.required}
               onChange={(required) => set(i, { input: { ...input, required } })}
-              hint="No run starts without it."
+              hint="A run cannot start without a value."
             />
             <button
               type="button"
               className="quiet small"
-              aria-label={`Remove the input ${name}`}
+              aria-label={`Remove input ${name}`}
               onClick={() => change(rows.filter((_, other) => other !== i))}
             >
               <Icon name="trash" size={14} />
@@ -96,7 +96,7 @@ export function Inputs({ draft, put }: { draft: Draft; put: Put }) {
           onClick={() => setRows([...rows, { name: '', input: {}, options: '' }])}
         >
           <Icon name="plus" size={14} />
-          Add an input
+          Add input
         </button>
       </div>
     </>

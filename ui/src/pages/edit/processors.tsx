@@ -42,11 +42,11 @@ export function Processors({ draft, put }: { draft: Draft; put: Put }) {
         </div>
       ))}
       <TextField
-        label="Also send it to"
+        label="Processor"
         value={name}
         options={KNOWN.filter((known) => !(known in processors))}
         onChange={setName}
-        hint="A processor. With forward = true the run keeps its output as well."
+        hint="Where to send the output. Set forward to true to also store it in the execution."
       />
       <div className="beside-field">
         <button type="button" disabled={name === '' || name in processors} onClick={add}>

@@ -22,21 +22,21 @@ function Where({ draft, put }: { draft: Draft; put: Put }) {
   const shown = nodes.slice(0, 6).join(', ') + (nodes.length > 6 ? ' …' : '');
   const text =
     nodes.length === 0
-      ? 'No node matches now: it would not run.'
+      ? 'No node currently matches these tags, so the job cannot run.'
       : count < nodes.length
         ? `Runs on ${count} of these ${nodes.length} nodes: ${shown}.`
-        : `Runs on ${nodes.length === 1 ? 'the node' : `each of ${nodes.length} nodes:`} ${shown}.`;
+        : `Runs on ${nodes.length === 1 ? '' : `each of ${nodes.length} nodes: `}${shown}.`;
   return (
     <section className="card form">
       <header>
         <h2>Where</h2>
       </header>
       <PairsField
-        label="Nodes with these tags"
+        label="Node tags"
         value={draft.tags}
         names={names}
         onChange={(tags) => put({ tags })}
-        hint="A value ending in “:1” takes one of the nodes that match."
+        hint="Add “:1” to a value to run on only one matching node."
       />
       <p className={`wide ${nodes.length === 0 ? 'error-text' : 'soft'}`} role="status">
         {members.length > 0 && text}
@@ -60,8 +60,10 @@ export function Sections({ draft, isNew, onChange }: Props) {
             required
             value={draft.name}
             onChange={(name) => put({ name })}
-            error={/[^\p{Ll}0-9_-]/u.test(draft.name) ? 'Only small letters, digits, “-” and “_”.' : ''}
-            hint="It cannot be changed later."
+            error={
+              /[^\p{Ll}0-9_-]/u.test(draft.name) ? 'Use only lowercase letters, digits, “-” and “_”.' : ''
+            }
+            hint="You cannot change the name later."
           />
         )}
         <ExecutorFields draft={draft} put={put} />

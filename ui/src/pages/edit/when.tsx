@@ -15,7 +15,7 @@ const EXAMPLES: [string, string][] = [
   ['0 0 * * * *', 'Every hour'],
   ['0 0 9 * * 1-5', 'On weekdays'],
   ['@every 5m', 'Every 5 min'],
-  ['@manually', 'By hand'],
+  ['@manually', 'Manual'],
 ];
 const ZONES: string[] = ['UTC', ...(Intl.supportedValuesOf?.('timeZone') ?? [])];
 
@@ -40,34 +40,34 @@ function Parents({ draft, put }: Props) {
       {names.map((name, i) => (
         <TextField
           key={i}
-          label={i === 0 ? 'Runs after the job' : `And after (${i + 1})`}
+          label={i === 0 ? 'Parent job' : `Parent job ${i + 1}`}
           mono
           value={name}
           options={found.map((job) => job.name).filter((other) => other !== draft.name)}
           onChange={(value) => change(i, value)}
-          hint={i === 0 && 'Then it needs no schedule.'}
+          hint={i === 0 && 'A job with a parent needs no schedule.'}
         />
       ))}
       <Select
-        label="When that one"
+        label="Run when the parent"
         value={draft.on_parent || 'success'}
         onChange={(on_parent) => put({ on_parent })}
         options={[
-          ['success', 'was successful'],
-          ['failure', 'failed'],
-          ['always', 'has ended, well or badly'],
+          ['success', 'Succeeds'],
+          ['failure', 'Fails'],
+          ['always', 'Finishes with any result'],
         ]}
       />
       {names.filter(Boolean).length > 1 && (
         <Select
-          label="Of several jobs"
+          label="Parents needed"
           value={draft.parents_needed || 'all'}
           onChange={(parents_needed) => put({ parents_needed })}
           options={[
-            ['all', 'wait for all'],
-            ['any', 'run after each'],
+            ['all', 'All: wait for every parent'],
+            ['any', 'Any: run after each parent'],
           ]}
-          hint="To wait for all, they must go back to one job."
+          hint="With “All”, the parents must have a common ancestor."
         />
       )}
     </>
@@ -83,23 +83,23 @@ function Calendars({ draft, put }: Props) {
   if (names.length === 0)
     return (
       <p className="wide soft">
-        For holidays and the like, make a <Link to="/calendars">calendar</Link> first.
+        To include or exclude days such as holidays, create a <Link to="/calendars">calendar</Link> first.
       </p>
     );
   return (
     <>
       <Several
-        label="Only on the days of"
+        label="Only on days in"
         value={only}
         options={without(not)}
         onChange={(only_on) => put({ only_on })}
       />
       <Several
-        label="Never on the days of"
+        label="Not on days in"
         value={not}
         options={without(only)}
         onChange={(not_on) => put({ not_on })}
-        hint={<Link to="/calendars">See the calendars</Link>}
+        hint={<Link to="/calendars">Manage calendars</Link>}
       />
     </>
   );
@@ -109,43 +109,43 @@ function Missed({ draft, put }: Props) {
   return (
     <>
       <Select
-        label="When runs were missed"
+        label="Missed-run policy"
         value={draft.missed_runs?.policy ?? ''}
         onChange={(policy) =>
           put({ missed_runs: policy ? { window: '1m', ...draft.missed_runs, policy } : undefined })
         }
         options={[
-          ['', 'Usual: run the latest, within 1 min'],
-          ['latest', 'Run the latest'],
-          ['all', 'Run all, one after the other'],
-          ['skip', 'Skip them'],
+          ['', 'Default: latest, within 1 min'],
+          ['latest', 'Latest: run the most recent'],
+          ['all', 'All: run each, oldest first'],
+          ['skip', 'Skip: do not catch up'],
         ]}
-        hint="For times at which nothing could be launched."
+        hint="Applies to scheduled times that pass during an outage."
       />
       {draft.missed_runs && (
         <DurationField
-          label="Not older than"
+          label="Missed-run window"
           value={draft.missed_runs.window}
           onChange={(window) => put({ missed_runs: { ...draft.missed_runs!, window } })}
-          hint="As 10m or 1h30m. Older ones are recorded as missed."
+          hint="For example, 10m or 1h30m. Older times are recorded as missed."
         />
       )}
       <Select
-        label="When the clocks change"
+        label="Daylight saving time"
         value={draft.dst_policy ?? ''}
         onChange={(dst_policy) => put({ dst_policy })}
         options={[
-          ['', 'As the clock says: not in the gap, twice in the repeated hour'],
-          ['run_once_after_gap', 'Once a day: behind the gap, and in the first of the two hours'],
-          ['skip', 'Not in the gap, once in the repeated hour'],
+          ['', 'Default: skip the gap, run twice'],
+          ['run_once_after_gap', 'Run after the gap, run once'],
+          ['skip', 'Skip the gap, run once'],
         ]}
-        hint="For fixed times such as 02:30."
+        hint="What happens to a time such as 02:30 when clocks skip it (the gap), and when they repeat it."
       />
       <DurationField
-        label="Later by up to"
+        label="Jitter"
         value={draft.jitter}
         onChange={(jitter) => put({ jitter })}
-        hint="As 5m. Jobs of the same time then start one by one."
+        hint="For example, 5m. Delays every run by a fixed amount up to this, to spread load."
       />
     </>
   );
@@ -179,7 +179,7 @@ export function When({ draft, put }: Props) {
         value={zone}
         options={ZONES}
         onChange={(timezone) => put({ timezone })}
-        hint={zone ? '' : `Empty: that of the server. You are in ${localZone()}.`}
+        hint={zone ? '' : `Defaults to the leader’s time zone. Yours is ${localZone()}.`}
       />
       <div className="wide examples" role="group" aria-label="Examples">
         {EXAMPLES.map(([expression, text]) => (
@@ -199,29 +199,29 @@ export function When({ draft, put }: Props) {
           <NextRuns job={timed} />
         </div>
       )}
-      <More text="After other jobs" isSet={isChild}>
+      <More text="Dependencies" isSet={isChild}>
         <Parents draft={draft} put={put} />
       </More>
       <More
-        text="Calendars, first and last day"
+        text="Calendars, start and end dates"
         isSet={hasCalendar || !!(draft.starts_at || draft.expires_at)}
       >
         <Calendars draft={draft} put={put} />
         <TextField
-          label="Not before (UTC)"
+          label="Starts at (UTC)"
           type="datetime-local"
           value={toInput(draft.starts_at ?? null)}
           onChange={(value) => put({ starts_at: fromInput(value) })}
         />
         <TextField
-          label="Not after (UTC)"
+          label="Expires at (UTC)"
           type="datetime-local"
           value={toInput(draft.expires_at ?? null)}
           onChange={(value) => put({ expires_at: fromInput(value) })}
         />
       </More>
       <More
-        text="Missed runs, change of clocks"
+        text="Missed runs, daylight saving, jitter"
         isSet={!!(draft.missed_runs || draft.dst_policy || draft.jitter)}
       >
         <Missed draft={draft} put={put} />

@@ -11,45 +11,45 @@ export function Who({ draft, put }: { draft: Draft; put: Put }) {
       </header>
       <TextField label="Owner" value={draft.owner ?? ''} onChange={(owner) => put({ owner })} />
       <TextField
-        label="Owner’s e-mail"
+        label="Owner email"
         type="email"
         value={draft.owner_email ?? ''}
         onChange={(owner_email) => put({ owner_email })}
       />
       <Several
-        label="Tell them of"
+        label="Notify on"
         value={news}
         options={NEWS}
         onChange={(words) => put(withNews(draft, words))}
-        hint="By mail and webhook, where the server has them."
+        hint="Sent by email and webhook, if the servers are configured for them."
       />
       {news.includes('late') && (
         <DurationField
           label="Late after"
           value={draft.late_after}
           onChange={(late_after) => put({ late_after })}
-          hint="As 5m, from the time at which it was due."
+          hint="For example, 5m. Measured from the scheduled time."
         />
       )}
       {news.includes('too_long') && (
         <DurationField
-          label="Long after"
+          label="Too long after"
           value={draft.too_long_after}
           onChange={(too_long_after) => put({ too_long_after })}
-          hint="As 1h30m, from its start. The run goes on."
+          hint="For example, 1h30m. Measured from the launch. The run continues."
         />
       )}
       <TextField
-        label="Shown as"
+        label="Display name"
         value={draft.displayname ?? ''}
         onChange={(displayname) => put({ displayname })}
-        hint="In place of the name."
+        hint="Shown in the web UI instead of the name."
       />
       <PairsField
         label="Metadata"
         value={draft.metadata}
         onChange={(metadata) => put({ metadata })}
-        hint="Free, to find jobs by."
+        hint="Searchable labels."
       />
     </section>
   );

@@ -59,8 +59,8 @@ function Picture({ job, graph }: { job: Job; graph: Graph }) {
   return (
     <section className="card">
       <header>
-        <h2>From parents to dependents</h2>
-        {graph.isCut && <span className="soft">There are more than are shown.</span>}
+        <h2>Parent and dependent jobs</h2>
+        {graph.isCut && <span className="soft">Some jobs are not shown.</span>}
       </header>
       <div className="graph" ref={box} tabIndex={0} role="group" aria-label="Dependencies">
         <div style={{ width, height }}>
@@ -118,17 +118,17 @@ export function Dependencies({ job }: { job: Job }) {
   if (graph.isError)
     return (
       <div className="notice error" role="alert">
-        The jobs around it cannot be read: {graph.error.message}
+        Could not load the dependencies: {graph.error.message}
       </div>
     );
   if (!graph.data) return null;
   if (graph.data.nodes.length === 1) {
     return (
       <div className="empty">
-        <strong>No job depends on it, and it depends on none.</strong>
+        <strong>This job has no parent or dependent jobs.</strong>
         <span className="soft">
-          Give a job a parent in its <Link to={jobAddress(job.name, 'settings')}>settings</Link>, and it runs
-          behind that one.
+          To run it after another job, set a parent in its{' '}
+          <Link to={jobAddress(job.name, 'settings')}>settings</Link>.
         </span>
       </div>
     );

@@ -58,8 +58,8 @@ export function Executions({ job }: { job: Job }) {
   if (!chosen)
     return (
       <div className="empty">
-        <strong>It has not run yet.</strong>
-        <span className="soft">Its runs and their output will be here.</span>
+        <strong>This job has not run yet.</strong>
+        <span className="soft">Its runs and their output will appear here.</span>
       </div>
     );
   const rowsOf = (run: Run) =>
@@ -76,13 +76,13 @@ export function Executions({ job }: { job: Job }) {
         className="when-focused"
         onClick={() => document.querySelector<HTMLElement>('.output pre')?.focus()}
       >
-        To the output
+        Skip to output
       </button>
       <nav aria-label="Runs" className="runs-list">
         {all.some((execution) => !execution.success) && (
           <label className="check">
             <input type="checkbox" checked={onlyBad} onChange={() => setOnlyBad(!onlyBad)} />
-            Only what was not successful
+            Hide successful attempts
           </label>
         )}
         {runs.map((run) => {

@@ -9,7 +9,9 @@ import { Moment, When } from '../../parts/time';
 export function History({ job }: { job: Job }) {
   const { data: versions, error } = useVersions(job.name);
   if (error)
-    return <p className="calm">{isMissing(error) ? 'This server keeps no history.' : error.message}</p>;
+    return (
+      <p className="calm">{isMissing(error) ? 'This server does not keep job history.' : error.message}</p>
+    );
   if (!versions) return null;
   return (
     <ol className="versions" aria-label="Versions">
@@ -19,7 +21,7 @@ export function History({ job }: { job: Job }) {
           <li key={version.revision + version.changed_at} className="card">
             <header>
               <h2>
-                <Moment at={version.changed_at} zone={job.timezone} empty="Before there was a history" />
+                <Moment at={version.changed_at} zone={job.timezone} empty="Before history was recorded" />
               </h2>
               <span className="soft">
                 <When at={version.changed_at} empty="" />
@@ -30,7 +32,7 @@ export function History({ job }: { job: Job }) {
               <Diff before={toText(writtenPart(before.job))} after={toText(writtenPart(version.job))} />
             ) : (
               <details>
-                <summary>The oldest version that is kept</summary>
+                <summary>Oldest stored version</summary>
                 <pre tabIndex={0}>{toText(writtenPart(version.job))}</pre>
               </details>
             )}

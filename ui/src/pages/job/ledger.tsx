@@ -29,7 +29,7 @@ function Question({ job }: { job: Job }) {
   return (
     <section className="card question">
       <label htmlFor="ledger-at">
-        <strong>Why did it (not) run at</strong>
+        <strong>Explain what happened at</strong>
       </label>
       <input
         id="ledger-at"
@@ -80,9 +80,9 @@ function Row({ row, job, run }: { row: LedgerRow; job: Job; run?: string }) {
         <small>{reason.text}</small>
       </div>
       {other ? (
-        <Link to={jobAddress(other, 'executions')}>What ran</Link>
+        <Link to={jobAddress(other, 'executions')}>Blocking run</Link>
       ) : run ? (
-        <Link to={runAddress(job.name, run)}>{row.blocked_by ? 'What ran' : 'Output'}</Link>
+        <Link to={runAddress(job.name, run)}>{row.blocked_by ? 'Blocking run' : 'Output'}</Link>
       ) : (
         <span />
       )}
@@ -102,15 +102,15 @@ export function Ledger({ job }: { job: Job }) {
       <Question job={job} />
       <section className="card">
         <header>
-          <h2>Due times</h2>
+          <h2>Scheduled times</h2>
           <label className="check">
             <input type="checkbox" checked={onlyTrouble} onChange={() => setOnlyTrouble(!onlyTrouble)} />
-            Only what did not go as planned
+            Hide on-time launches
           </label>
         </header>
         {rows.length === 0 ? (
           <p className="calm">
-            {ledger.isPending ? '…' : ledger.isError ? ledger.error.message : 'No due time is recorded.'}
+            {ledger.isPending ? '…' : ledger.isError ? ledger.error.message : 'No scheduled times to show.'}
           </p>
         ) : (
           <ol className="ledger">
@@ -126,7 +126,7 @@ export function Ledger({ job }: { job: Job }) {
         )}
         {!!ledger.data && ledger.data.total > end && (
           <button type="button" className="small" onClick={() => setEnd(end + PAGE)}>
-            Show more of {formatCount(ledger.data.total)}
+            Show more ({formatCount(ledger.data.total)} total)
           </button>
         )}
       </section>

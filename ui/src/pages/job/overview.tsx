@@ -37,13 +37,13 @@ function Strip({ job, runs }: { job: Job; runs: Run[] }) {
   return (
     <section className="card">
       <header>
-        <h2>Last runs</h2>
-        {usual !== undefined && <span className="soft">usually {formatDuration(usual)}</span>}
+        <h2>Recent runs</h2>
+        {usual !== undefined && <span className="soft">median {formatDuration(usual)}</span>}
       </header>
       {runs.length === 0 ? (
-        <p className="calm">It has not run yet.</p>
+        <p className="calm">This job has not run yet.</p>
       ) : (
-        <ol className="strip" aria-label="Last runs, the newest last">
+        <ol className="strip" aria-label="Recent runs, oldest first">
           {shown.map((run, i) => {
             const text = `${STATE_NAMES[run.state]}, ${formatTime(new Date(run.started), zone)}, ${formatDuration(durations[i]!)}`;
             return (
@@ -74,9 +74,13 @@ function LastFailure({ job, runs }: { job: Job; runs: Run[] }) {
         <h2>
           <StateIcon state={newest.state} label={false} />
           The last run{' '}
-          {newest.state === 'lost' ? 'was lost' : newest.state === 'partial' ? 'failed on a node' : 'failed'}
+          {newest.state === 'lost'
+            ? 'was lost'
+            : newest.state === 'partial'
+              ? 'failed on some nodes'
+              : 'failed'}
         </h2>
-        <Link to={runAddress(job.name, failed.id)}>Whole output</Link>
+        <Link to={runAddress(job.name, failed.id)}>Full output</Link>
       </header>
       <p className="soft">
         <Moment at={failed.started_at} zone={job.timezone} /> on {failed.node_name || 'no node'}, attempt{' '}
@@ -111,7 +115,10 @@ const inputWords = (job: Job) =>
   Object.fromEntries(
     declaredInputs(job).map(([name, { required, default: usual, options }]) => [
       name,
-      [usual ? `usually ${usual}` : required ? 'needed' : 'free', options?.length ? options.join(' | ') : '']
+      [
+        usual ? `default ${usual}` : required ? 'required' : 'optional',
+        options?.length ? options.join(' | ') : '',
+      ]
         .filter(Boolean)
         .join(', '),
     ]),
@@ -123,20 +130,20 @@ function What({ job }: { job: Job }) {
   return (
     <section className="card">
       <header>
-        <h2>What it does</h2>
-        <Link to={jobAddress(job.name, 'settings')}>Change</Link>
+        <h2>Definition</h2>
+        <Link to={jobAddress(job.name, 'settings')}>Edit</Link>
       </header>
       {main && <pre className="excerpt">{main}</pre>}
       <dl className="facts">
         <Fact name="Executor">{job.executor || 'none'}</Fact>
-        <Pairs title="Its settings" pairs={rest} />
-        <Pairs title="Takes the inputs" pairs={inputWords(job)} />
-        <Pairs title="Runs on nodes with" pairs={job.tags} />
+        <Pairs title="Executor settings" pairs={rest} />
+        <Pairs title="Inputs" pairs={inputWords(job)} />
+        <Pairs title="Node tags" pairs={job.tags} />
         <Pairs title="Metadata" pairs={job.metadata} />
         {Object.entries(job.processors ?? {}).map(([name, config]) => (
           <Pairs
             key={name}
-            title={`Output goes to ${name}`}
+            title={`Processor ${name}`}
             pairs={Object.keys(config).length ? config : { settings: 'none' }}
           />
         ))}
@@ -150,7 +157,7 @@ function Facts({ job }: { job: Job }) {
   return (
     <section className="card">
       <header>
-        <h2>Facts</h2>
+        <h2>Details</h2>
       </header>
       <dl className="facts narrow">
         <Fact name="Last success">
@@ -159,33 +166,33 @@ function Facts({ job }: { job: Job }) {
         <Fact name="Last failure">
           <When at={job.last_error} zone={job.timezone} empty="never" />
         </Fact>
-        <Fact name="Successful runs">{formatCount(job.success_count)}</Fact>
-        <Fact name="Failed runs">{formatCount(job.error_count)}</Fact>
-        <Fact name="Time zone">{job.timezone || 'that of the server'}</Fact>
-        <Fact name="While a run goes on">
-          the next one {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}
-          {job.concurrency_scope === 'node' && ', on the same node'}
+        <Fact name="Successful executions">{formatCount(job.success_count)}</Fact>
+        <Fact name="Failed executions">{formatCount(job.error_count)}</Fact>
+        <Fact name="Time zone">{job.timezone || 'same as the leader'}</Fact>
+        <Fact name="Concurrency">
+          {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}
+          {job.concurrency_scope === 'node' && ' (per node)'}
         </Fact>
         {job.concurrency_key && (
-          <Fact name="Never beside">
-            jobs with the key <code>{job.concurrency_key}</code>
+          <Fact name="Concurrency key">
+            <code>{job.concurrency_key}</code>
           </Fact>
         )}
         <Fact name="Retries">{job.retries}</Fact>
         <Fact name="Missed runs">
-          {missed ? `${missed.policy}, within ${missed.window}` : 'the latest, within 1 min'}
+          {missed ? `${missed.policy}, within ${missed.window}` : 'latest, within 1 min'}
         </Fact>
         {isTime(job.starts_at) && (
-          <Fact name="Starts">
+          <Fact name="Starts at">
             <Moment at={job.starts_at} />
           </Fact>
         )}
         {isTime(job.expires_at) && (
-          <Fact name="Ends">
+          <Fact name="Expires at">
             <Moment at={job.expires_at} />
           </Fact>
         )}
-        {job.ephemeral && <Fact name="Ephemeral">deleted after its first success</Fact>}
+        {job.ephemeral && <Fact name="Ephemeral">deleted after its first successful run</Fact>}
         {(job.owner || job.owner_email) && (
           <Fact name="Owner">
             {job.owner} {job.owner_email}
@@ -216,7 +223,7 @@ export function JobOverview({ job }: { job: Job }) {
           ) : job.schedule ? (
             <NextRuns job={job} />
           ) : (
-            <p className="calm">It runs after {describeParents(job)}.</p>
+            <p className="calm">This job runs after {describeParents(job)}.</p>
           )}
         </section>
         <Facts job={job} />

@@ -14,8 +14,8 @@ import { runAddress } from './overview';
 
 /** Why it ran: its due time, an earlier run, or somebody. */
 function triggerOf(job: Job, { repeats, scheduled_at, root_group_id: root }: Execution) {
-  if (repeats) return <Link to={runAddress(job.name, repeats)}>again as before</Link>;
-  return scheduled_at ? 'schedule' : root ? 'its parent' : 'by hand';
+  if (repeats) return <Link to={runAddress(job.name, repeats)}>replay</Link>;
+  return scheduled_at ? 'schedule' : root ? 'parent job' : 'manual';
 }
 
 function Facts({ job, execution }: { job: Job; execution: Execution }) {
@@ -25,7 +25,7 @@ function Facts({ job, execution }: { job: Job; execution: Execution }) {
       <Fact name="Started">
         <Moment at={execution.started_at} zone={job.timezone} />
       </Fact>
-      <Fact name="Took">
+      <Fact name="Duration">
         <Took from={execution.started_at} to={execution.finished_at} />
       </Fact>
       <Fact name="Node">{execution.node_name || 'none'}</Fact>
@@ -38,8 +38,8 @@ function Facts({ job, execution }: { job: Job; execution: Execution }) {
         </Fact>
       )}
       <Fact name="Trigger">{triggerOf(job, execution)}</Fact>
-      {isOver ? <Fact name="Ended by">its time limit</Fact> : !!code && <Fact name="Exit code">{code}</Fact>}
-      {who && <Fact name="Cancelled by">{who}</Fact>}
+      {isOver ? <Fact name="Ended by">timeout</Fact> : !!code && <Fact name="Exit code">{code}</Fact>}
+      {who && <Fact name="Canceled by">{who}</Fact>}
     </dl>
   );
 }
@@ -48,11 +48,11 @@ function Given({ env = {}, args = [], payload }: RunInputs) {
   const parts = [
     ...Object.entries(env).map(([name, value]) => `${name}=${value}`),
     ...args,
-    ...(payload ? [`Input: ${payload.length > 80 ? `${payload.slice(0, 80)} …` : payload}`] : []),
+    ...(payload ? [`Payload: ${payload.length > 80 ? `${payload.slice(0, 80)} …` : payload}`] : []),
   ];
   return (
     <p className="tags">
-      <span className="soft">Given</span>
+      <span className="soft">Inputs</span>
       {parts.map((part, i) => (
         <code key={i}>{part}</code>
       ))}
@@ -72,15 +72,15 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
     <div className="row">
       <button
         type="button"
-        title="With what it was given, and its due time; the job as it is now"
+        title="Run the current job definition with the same inputs and scheduled time"
         onClick={() => void replay()}
       >
         <Icon name="again" size={14} />
-        Run again
+        Replay
       </button>
       {execution.inputs && (
         <button type="button" onClick={() => askRun(job, execution.inputs)}>
-          Change and run …
+          Edit and run …
         </button>
       )}
     </div>
@@ -94,7 +94,7 @@ export function RunDetails({ job, execution }: { job: Job; execution: Execution 
   const isEnding = useCancelled().includes(execution.id) || !!execution.cancelled_by;
   const isGone = useIsGone(execution.node_name);
   return (
-    <section className="run" aria-label="Chosen run">
+    <section className="run" aria-label="Selected execution">
       <header>
         <StateBadge state={executionState(execution)} />
         <Facts job={job} execution={execution} />
@@ -107,20 +107,21 @@ export function RunDetails({ job, execution }: { job: Job; execution: Execution 
             onClick={() => void actions.cancel(job.name, execution.id)}
           >
             <Icon name="stop" size={14} />
-            {isEnding ? 'Being cancelled …' : execution.retry_at ? 'Cancel the retries' : 'Cancel'}
+            {isEnding ? 'Canceling …' : execution.retry_at ? 'Cancel retries' : 'Cancel'}
           </button>
         )}
       </header>
       {execution.inputs && <Given {...execution.inputs} />}
       {isRunning(execution) && isGone && (
         <p className="note">
-          The node {execution.node_name} does not answer, so nobody knows whether this still runs. It counts
-          as lost when that lasts.
+          Node {execution.node_name} is unreachable, so the state of this attempt is unknown. It will be
+          recorded as lost unless the node reconnects in time.
         </p>
       )}
       {execution.lost && (
         <p className="note">
-          The node was gone, or not reached, for too long. Whether the run ended is not known.
+          The result of this attempt is unknown, usually because its node was unreachable for too long. The
+          process may still be running.
         </p>
       )}
       <Output key={execution.id} job={job.name} execution={execution} />

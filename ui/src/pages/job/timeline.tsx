@@ -23,7 +23,7 @@ export function Timeline({ job }: { job: Job }) {
   if (runs.length === 0)
     return (
       <div className="empty">
-        <strong>It has not run yet.</strong>
+        <strong>This job has not run yet.</strong>
       </div>
     );
 
@@ -39,7 +39,7 @@ export function Timeline({ job }: { job: Job }) {
   return (
     <section className="card timeline">
       <header>
-        <h2>From the moment each run was due</h2>
+        <h2>Time since each run was due</h2>
       </header>
       <div className="timeline-row timeline-axis" aria-hidden="true">
         <span />
@@ -75,7 +75,7 @@ export function Timeline({ job }: { job: Job }) {
                   const from = new Date(execution.started_at).getTime();
                   const state = executionState(execution);
                   const took = end(execution.finished_at) - from;
-                  const text = `${STATE_NAMES[state]} on ${execution.node_name}, attempt ${execution.attempt}, began ${formatDuration(from - run.due)} after it was due, ${isRunning(execution) ? 'runs for' : 'took'} ${formatDuration(took)}`;
+                  const text = `${STATE_NAMES[state]} on ${execution.node_name}, attempt ${execution.attempt}, started ${formatDuration(from - run.due)} after it was due, ${isRunning(execution) ? 'running for' : 'took'} ${formatDuration(took)}`;
                   return (
                     <Link
                       key={execution.id + i}

@@ -96,7 +96,7 @@ function SavedFilters({ filter, choose }: { filter: Filter; choose: Choose }) {
           <button
             type="button"
             className="chip-close"
-            aria-label={`Forget the filter ${saved.name}`}
+            aria-label={`Delete filter ${saved.name}`}
             onClick={() => setPreferences({ filters: filters.filter((other) => other !== saved) })}
           >
             <Icon name="close" size={12} />
@@ -113,8 +113,8 @@ function SavedFilters({ filter, choose }: { filter: Filter; choose: Choose }) {
         >
           <input
             autoFocus
-            aria-label="Name of the filter"
-            placeholder="Name of the filter"
+            aria-label="Filter name"
+            placeholder="Filter name"
             value={name}
             onChange={(event) => setName(event.target.value)}
             onKeyDown={(event) => event.key === 'Escape' && setName(null)}
@@ -171,7 +171,8 @@ export function SearchField({ filter, choose }: { filter: Filter; choose: Choose
         onChange={(event) => setText(event.target.value)}
       />
       <span id="search-hint" className="hidden">
-        Part of a name; also owner:, executor:, parent:, metadata.name=value and tags.name=value
+        Enter part of a name, or filter with owner:, executor:, parent:, metadata.name=value and
+        tags.name=value
       </span>
     </div>
   );

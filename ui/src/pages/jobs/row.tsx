@@ -133,7 +133,7 @@ export const JobRow = memo(function JobRow({
           <Icon name="play" size={16} />
         </button>
         <Menu
-          label={`More for ${job.name}`}
+          label={`More actions for ${job.name}`}
           items={[
             { icon: 'edit', text: 'Edit', action: () => navigate(jobAddress(job.name, 'settings')) },
             {

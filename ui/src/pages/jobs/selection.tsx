@@ -94,7 +94,7 @@ export function SelectionBar(props: {
   };
 
   return (
-    <div className="selection" role="region" aria-label="Chosen jobs">
+    <div className="selection" role="region" aria-label="Selected jobs">
       {progress ? (
         <>
           <progress value={progress.done} max={progress.all} aria-label="Progress" />
@@ -107,14 +107,14 @@ export function SelectionBar(props: {
         </>
       ) : (
         <>
-          <strong>{formatCount(count)} chosen</strong>
+          <strong>{formatCount(count)} selected</strong>
           {!props.selection.isAll && props.total > count && (
             <button
               type="button"
               className="link"
               onClick={() => props.setSelection(new Selection(true, new Set()))}
             >
-              Choose all {formatCount(props.total)}
+              Select all {formatCount(props.total)}
             </button>
           )}
           <span className="spring" />
@@ -132,7 +132,7 @@ export function SelectionBar(props: {
           <button
             type="button"
             className="quiet square"
-            aria-label="Choose none"
+            aria-label="Clear selection"
             onClick={() => props.setSelection(Selection.none)}
           >
             <Icon name="close" size={16} />

@@ -101,15 +101,15 @@ export function Rows({
   if (error && known === undefined)
     return (
       <div className="empty" role="row">
-        <p role="cell">The jobs cannot be read: {messageOf(error)}</p>
+        <p role="cell">Could not load the jobs: {messageOf(error)}</p>
       </div>
     );
   if (known === 0) {
     return (
       <div className="empty" role="row">
         <div role="cell">
-          <strong>No job matches.</strong>
-          <span className="soft">Take a filter away, or create the job.</span>
+          <strong>No jobs found.</strong>
+          <span className="soft">Remove a filter, or create a job.</span>
         </div>
       </div>
     );

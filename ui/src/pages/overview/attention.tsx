@@ -17,7 +17,7 @@ import { runAddress } from '../job/overview';
 /** The last line that a run wrote says most often why it failed. */
 function LastWords({ run }: { run?: Execution }) {
   const output = stripAnsi(run?.output ?? '').trimEnd();
-  const line = run?.lost ? 'its node was gone' : output.slice(output.lastIndexOf('\n') + 1).trim();
+  const line = run?.lost ? 'lost: the result is unknown' : output.slice(output.lastIndexOf('\n') + 1).trim();
   return line ? <code className="last-words">{line}</code> : null;
 }
 
@@ -116,11 +116,11 @@ export function Attention({
         )}
       </header>
       {isCalm && !(late && failing && missed) ? (
-        <p className="soft">Looking …</p>
+        <p className="soft">Loading …</p>
       ) : isCalm ? (
         <p className="calm">
           <StateIcon state="success" label={false} />
-          No job is failing, and none is late or missed a run today.
+          No jobs are failing or late, and none missed a run in the last 24 hours.
         </p>
       ) : (
         <ul className="troubles" onPointerEnter={() => hold(true)} onPointerLeave={() => hold(false)}>

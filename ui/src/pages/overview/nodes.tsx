@@ -45,7 +45,7 @@ export function Nodes() {
           </Fact>
         )}
         {missed !== undefined && (
-          <Fact name="Missed a run today">
+          <Fact name="Missed a run (24 h)">
             {formatCount(missed)} {missed === 1 ? 'job' : 'jobs'}
           </Fact>
         )}

@@ -29,7 +29,7 @@ export function Running() {
         {!!busy?.total && <Link to="/busy">All {formatCount(busy.total)}</Link>}
       </header>
       {rows.length === 0 ? (
-        <p className="calm">Nothing runs at the moment.</p>
+        <p className="calm">No jobs are running.</p>
       ) : (
         <ul className="brief">
           {rows.map((run) => (
@@ -64,7 +64,9 @@ export function Coming({ due, isLed }: { due: Job[]; isLed: boolean }) {
         <header>
           <h2>Next hour</h2>
         </header>
-        <p className="calm">Nothing is launched before there is a leader.</p>
+        <p className="calm">
+          No runs can start until a leader is elected. See the Cluster page for what to do.
+        </p>
       </section>
     );
   return (
@@ -74,11 +76,11 @@ export function Coming({ due, isLed }: { due: Job[]; isLed: boolean }) {
       </header>
       {outlook && (
         <Bars
-          label="Runs to come, by minute"
+          label="Upcoming runs by minute"
           summary={
             total === 0
-              ? 'No run is due.'
-              : `${isEstimate ? 'About ' : ''}${runCount(total)}, most at ${clock(outlook.from + peak * MINUTE)}${isEstimate ? ` (estimated from ${formatCount(outlook.sampled)} jobs)` : ''}`
+              ? 'No runs are scheduled.'
+              : `${isEstimate ? 'About ' : ''}${runCount(total)}, peak at ${clock(outlook.from + peak * MINUTE)}${isEstimate ? ` (estimated from ${formatCount(outlook.sampled)} jobs)` : ''}`
           }
           edges={[clock(outlook.from), clock(outlook.from + 60 * MINUTE)]}
           columns={load.map((value, i) => ({
@@ -109,7 +111,7 @@ export function History() {
   return (
     <section className="card">
       <header>
-        <h2>Runs by day</h2>
+        <h2>Executions by day</h2>
         <div className="segments" role="group" aria-label="Period">
           {[7, 30, 90, 365].map((period) => (
             <button key={period} type="button" aria-pressed={days === period} onClick={() => setDays(period)}>
@@ -119,7 +121,7 @@ export function History() {
         </div>
       </header>
       <Bars
-        label="Runs by day"
+        label="Executions by day"
         summary={words(sum('success_count'), sum('failed_count'))}
         edges={stats.length > 0 ? [formatDay(stats[0]!.date), 'today'] : ['', '']}
         columns={stats.map((day) => ({
@@ -147,7 +149,7 @@ export function JustNow() {
   return (
     <section className="card">
       <header>
-        <h2>Just now</h2>
+        <h2>Recent events</h2>
       </header>
       <ul className="brief">
         {happenings.map((one) => (
@@ -163,9 +165,7 @@ export function JustNow() {
               {one.job_name}
             </Link>
             <span className="soft">
-              {one.kind === 'run_too_long'
-                ? 'Takes longer than it should'
-                : one.reason && reasonTitle(one.reason)}
+              {one.kind === 'run_too_long' ? 'Running too long' : one.reason && reasonTitle(one.reason)}
             </span>
             <span className="soft">
               <When at={one.at} />
