@@ -26,7 +26,8 @@ namespace dkron::api {
 inline constexpr std::string_view kPausedText = "New job submissions are currently paused";
 // Used when the server reports no more specific reason.
 inline constexpr std::string_view kLeaderUnknownText =
-    "no leader: this server does not know the current leader; try again in a few seconds";
+    "no leader: this server does not know the leader and cannot tell whether quorum is lost. Retry "
+    "shortly, or check `dkron raft list-peers`";
 
 class Api {
  public:

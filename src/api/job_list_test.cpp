@@ -138,6 +138,9 @@ TEST_F(JobListTest, refusals_have_the_texts_of_the_original) {
   response = ask(Method::Post, "/v1/jobs", "{}");
   EXPECT_EQ(response.status, 400);
   EXPECT_EQ(response.body, "Job validation failed: name cannot be empty.");
+  control_.refusal = Error{ErrorCode::InvalidArgument, "bad schedule (hint: use six fields)"};
+  EXPECT_EQ(ask(Method::Post, "/v1/jobs", "{}").body,
+            "Job validation failed: bad schedule. (hint: use six fields)");
   control_.refusal.reset();
   response = ask(Method::Post, "/v1/jobs", R"({"name":"a","parent_job":"nobody"})");
   EXPECT_EQ(response.status, 404);

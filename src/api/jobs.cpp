@@ -13,7 +13,10 @@ namespace {
 // A refused definition has another text than other refusals.
 void answer_refusal(const ExchangePtr& exchange, const Error& error) {
   if (error.code == ErrorCode::InvalidArgument) {
-    exchange->error(400, "Job validation failed: " + error.message + ".");
+    // A hint follows Dkron 4's text, which includes the period.
+    std::string text = "Job validation failed: " + error.message;
+    const std::size_t hint = text.ends_with(')') ? text.rfind(" (hint: ") : text.npos;
+    exchange->error(400, text.insert(std::min(hint, text.size()), "."));
   } else {
     exchange->error(error);
   }

@@ -491,7 +491,7 @@ void RemoteRuns::on_change(const state::AttemptFinished& change) {
   // When its node comes back it may still be running there, beside the retry.
   const Attempt* attempt = find(execution.node_name, key);
   if (execution.lost && change.has_retry && attempt != nullptr)
-    add_orphan(attempt->opened, "the run was marked as lost and is being retried");
+    add_orphan(attempt->opened, "the attempt was recorded as lost and is being retried");
   erase(execution.node_name, key);
 }
 

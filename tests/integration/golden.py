@@ -75,7 +75,8 @@ def pattern(text):
 
 
 def fits(text, actual):
-    return re.fullmatch(pattern(text), actual, re.DOTALL) is not None
+    """A hint may follow the recorded text."""
+    return re.fullmatch(pattern(text) + r"( \(hint: [^\n]*\))?", actual, re.DOTALL) is not None
 
 
 class Report:
