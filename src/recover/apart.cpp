@@ -36,22 +36,22 @@ namespace {
 std::string commands_of(const Inspection& report) {
   const Lines lines = lines_of(report.since_recovery, kShownCommands);
   if (lines.left_out == 0 && report.since_recovery.size() < kToldEntries) return lines.text;
-  return lines.text + "    ... and more; there, `dkron recover inspect --entries " +
+  return lines.text + "    ... and more. To list them, run `dkron recover inspect --entries " +
          std::to_string(report.recovery_index + 1) + ".." + std::to_string(report.last_index) +
-         "` tells all\n";
+         "` on " + report.node_name + "\n";
 }
 
 std::string history_of(const Inspection& report, std::uint64_t common) {
   const std::uint64_t taken = taken_over(report);
-  std::string text = report.node_name + " went on with what the old cluster had up to index " +
+  std::string text = report.node_name +
+                     " was recovered with the entries of the old cluster up to index " +
                      std::to_string(taken) + ". ";
   if (taken > common) {
-    text += "Of that the entries from " + std::to_string(common + 1) +
-            " on are here only (`dkron recover inspect --data-dir " + report.backup +
-            " --entries " + std::to_string(common + 1) + ".." + std::to_string(taken) +
-            "` tells them). ";
+    text += "Only this server has those from index " + std::to_string(common + 1) +
+            " onward (to list them, run `dkron recover inspect --data-dir " + report.backup +
+            " --entries " + std::to_string(common + 1) + ".." + std::to_string(taken) + "`). ";
   }
-  return text + "Since then:\n" + commands_of(report);
+  return text + "Changes since the recovery:\n" + commands_of(report);
 }
 
 std::string describe_apart(const std::vector<Inspection>& reports) {
@@ -68,46 +68,50 @@ std::string describe_apart(const std::vector<Inspection>& reports) {
   std::uint64_t common = taken_over(*shown.front());
   for (const Inspection* report : shown) common = std::min(common, taken_over(*report));
   std::string text =
-      "These servers were recovered apart from each other, and hold different histories since. "
-      "Up to\nindex " +
-      std::to_string(common) + " of the old cluster they are the same.\n\n";
+      "Split brain: these servers were recovered separately, and their histories have "
+      "diverged.\nThey are identical up to index " +
+      std::to_string(common) + " of the old cluster.\n\n";
   for (const Inspection* report : shown) text += history_of(*report, common) + "\n";
   return text +
-         "What to do: choose the one that goes on, and start it. Do there again what only the "
-         "other has and\nis still wanted. Then move the other's data directory aside, and start "
-         "that server: it joins.\n";
+         "What to do: Choose the server to keep, and start it. Repeat on it any changes that you "
+         "need from\nthe other server. Then move the other server's data directory aside and start "
+         "that server.\nIt rejoins the cluster.\n";
 }
 
 // `older` has a leader, so `newer` was recovered beside a cluster at work.
 std::string describe_mistake(const Inspection& older, const Inspection& newer) {
-  return older.node_name + " is part of a cluster at work, and " + newer.node_name +
-         " was recovered without it.\nWhat " + newer.node_name + " has done since:\n" +
-         commands_of(newer) + "What to do: do again on " + older.node_name +
-         " what is still wanted of that. Then move the data directory\nof " + newer.node_name +
-         " aside, and start it; it joins.\n";
+  return "Split brain: " + older.node_name + " is in a cluster that has a leader, and " +
+         newer.node_name + " was recovered without it.\nChanges on " + newer.node_name +
+         " since the recovery:\n" + commands_of(newer) + "What to do: Repeat on " +
+         older.node_name +
+         " any of these changes that you need. Then move the data directory\nof " +
+         newer.node_name + " aside and start that server. It rejoins the cluster.\n";
 }
 
 // Of one that has missed the recovery of `newer`.
 std::string describe_older(const Inspection& older, const Inspection& newer) {
   if (older.has_leader && !newer.has_leader) return describe_mistake(older, newer);
   const std::string names =
-      older.node_name + " holds data from before the recovery of " + newer.node_name;
+      older.node_name + " has data from before the recovery of " + newer.node_name;
   const std::uint64_t common = common_with_older(older, newer);
   if (common > 0 && common >= older.last_index) {
-    return names + ", and nothing that " + newer.node_name +
-           " has not: empty its data\ndirectory, and start it; it joins.\n";
+    return names + ", and no entries that " + newer.node_name +
+           " lacks.\nWhat to do: Empty the data directory of " + older.node_name +
+           " and start that server. It rejoins the cluster.\n";
   }
   const std::string range = std::to_string(common + 1) + ".." + std::to_string(older.last_index);
   return names + ".\n" +
-         (common > 0 ? "Up to index " + std::to_string(common) + " they are the same. The"
-                     : "The") +
-         " entries " + range + (common > 0 ? " are" : " may be") +
-         " there only; `dkron recover inspect --entries " + range + "`\non " + older.node_name +
-         " tells them. What to do: do again on " + newer.node_name +
-         " what is still wanted of them; then empty the data\ndirectory of " + older.node_name +
-         ", and start it. Or go on with " + older.node_name + ": stop " + newer.node_name +
-         " and all that follow it for good, and\nmake a plan with the report of " +
-         older.node_name + " alone.\n";
+         (common > 0
+              ? "Their logs are identical up to index " + std::to_string(common) + ". Entries "
+              : "Entries ") +
+         range + (common > 0 ? " exist" : " may exist") + " only on " + older.node_name +
+         ".\nTo list them, run `dkron recover inspect --entries " + range + "` on that server.\n" +
+         "What to do: Repeat on " + newer.node_name +
+         " any of these changes that you need. Then empty the data directory\nof " +
+         older.node_name + " and start that server. To keep the data of " + older.node_name +
+         " instead, permanently stop " + newer.node_name +
+         " and\nits followers, and create a plan from only the report of " + older.node_name +
+         ".\n";
 }
 
 const Inspection* newest_of(const std::vector<Inspection>& reports) {

@@ -29,24 +29,24 @@ Result<Expected> expected_of(const Plan& plan, const std::string& node) {
   const auto other = std::find_if(plan.others.begin(), plan.others.end(),
                                   [&node](const Plan::Other& o) { return o.node == node; });
   if (other != plan.others.end()) return Expected{other->digest, other->recovery_epoch};
-  return fail(ErrorCode::InvalidArgument,
-              "the plan was made without the server \"" + node +
-                  "\", which may hold more than the others: make a new one with its report");
+  return fail(ErrorCode::InvalidArgument, "the plan does not include server \"" + node +
+                                              "\", which may have newer data than the others. "
+                                              "Create a new plan that includes its report");
 }
 
 Result<void> check_unchanged(const Plan& plan, const Inspection& found) {
-  if (found.cluster_id == 0) return conflict("this server is empty already: start it");
+  if (found.cluster_id == 0)
+    return conflict("this server is already empty and needs no reset. Start it");
   if (found.cluster_id != plan.cluster_id) {
-    return conflict("this data directory belongs to the cluster " +
-                    std::to_string(found.cluster_id) + ", and the plan to the cluster " +
-                    std::to_string(plan.cluster_id));
+    return conflict("this data directory belongs to cluster " + std::to_string(found.cluster_id) +
+                    ", but the plan is for cluster " + std::to_string(plan.cluster_id));
   }
   auto expected = expected_of(plan, found.node_name);
   if (!expected) return fail(expected.error());
   if (found.recovery_epoch != expected->recovery_epoch || found.digest != expected->digest) {
     return conflict("the data directory of " + found.node_name +
-                    " has changed since the plan was made, or the plan was carried out already: "
-                    "inspect it again, and make a new plan");
+                    " has changed since the plan was created, or the plan was already applied. "
+                    "Inspect the server again and create a new plan");
   }
   return {};
 }
@@ -90,7 +90,7 @@ Result<Applied> apply(const Plan& plan, const Path& data, const ApplyOptions& op
                       const Clock& clock) {
   std::error_code error;
   if (!std::filesystem::is_directory(data, error)) {
-    return fail(ErrorCode::NotFound, "there is no directory " + data.string());
+    return fail(ErrorCode::NotFound, "directory " + data.string() + " does not exist");
   }
   auto lock = lock_file(data / "LOCK");
   if (!lock) {
@@ -98,14 +98,15 @@ Result<Applied> apply(const Plan& plan, const Path& data, const ApplyOptions& op
   }
   if (is_decided(data) && options.is_trial) {
     return conflict(
-        "a recovery was cut off here and is finished by the next start of the server, or by this "
-        "command without --dry-run: nothing was changed");
+        "an earlier recovery was interrupted. To complete it, start the server or run this command "
+        "without --dry-run. Nothing was changed");
   }
   if (is_decided(data)) {
     auto backup = finish(data);
     if (!backup) return fail(backup.error());
-    return conflict("a recovery that was cut off is finished now (the old files are in " +
-                    backup->string() + "): start the server");
+    return conflict(
+        "an earlier, interrupted recovery was completed instead (the previous files are in " +
+        backup->string() + "). Start the server");
   }
   auto found = inspect(data);
   if (!found) return fail(found.error());

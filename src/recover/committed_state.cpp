@@ -49,8 +49,8 @@ Result<void> check_not_half_restored(const store::Reader& state) {
   store::RestoreState restore;
   if (!*row || !restore.ParseFromString(**row) || restore.id() == 0) return {};
   return fail(ErrorCode::Unavailable,
-              "this server's log holds more than its state, which is being replaced by that of a "
-              "snapshot: try again, or bring a leader back first (dkron recover)");
+              "a snapshot restore is in progress, and this server has not applied all committed "
+              "entries. Try again, or run `dkron recover` first if quorum is permanently lost");
 }
 
 Result<void> copy(const store::Reader& from, store::Store* to) {

@@ -20,21 +20,23 @@ std::string names_of(const std::vector<raft::Server>& servers) {
 
 // What becomes of the entries that only `other` has.
 std::string reason_of(const Plan::Other& other, const Plan& plan) {
-  if (!other.damage.empty()) return " has, whose data is damaged";
-  if (other.recovery_epoch == plan.recovery_epoch) return " has, and that were never committed";
-  return " has, which holds data of another time: it missed a recovery, or was recovered apart "
-         "from " +
-         plan.chosen.node + ". Look at them first (dkron recover inspect)";
+  if (!other.damage.empty()) return " has (its data is damaged)";
+  if (other.recovery_epoch == plan.recovery_epoch) return " has (never committed)";
+  return " has. It is from a different recovery epoch: it missed a recovery,\n  or was recovered "
+         "separately from " +
+         plan.chosen.node + ". Review its log first with `dkron recover inspect`";
 }
 
 std::string losses_of(const Plan& plan) {
-  std::string text = "What is lost:\n";
+  std::string text = "What will be lost:\n";
   if (!plan.lost.empty()) {
-    text += "  what " + names_of(plan.lost) + " had acknowledged and no survivor has received";
+    text += "  any changes that were committed on " + names_of(plan.lost) +
+            " but did not reach a survivor";
     if (!plan.chosen.news_at.is_zero()) {
-      text += ": the last change that " + plan.chosen.node + " heard of was made at " +
+      text += ".\n  The last change that " + plan.chosen.node + " received was made at " +
               format_rfc3339(plan.chosen.news_at) +
-              ".\n  When the others went on for longer, compare that with your newest backup";
+              ".\n  If the lost servers kept running after that, check whether your latest backup "
+              "is newer";
     }
     text += "\n";
   }
@@ -46,58 +48,60 @@ std::string losses_of(const Plan& plan) {
   if (plan.chosen.kept_index < plan.chosen.certain_index) {
     const std::string first = std::to_string(plan.chosen.kept_index + 1);
     const std::string last = std::to_string(plan.chosen.certain_index);
-    text += "  as you asked, the entries " + first + " to " + last +
-            ", which WERE COMMITTED; as far as they can be read `dkron recover inspect --entries " +
-            first + ".." + last + "` tells them\n";
+    text += "  entries " + first + " to " + last +
+            ", which WERE COMMITTED (discarded as requested).\n  To list those that are readable, "
+            "run `dkron recover inspect --entries " +
+            first + ".." + last + "`\n";
   }
   if (!plan.dropped.empty()) {
-    text += "  as you asked, the entries behind index " + std::to_string(plan.chosen.kept_index) +
-            ":\n" + lines_of(plan.dropped);
+    text += "  the entries after index " + std::to_string(plan.chosen.kept_index) +
+            " (discarded as requested):\n" + lines_of(plan.dropped);
   }
   return text.ends_with("lost:\n") ? text + "  nothing\n" : text;
 }
 
 std::string steps_of(const Plan& plan, const std::string& file) {
   const std::string apply = "dkron recover apply --plan " + file + " --data-dir DIRECTORY";
-  std::string text = "What to do, with all servers stopped:\n  1. on " + plan.chosen.node + ":  " +
-                     apply + "\n     and start it. It leads within seconds.\n";
+  std::string text = "Stop all servers, then follow these steps:\n  1. On " + plan.chosen.node +
+                     ":  " + apply +
+                     "\n     Then start it. It becomes the leader within seconds.\n";
   int step = 2;
   for (const Plan::Other& other : plan.others) {
-    text += "  " + std::to_string(step++) + ". on " + other.node + ":  " + apply +
-            "\n     and start it. It begins empty and gets everything from " + plan.chosen.node +
-            ".\n";
+    text += "  " + std::to_string(step++) + ". On " + other.node + ":  " + apply +
+            "\n     Then start it. It resyncs from " + plan.chosen.node + ".\n";
   }
   return text + "  " + std::to_string(step) +
-         ". replace the lost servers by new ones with empty data directories.\n";
+         ". Replace the lost servers with new ones that have empty data directories.\n";
 }
 
 }  // namespace
 
 std::string describe(const Plan& plan, const std::string& plan_file) {
   const Plan::Chosen& chosen = plan.chosen;
-  std::string text = "Plan " + plan.id + ": " + chosen.node + " goes on alone.\n\n";
+  std::string text =
+      "Plan " + plan.id + ": Recover as a single-server cluster from " + chosen.node + ".\n\n";
   text += "Lost servers:  " +
-          (chosen.address.empty() ? "not known, the snapshot that names them is damaged"
+          (chosen.address.empty() ? "unknown (the snapshot that lists them is damaged)"
                                   : names_of(plan.lost)) +
           "\n";
-  text += "Chosen:        " + chosen.node + ", which holds the most (term " +
+  text += "Chosen:        " + chosen.node + ", the most up-to-date survivor (term " +
           std::to_string(chosen.last_term) + ", index " + std::to_string(chosen.last_index) + ")\n";
-  if (!chosen.mends.empty()) text += "Made good:     " + chosen.mends + "\n";
+  if (!chosen.mends.empty()) text += "Repairs:       " + chosen.mends + "\n";
   for (const Plan::Other& other : plan.others) {
-    text += "Begins empty:  " + other.node + ", which " +
+    text += "Will be reset: " + other.node + ", which " +
             (!other.damage.empty()                         ? "is damaged: " + other.damage
-             : other.recovery_epoch != plan.recovery_epoch ? "holds data of another time"
-             : other.lacks == 0                            ? "holds the same"
+             : other.recovery_epoch != plan.recovery_epoch ? "is from a different recovery epoch"
+             : other.lacks == 0                            ? "has the same log"
                                                            : "lacks " + entries(other.lacks)) +
             "\n";
   }
-  text += "\nWhat is safe:\n  everything up to index " +
+  text += "\nWhat will be kept:\n  all entries up to index " +
           std::to_string(std::min(chosen.certain_index, chosen.kept_index)) +
-          ": it is known to be committed\n";
+          ", which are known to be committed\n";
   if (!plan.forced.empty()) {
     text +=
-        "What takes effect although nobody knows whether it was committed (--drop-uncertain "
-        "leaves it out):\n" +
+        "What will be applied but is not known to be committed (use --drop-uncertain to discard "
+        "it):\n" +
         lines_of(plan.forced);
   }
   return text + losses_of(plan) + "\n" + steps_of(plan, plan_file);

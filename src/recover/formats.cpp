@@ -30,7 +30,7 @@ Result<void> check_version_file(const Path& file) {
   const auto parsed = std::from_chars(text->data(), end, version);
   if (parsed.ec != std::errc() || parsed.ptr != end) {
     return fail(ErrorCode::Corrupt,
-                file.string() + " does not hold a version number: restore it from a backup");
+                file.string() + " does not contain a version number: restore it from a backup");
   }
   if (version <= kDataDirectoryFormat) return {};
   return newer_version(file.string(), "format version", version, kDataDirectoryFormat);

@@ -33,7 +33,7 @@ std::string names_and_addresses_of(const std::vector<raft::Server>& servers) {
   std::string names;
   for (const raft::Server& server : servers) {
     names += (names.empty() ? "" : ", ") + server.node_name + " (" + server.address +
-             (server.is_voter ? ")" : ", no vote)");
+             (server.is_voter ? ")" : ", non-voter)");
   }
   return names;
 }
@@ -97,14 +97,14 @@ Meaning meaning_of(const Path& data_directory, const std::vector<raft::Server>& 
 Result<void> refuse_repeated(const Path& file) {
   return fail(
       ErrorCode::Conflict,
-      "recovery refused: the servers of this peers.json were recovered by it before, and the "
-      "group has grown since by others, which may hold more. Delete " +
+      "recovery refused: this peers.json was already applied, and servers that have joined since "
+      "then may have newer data. Delete " +
           file.string() +
-          ", and start all of them. When the others are lost for good, run `dkron recover`");
+          " and start all servers. If the other servers are permanently lost, run `dkron recover`");
 }
 
 void tell_state(const Order& order, const Report& report) {
-  log::info("recovery: the state was carried over",
+  log::info("recovery: Recovered the cluster state",
             {{"last_index", report.last_index},
              {"last_term", report.last_term},
              {"replayed_entries", report.replayed_entries},
@@ -113,7 +113,7 @@ void tell_state(const Order& order, const Report& report) {
              {"new_servers", names_and_addresses_of(order.peers)},
              {"recovery_epoch", report.epoch}});
   if (report.kept_index > report.certain_index) {
-    log::warning("recovery: entries that were not known to be committed take effect",
+    log::warning("recovery: Applied log entries that were not known to be committed",
                  {{"first", report.certain_index + 1}, {"last", report.kept_index}});
   }
 }
@@ -126,7 +126,7 @@ void put_away_peers_file(const Path& data_directory) {
   const Path done = file.string() + ".done";
   std::error_code error;
   std::filesystem::rename(file, done, error);
-  log::info("recovery: the group is the one of peers.json already, nothing is to be done",
+  log::info("recovery: Ignoring peers.json: the Raft configuration needs no recovery",
             {{"kept_in", error ? file.string() : done.string()}});
 }
 
@@ -173,7 +173,7 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
   if (is_decided(data_directory)) {
     auto finished = finish(data_directory);
     if (!finished) return failed(finished.error(), "");
-    log::info("recovery: what a crash had cut off is finished", {{"backup", finished->string()}});
+    log::info("recovery: Completed an interrupted recovery", {{"backup", finished->string()}});
   }
   // Of an attempt that never came so far.
   if (auto removed = give_up(data_directory); !removed) return failed(removed.error(), "");
@@ -182,7 +182,7 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
     const Path misplaced = data_directory / "peers.json";
     std::error_code error;
     if (std::filesystem::exists(misplaced, error)) {
-      log::warning("recovery: a peers.json beside raft/ is ignored; to recover, move it into raft/",
+      log::warning("recovery: Ignoring peers.json outside raft/; to recover, move it into raft/",
                    {{"file", misplaced.string()}, {"expected", file.string()}});
     }
     return {};
@@ -190,8 +190,9 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
   log::info("found peers.json file, recovering Raft configuration...", {{"file", file.string()}});
   auto peers = read_peers(file);
   if (!peers) {
-    log::warning("recovery: peers.json is a list with an object for each server that is left",
-                 {{"example", R"([{"id": "node1", "address": "10.0.0.1:6868"}])"}});
+    log::warning(
+        "recovery: Expected peers.json to be a list with one object for each surviving server",
+        {{"example", R"([{"id": "node1", "address": "10.0.0.1:6868"}])"}});
     return failed(peers.error(), " to parse peers.json");
   }
   std::vector<std::string> warnings;
@@ -205,7 +206,8 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
   if (meaning == Meaning::Repeated) return refuse_repeated(file);
   if (lists_others(*peers, node_name)) {
     // find_common_order() did not see it: it was written while this server started.
-    return fail(ErrorCode::Conflict, "recovery failed: peers.json has just changed: start again");
+    return fail(ErrorCode::Conflict,
+                "recovery failed: peers.json changed during startup. Start the server again");
   }
   for (const std::string& warning : warnings) log::warning("recovery: " + warning);
   Order order;

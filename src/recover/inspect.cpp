@@ -168,7 +168,7 @@ void look_at_recovery(const raft::LogContents& log, const store::Reader* state, 
 Result<Inspection> inspect(const Path& data) {
   std::error_code error;
   if (!std::filesystem::is_directory(data, error)) {
-    return fail(ErrorCode::NotFound, "there is no directory " + data.string());
+    return fail(ErrorCode::NotFound, "directory " + data.string() + " does not exist");
   }
   if (auto finished = check_finished(data); !finished) return fail(finished.error());
   Inspection found;
@@ -176,8 +176,9 @@ Result<Inspection> inspect(const Path& data) {
   const bool is_of_server = std::filesystem::exists(data / "raft", error);
   if (error) return fail_errno((data / "raft").string(), error.value());
   if (!is_of_server && found.backup.empty() && !std::filesystem::is_empty(data, error)) {
-    return fail(ErrorCode::NotFound,
-                data.string() + " is not the data directory of a server: it has no raft/ in it");
+    return fail(
+        ErrorCode::NotFound,
+        data.string() + " is not the data directory of a server: it has no raft/ subdirectory");
   }
   const auto stored = raft::read_identity(data / "raft");
   if (!stored && stored.error().code != ErrorCode::Corrupt) return fail(stored.error());
@@ -201,21 +202,22 @@ Result<Inspection> inspect(const Path& data) {
   if (!has_identity && !log->is_empty()) {
     const std::string file = (data / "identity.json").string();
     found.damage = (stored ? file + " is missing" : stored.error().message) +
-                   ". It says whose data this is: put it back from a copy";
+                   ". This file identifies the server and its cluster; restore it from a copy";
     return found;
   }
   look_at_log(*log, &found);
   if (auto looked = look_at_snapshots(data, copies, &found); !looked) return fail(looked.error());
   const auto state = open_state(data, *log, &found);
   if (log->is_empty() && found.applied_index > 0) {
-    found.damage = "the raft log is gone, while the state on disk holds the entries up to index " +
+    found.damage = "the Raft log is missing, but the state on disk includes entries up to index " +
                    std::to_string(found.applied_index);
     return found;
   }
   if (found.start_problem.empty() && log->missing_up_to > log->last_index())
-    found.start_problem = "the end of its log is gone";
+    found.start_problem = "the end of its Raft log is missing";
   if (found.start_problem.empty() && is_marked_outdated(data))
-    found.start_problem = "a cluster with other data has gone on without it (raft/outdated)";
+    found.start_problem =
+        "its data is marked as stale (raft/outdated) because the cluster continued without it";
   // The state holds what is committed, and nothing else.
   found.certain_index = std::max(found.certain_index, found.applied_index);
   found.last_index = std::max(found.last_index, found.certain_index);
@@ -261,7 +263,7 @@ Lines lines_of(const std::vector<ToldEntry>& entries, std::size_t limit) {
     }
   }
   lines.left_out = count - shown;
-  if (lines.text.empty()) lines.text = "    nothing that changes the state\n";
+  if (lines.text.empty()) lines.text = "    no changes to the state\n";
   return lines;
 }
 
@@ -278,32 +280,33 @@ bool is_usable(const Inspection& found) {
 std::string verdict(const Inspection& found) {
   if (!found.damage.empty()) {
     return "not usable: " + found.damage +
-           "; take another survivor. When there is none, `dkron snapshot save FILE --data-dir "
-           "DIRECTORY` gets the state on disk, and `dkron snapshot restore` begins a new cluster "
-           "with it";
+           ". Use another survivor. If there is none, save the state on disk with `dkron snapshot "
+           "save FILE --data-dir DIRECTORY`, then create a new cluster from it with `dkron "
+           "snapshot restore --as-new-cluster`";
   }
   if (!found.state_problem.empty())
-    return "not usable: " + found.state_problem + "; take another survivor, or a backup";
+    return "not usable: " + found.state_problem + ". Use another survivor or a backup";
   if (found.last_index == 0 && !found.backup.empty())
-    return "empty since a recovery; what was here before is in " + found.backup;
+    return "empty since a recovery reset this server; its previous data is in " + found.backup;
   if (found.last_index == 0) return "empty: there is nothing to recover here";
-  std::string text = "usable: holds every entry up to index " + std::to_string(found.last_index) +
+  std::string text = "usable: has all entries up to index " + std::to_string(found.last_index) +
                      " of term " + std::to_string(found.last_term);
   if (found.missing_up_to > found.last_index) {
-    text += "; those behind it up to index " + std::to_string(found.missing_up_to) +
-            " were committed too, and are lost here by damage: another survivor may have them";
+    text += ". Later entries up to index " + std::to_string(found.missing_up_to) +
+            " were committed but are missing because the log is damaged; another survivor may have "
+            "them";
   }
   const std::uint64_t uncertain = found.last_index - found.certain_index;
   if (uncertain == 1) {
-    text += "; whether the last one was committed is not known here";
+    text += ". The last entry is not known to be committed";
   } else if (uncertain > 1) {
-    text += "; whether the last " + std::to_string(uncertain) + " were committed is not known here";
+    text += ". The last " + std::to_string(uncertain) + " entries are not known to be committed";
   }
   if (!found.start_problem.empty()) {
-    text += "; but it does not start, since " + found.start_problem +
-            ". `dkron recover` makes it good, when no other server has the data";
+    text += ". The server cannot start: " + found.start_problem +
+            ". If no other server has the data, `dkron recover` can repair it";
   }
-  if (found.has_peers_file) text += "; raft/peers.json is carried out at the next start";
+  if (found.has_peers_file) text += ". The server will process raft/peers.json at its next start";
   return text;
 }
 

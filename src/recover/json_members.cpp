@@ -5,7 +5,7 @@
 namespace dkron::recover {
 
 Members::Members(const json::value& value) : object_(value.if_object()) {
-  if (object_ == nullptr) error_ = "an object is missing";
+  if (object_ == nullptr) error_ = "expected a JSON object";
 }
 
 void Members::complain(std::string_view name, std::string_view wanted) {
@@ -71,7 +71,7 @@ Result<void> Members::result() const {
 Result<json::value> parse_json(std::string_view text) {
   boost::system::error_code error;
   auto value = json::parse(text, error);
-  if (error) return fail(ErrorCode::InvalidArgument, "this is no JSON: " + error.message());
+  if (error) return fail(ErrorCode::InvalidArgument, "invalid JSON: " + error.message());
   return value;
 }
 

@@ -16,7 +16,9 @@ Path mark_of(const Path& data_directory) {
 void mark_outdated(const Path& data_directory, const std::string& reason) {
   auto written = write_file_durably(mark_of(data_directory), reason.substr(0, kReasonLimitBytes));
   if (!written)
-    log::error("recovery: a later start will not know of this", {{"error", written.error()}});
+    log::error(
+        "recovery: Failed to mark the data directory as stale; a restart will not be blocked",
+        {{"error", written.error()}});
 }
 
 bool is_marked_outdated(const Path& data_directory) {
@@ -29,11 +31,11 @@ Result<void> check_not_outdated(const Path& data_directory) {
   const auto reason = read_file(mark, kReasonLimitBytes);
   if (!reason && reason.error().code == ErrorCode::NotFound) return {};
   if (!reason) return fail(reason.error());
-  return fail(ErrorCode::Conflict, *reason +
-                                       ". It was told so at an earlier start; to use the data "
-                                       "all the same, with the others stopped for good, "
-                                       "delete " +
-                                       mark.string());
+  return fail(ErrorCode::Conflict,
+              *reason +
+                  ". This was detected before the server last stopped. To use this data anyway, "
+                  "permanently stop the other servers and delete " +
+                  mark.string());
 }
 
 }  // namespace dkron::recover

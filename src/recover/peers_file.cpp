@@ -143,8 +143,8 @@ Result<void> check_peers(const std::vector<raft::Server>& peers, const std::stri
   std::size_t voters = 0;
   for (const raft::Server& peer : peers) {
     if (!raft::find_host_port(peer.address)) {
-      return no("\"" + peer.address + "\" of " + peer.node_name +
-                " is no address: write host:port, with the RPC port (6868 by default)");
+      return no("invalid address \"" + peer.address + "\" for " + peer.node_name +
+                ": use host:port with the RPC port (6868 by default)");
     }
     if (peer.node_name == own_name) own = &peer;
     if (peer.is_voter) ++voters;
@@ -155,16 +155,17 @@ Result<void> check_peers(const std::vector<raft::Server>& peers, const std::stri
   }
   if (!own->is_voter) {
     return no("this server \"" + own_name +
-              "\" is listed as non_voter; its data would be given up for that of a voter: start it "
-              "with an empty data directory instead");
+              "\" is listed as non_voter; its data would be replaced with that of a voter. Start "
+              "it with an empty data directory instead");
   }
   if (!own_address.empty() && own->address != own_address) {
-    warnings->push_back("peers.json says that this server is at " + own->address +
-                        ", but it advertises " + own_address + ", which is what counts");
+    warnings->push_back("This server is listed in peers.json at " + own->address +
+                        " but advertises " + own_address + "; using the advertised address");
   }
   if (voters % 2 == 0) {
-    warnings->push_back("peers.json lists an even number of voters (" + std::to_string(voters) +
-                        "); one less would bear the loss of as many");
+    warnings->push_back("The " + std::to_string(voters) +
+                        " voters in peers.json tolerate no more failures than " +
+                        std::to_string(voters - 1) + "; use an odd number");
   }
   return {};
 }

@@ -65,10 +65,10 @@ Result<Sorted> sort(const std::vector<Inspection>& reports) {
   for (const Inspection& report : reports) {
     const bool is_known = !report.node_name.empty();  // Else it is empty, as are others maybe.
     if (is_known && !names.insert(report.node_name).second) {
-      return no("there are two reports of the server \"" + report.node_name + "\"");
+      return no("server \"" + report.node_name + "\" has more than one report: pass only one");
     }
     if (!is_usable(report)) {
-      reasons += "\n  " + (report.node_name.empty() ? "a server" : report.node_name) + ": " +
+      reasons += "\n  " + (report.node_name.empty() ? "unnamed server" : report.node_name) + ": " +
                  verdict(report);
       if (!damage_of(report).empty()) sorted.damaged.push_back(report);
       continue;
@@ -76,10 +76,11 @@ Result<Sorted> sort(const std::vector<Inspection>& reports) {
     clusters.insert(report.cluster_id);
     sorted.usable.push_back(report);
   }
-  if (clusters.size() > 1) return no("the reports belong to different clusters");
+  if (clusters.size() > 1)
+    return no("the reports are from different clusters: pass only the reports of one cluster");
   if (sorted.usable.empty()) {
-    return no("none of the reports is of a server with usable data" + reasons +
-              "\nA backup brings the jobs back: dkron snapshot restore --as-new-cluster");
+    return no("none of the reported servers has usable data:" + reasons +
+              "\nTo restore from a backup, run `dkron snapshot restore --as-new-cluster`");
   }
   std::sort(sorted.usable.begin(), sorted.usable.end(), is_better);
   return sorted;
@@ -134,16 +135,16 @@ Result<void> check_quorum_lost(const Sorted& sorted) {
     }
   }
   if (left_count < voters / 2 + 1) return {};
-  std::string text =
-      "there is nothing to recover: " + std::to_string(left_count) + " of " +
-      std::to_string(voters) + " voting servers are left (" + left +
-      "), which is a majority. Start them, under their names and with their data; other addresses "
-      "are fine as long as they find each other (--retry-join). If there is no leader then, each "
-      "one's log and `dkron raft list-peers` say why";
+  std::string text = "there is nothing to recover: the surviving voters (" + left +
+                     ") form a quorum, " + std::to_string(left_count) + " of " +
+                     std::to_string(voters) +
+                     ". Start them with their existing node names and data directories. Their "
+                     "addresses may change if they can find each other through --retry-join. If "
+                     "they do not elect a leader, check their logs and `dkron raft list-peers`";
   if (!damaged.empty()) {
-    text += ". Of " + damaged +
-            " the data is damaged: empty the data directory before the start, and everything comes "
-            "from the others";
+    text += ". The data on " + damaged +
+            " is damaged: empty each damaged data directory before you start its server, which "
+            "then resyncs from the leader";
   }
   return fail(ErrorCode::Conflict, text);
 }
@@ -168,9 +169,9 @@ Result<std::uint64_t> kept_of(const Inspection& best, std::uint64_t certain,
   std::uint64_t kept = options.drop_uncertain ? certain : best.last_index;
   if (options.up_to) kept = std::min(kept, *options.up_to);
   if (kept >= best.applied_index) return kept;
-  return no("the state of " + best.node_name + " holds the entries up to " +
-            std::to_string(best.applied_index) +
-            ", which were committed; nothing before that can be dropped");
+  return no("cannot discard entries up to index " + std::to_string(best.applied_index) +
+            ": they are committed, and " + best.node_name +
+            " has already applied them. Set --up-to to that index or a higher one");
 }
 
 std::string address_of(const std::string& name, const std::vector<raft::Server>& servers) {
@@ -263,7 +264,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   const auto at_work = std::ranges::find_if(reports, &Inspection::has_leader);
   if (at_work != reports.end() && !options.despite_quorum) {
     return fail(ErrorCode::Conflict, "there is nothing to recover: " + at_work->node_name +
-                                         " is part of a cluster at work");
+                                         " is in a cluster that has a leader");
   }
   auto sorted = sort(reports);
   if (!sorted) return fail(sorted.error());
@@ -276,9 +277,9 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   if (certain > best.last_index && !options.up_to) {
     return no("the log of " + best.node_name + " ends at index " + std::to_string(best.last_index) +
               ", but entries up to " + std::to_string(certain) +
-              " are known to be committed: a log is damaged; repair it from a copy, or go on "
-              "without them (--up-to " +
-              std::to_string(best.last_index) + ")");
+              " are known to be committed, so a Raft log is damaged. Restore it from a copy, or "
+              "accept the loss of those entries with --up-to " +
+              std::to_string(best.last_index));
   }
   auto kept = kept_of(best, certain, options);
   if (!kept) return fail(kept.error());
@@ -322,7 +323,9 @@ Result<Plan> parse_plan(std::string_view text) {
   if (!value) return fail(value.error());
   Members members(*value);
   if (members.number("format") != kPlanFormat) {
-    return no("this is no plan of `dkron recover plan`, or of another version");
+    return no(
+        "not a recovery plan, or written by an incompatible version of dkron. Create one with "
+        "`dkron recover plan`");
   }
   Plan plan;
   plan.made_at = parse_rfc3339(members.text("made_at")).value_or(Instant());
@@ -335,7 +338,9 @@ Result<Plan> parse_plan(std::string_view text) {
   plan.dropped = read_entries(&members, "dropped");
   plan.id = members.text("id");
   if (auto read = members.result(); !read) return fail(read.error());
-  if (plan.id != id_of(plan)) return no("the plan was changed by hand: make a new one");
+  if (plan.id != id_of(plan))
+    return no(
+        "the plan was modified after it was created. Create a new one with `dkron recover plan`");
   return plan;
 }
 

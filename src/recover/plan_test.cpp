@@ -55,7 +55,7 @@ TEST(Plan, refuses_while_a_majority_is_left) {
   const auto plan = make_plan({report("a", {{1, 100}}, 98), report("b", {{1, 100}}, 98)}, {}, kNow);
   ASSERT_FALSE(plan);
   EXPECT_EQ(plan.error().code, ErrorCode::Conflict);
-  EXPECT_NE(plan.error().message.find("2 of 3 voting servers are left (a, b)"), std::string::npos)
+  EXPECT_NE(plan.error().message.find("voters (a, b) form a quorum, 2 of 3"), std::string::npos)
       << plan.error().message;
 }
 
@@ -125,7 +125,8 @@ TEST(Plan, does_not_go_on_with_servers_from_before_the_last_recovery) {
   ASSERT_EQ(plan->others.size(), 1U);
   EXPECT_EQ(plan->others[0].node, "a");
   EXPECT_EQ(plan->others[0].recovery_epoch, old.recovery_epoch);
-  EXPECT_NE(describe(*plan, "plan.json").find("holds data of another time"), std::string::npos);
+  EXPECT_NE(describe(*plan, "plan.json").find("is from a different recovery epoch"),
+            std::string::npos);
   EXPECT_EQ(plan->lost, (std::vector<raft::Server>{server("c"), server("d")}));
 }
 
@@ -151,7 +152,8 @@ TEST(Plan, tells_histories_apart_that_began_in_the_same_term) {
   EXPECT_EQ(plan->others[0].lacks, 9U);
   EXPECT_EQ(plan->others[0].alone, 3U);
   const std::string text = describe_histories({a, b});
-  for (const char* part : {"index 98 of the old cluster", "work of a", "work of b", "from 99 on"}) {
+  for (const char* part :
+       {"index 98 of the old cluster", "work of a", "work of b", "from index 99 onward"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part << " in " << text;
   }
   EXPECT_EQ(describe_histories({report("c", {{1, 100}}, 98), report("d", {{1, 97}}, 97)}), "");
@@ -161,9 +163,9 @@ TEST(Plan, tells_what_a_server_holds_that_missed_a_recovery) {
   const auto newer = recovered("b", 6, 35, 3);
   const auto older = report("a", {{1, 71}}, 70);
   const std::string text = describe_histories({older, newer});
-  EXPECT_NE(text.find("a holds data from before the recovery of b"), std::string::npos) << text;
+  EXPECT_NE(text.find("a has data from before the recovery of b"), std::string::npos) << text;
   EXPECT_NE(text.find("recover inspect --entries 36..71"), std::string::npos) << text;
-  EXPECT_NE(describe_histories({report("a", {{1, 30}}, 30), newer}).find("nothing that b has not"),
+  EXPECT_NE(describe_histories({report("a", {{1, 30}}, 30), newer}).find("no entries that b lacks"),
             std::string::npos);
   const auto plan = make_plan({older, newer}, {}, kNow);
   ASSERT_TRUE(plan) << plan.error().message;
@@ -177,8 +179,8 @@ TEST(Plan, nobody_is_told_to_empty_servers_at_work) {
   Inspection at_work = report("a", {{1, 50}}, 50);
   at_work.has_leader = true;
   const std::string text = describe_histories({mistaken, at_work});
-  EXPECT_NE(text.find("a is part of a cluster at work"), std::string::npos) << text;
-  EXPECT_NE(text.find("of b aside, and start it; it joins"), std::string::npos) << text;
+  EXPECT_NE(text.find("a is in a cluster that has a leader"), std::string::npos) << text;
+  EXPECT_NE(text.find("of b aside and start that server. It rejoins"), std::string::npos) << text;
   const auto plan = make_plan({mistaken, at_work}, {}, kNow);
   ASSERT_FALSE(plan);
   EXPECT_NE(plan.error().message.find("nothing to recover"), std::string::npos);
@@ -195,7 +197,7 @@ TEST(Plan, a_damaged_survivor_is_not_chosen_however_much_it_holds) {
   EXPECT_EQ(plan->lost, (std::vector<raft::Server>{server("c")}));
   const std::string text = describe(*plan, "plan.json");
   EXPECT_NE(text.find("a, which is damaged: a block of it"), std::string::npos) << text;
-  EXPECT_NE(text.find("2 entries that only a has, whose data is damaged"), std::string::npos);
+  EXPECT_NE(text.find("2 entries that only a has (its data is damaged)"), std::string::npos);
   // What only the damaged one still has was committed.
   const auto refused = make_plan({damaged, report("b", {{1, 97}}, 97)}, {}, kNow);
   ASSERT_FALSE(refused);
@@ -215,7 +217,7 @@ TEST(Plan, a_server_that_only_cannot_start_is_made_good) {
   const auto enough =
       make_plan({found, report("b", {{1, 100}}, 100), report("c", {{1, 99}}, 99)}, {}, kNow);
   ASSERT_FALSE(enough);
-  EXPECT_NE(enough.error().message.find("Of a the data is damaged: empty"), std::string::npos);
+  EXPECT_NE(enough.error().message.find("The data on a is damaged: empty"), std::string::npos);
 }
 
 TEST(Plan, refuses_reports_that_do_not_belong_together) {
@@ -238,7 +240,8 @@ TEST(Plan, comes_back_from_its_file_and_notices_hands) {
   ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(to_json(*again), text);
   text.replace(text.find("\"kept_index\":100"), 16, "\"kept_index\":101");
-  EXPECT_NE(parse_plan(text).error().message.find("changed by hand"), std::string::npos);
+  EXPECT_NE(parse_plan(text).error().message.find("modified after it was created"),
+            std::string::npos);
   EXPECT_FALSE(parse_plan("{}"));
   EXPECT_FALSE(parse_plan("[1,"));
 }

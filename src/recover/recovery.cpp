@@ -103,8 +103,8 @@ Result<std::uint64_t> kept_index(const Order& order, const raft::LogContents& lo
   if (!order.up_to || *order.up_to >= last) return last;
   if (*order.up_to >= found_index) return *order.up_to;
   return fail(ErrorCode::InvalidArgument,
-              "the state on disk holds the entries up to " + std::to_string(found_index) +
-                  " already, which were committed; nothing before that can be dropped");
+              "cannot discard entries up to index " + std::to_string(found_index) +
+                  ": they are committed and already applied to the state on disk");
 }
 
 store::Recovery record_of(const Order& order, const Report& report, Instant now) {
@@ -137,8 +137,8 @@ Result<void> check_not_mounted(const Path& data) {
     if (::stat(data.c_str(), &whole) != 0 || ::stat(path.c_str(), &part) != 0) continue;
     if (whole.st_dev == part.st_dev) continue;
     return fail(ErrorCode::Conflict, path.string() +
-                                         " is a mount of its own, and cannot be replaced: copy the "
-                                         "data directory to one place first");
+                                         " is on a separate file system and cannot be replaced. "
+                                         "Copy the whole data directory to one file system first");
   }
   return {};
 }
@@ -153,10 +153,9 @@ Result<void> begin(const Path& data) {
 Result<void> check_losses(const Order& order, const raft::LogContents& log, std::uint64_t held) {
   if (log.missing_up_to <= held || order.despite_losses) return {};
   return fail(ErrorCode::Corrupt,
-              "damage of the log has cost the entries " + std::to_string(held + 1) + " to " +
-                  std::to_string(log.missing_up_to) +
-                  ", which were committed: take another survivor, or go on without them by "
-                  "`dkron recover plan --up-to " +
+              "the Raft log is damaged and lacks committed entries " + std::to_string(held + 1) +
+                  " to " + std::to_string(log.missing_up_to) +
+                  ". Use another survivor, or accept the loss with `dkron recover plan --up-to " +
                   std::to_string(held) + "`");
 }
 
@@ -191,7 +190,10 @@ Result<void> make_log(const Order& order, const Report& report, std::string mani
   if (!again) return fail(again.error());
   const bool is_whole = again->term == report.new_term && again->last_index() == snapshot.index &&
                         again->snapshot && again->snapshot->manifest == snapshot.manifest;
-  if (!is_whole) return fail(ErrorCode::Corrupt, "the disk does not give back what was written");
+  if (!is_whole)
+    return fail(ErrorCode::Corrupt,
+                "cannot verify the new Raft log: the data read back differs from the data written. "
+                "Check the disk");
   raft::Identity identity = report.old_identity;
   identity.node_name = order.node_name;
   identity.recovery_epoch = report.epoch;
@@ -217,9 +219,9 @@ Error with_advice(Error error, const Path& data) {
   const std::uint64_t needed = needed_bytes(data);
   if (ignored || disk.available >= needed) return error;
   const auto in_mb = [](std::uint64_t bytes) { return std::to_string((bytes >> 20) + 1) + " MB"; };
-  error.message += "; the disk of " + data.string() + " has less than " + in_mb(disk.available) +
-                   " of room, and a recovery takes up to " + in_mb(needed) +
-                   ": make room there and begin again, nothing was changed";
+  error.message += ". The file system of " + data.string() + " has less than " +
+                   in_mb(disk.available) + " free, and the recovery needs up to " + in_mb(needed) +
+                   ". Free disk space and try again. Nothing was changed";
   return error;
 }
 
@@ -316,8 +318,8 @@ Result<void> check_finished(const Path& data) {
   if (!is_decided(data)) return {};
   return fail(ErrorCode::Conflict,
               "a recovery of " + data.string() +
-                  " was cut off. Start the server, or run `dkron recover apply` again: either "
-                  "finishes it, and nothing is lost");
+                  " was interrupted. To complete it, start the server or run `dkron recover apply` "
+                  "again. The interruption lost no data");
 }
 
 // Each step finds out by itself whether it was done: what is in the backup is the old, what is

@@ -13,8 +13,8 @@ Result<std::uint64_t> replay(state::Machine& machine, const raft::LogContents& l
     if (entry.kind != raft::LoggedEntry::Kind::Commands) continue;
     auto commands = raft::decode_entry(entry.bytes);
     if (!commands) {
-      return fail(commands.error().code, "the log's entry " + std::to_string(entry.index) + ": " +
-                                             commands.error().message);
+      return fail(commands.error().code, "cannot decode log entry " + std::to_string(entry.index) +
+                                             ": " + commands.error().message);
     }
     if (auto applied = machine.apply(entry.index, *commands); !applied) {
       return fail(applied.error());

@@ -97,9 +97,9 @@ Result<Inspection> parse_report(std::string_view text) {
   if (!value) return fail(value.error());
   Members members(*value);
   if (members.number("format") != kReportFormat) {
-    return fail(
-        ErrorCode::InvalidArgument,
-        "this is no report of `dkron recover inspect --format json`, or of another version");
+    return fail(ErrorCode::InvalidArgument,
+                "not a recovery report, or written by an incompatible version of dkron. Create one "
+                "with `dkron recover inspect --format json`");
   }
   Inspection found;
   found.node_name = members.text("node");

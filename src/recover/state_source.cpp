@@ -33,10 +33,10 @@ bool reaches(const raft::LogContents& log, std::uint64_t applied) {
 
 std::string gap_text(const raft::LogContents& log, std::uint64_t applied) {
   std::string text = "failed to get log at index " + std::to_string(applied + 1) +
-                     ": log not found (the state holds the entries up to " +
-                     std::to_string(applied) + ", the log ";
-  if (log.entries.empty()) return text + "none)";
-  return text + "those from " + std::to_string(log.entries.front().index) + " on)";
+                     ": log not found (the state includes entries up to index " +
+                     std::to_string(applied) + ", and the log ";
+  if (log.entries.empty()) return text + "is empty)";
+  return text + "starts at index " + std::to_string(log.entries.front().index) + ")";
 }
 
 }  // namespace
@@ -67,7 +67,7 @@ Result<StateSource> find_state(const Path& data, const raft::LogContents& log) {
       source.applied_index = *of_snapshot;
       return source;
     }
-    reason += "; the newest snapshot does not help: " +
+    reason += "; the latest snapshot cannot be used either: " +
               (of_snapshot ? gap_text(log, *of_snapshot) : of_snapshot.error().message);
   }
   source.database.clear();
