@@ -62,7 +62,7 @@ Result<HostPort> split_host_port(std::string_view text, std::uint16_t default_po
     if (close == text.npos) return bad("missing ']' in address");
     result.host = text.substr(1, close - 1);
     rest = text.substr(close + 1);
-    if (!rest.empty() && rest.front() != ':') return bad("unexpected text behind ']'");
+    if (!rest.empty() && rest.front() != ':') return bad("unexpected text after ']'");
   } else {
     const auto colon = text.find(':');
     if (colon != text.npos && text.find(':', colon + 1) != text.npos)
@@ -111,8 +111,8 @@ Result<HostPort> advertised_address(const std::string& advertise, const HostPort
     if (*ip == "0.0.0.0" || *ip == "::") {
       return fail(ErrorCode::InvalidArgument,
                   "agent: Can not setup serf, invalid advertise "
-                  "address: nobody can reach " +
-                      *ip);
+                  "address: other nodes cannot connect to " +
+                      *ip + ". Set --advertise-addr to an address that they can reach");
     }
     return HostPort{*ip, parsed->port};
   }

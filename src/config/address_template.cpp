@@ -270,7 +270,7 @@ Result<void> next_stage(const Words& words, Value* value) {
                                   [&name](const auto& f) { return f.first == name; });
   if (known == std::end(kArguments)) return invalid("function " + go::quote(name) + " not defined");
   if (words.size() != known->second + 1) return invalid("wrong number of args for " + name);
-  if (!value->is_list) return invalid(name + " needs a list of interfaces in front of it");
+  if (!value->is_list) return invalid(name + " needs a list of interfaces as its input");
   Interfaces& list = value->list;
   if (name == "sort") return sort(words[1], &list);
   if (name == "unique") return keep_first_of_each(words[1], &list);
@@ -300,7 +300,9 @@ Result<std::string> evaluate_pipeline(std::string_view pipeline,
   for (const Words& words : std::span(*stages).subspan(1)) {
     if (auto done = next_stage(words, &*value); !done) return fail(done.error());
   }
-  if (value->is_list) return invalid("a list of interfaces is no address: end with attr or join");
+  if (value->is_list)
+    return invalid(
+        "the result is a list of interfaces, not an address: end the pipeline with attr or join");
   return value->text;
 }
 

@@ -42,7 +42,7 @@ Result<Map> find_tags(const Sources& sources, const FileValues& file, const List
     return undecodable("tags[0]",
                        "expected type 'map[string]string', got unconvertible type 'string'");
   }
-  if (!found.text.empty()) return undecodable("tags", "expected a mapping of names to texts");
+  if (!found.text.empty()) return undecodable("tags", "expected a mapping of names to strings");
   return found.map;
 }
 
@@ -54,13 +54,13 @@ Result<Map> read_tags(const Sources& sources, const FileValues& file, const List
   if (!tags) return tags;
   for (const std::string_view key : {"dc", "region", "role", "version"}) {
     if (tags->erase(std::string(key)) > 0) {
-      warnings->push_back("the tag '" + std::string(key) +
-                          "' is set by dkron itself, the given one is left out");
+      warnings->push_back("ignoring tag '" + std::string(key) +
+                          "': it is reserved and set by dkron");
     }
   }
   for (const auto& [key, value] : *tags) {
     if (is_reserved_tag(key))
-      return invalid("config: tag '" + key + "' is set by dkron itself and cannot be given");
+      return invalid("config: tag '" + key + "' is reserved by dkron: use another name");
   }
   return tags;
 }
@@ -149,7 +149,8 @@ Result<void> read_tls(const Settings& settings, Config* config) {
   const auto text = [&](std::string_view name) { return settings.at(name).back(); };
   const auto flag = [&](std::string_view name) { return read_bool(settings.at(name).back()); };
   if (flag("auto-tls"))
-    return invalid("config: 'auto-tls' is not available: set cert-file, key-file, trusted-ca-file");
+    return invalid(
+        "config: 'auto-tls' is not supported: set cert-file, key-file and trusted-ca-file instead");
   Tls& tls = config->tls;
   tls.certificate = text("cert-file");
   tls.key = text("key-file");
@@ -161,11 +162,11 @@ Result<void> read_tls(const Settings& settings, Config* config) {
   const bool some = tls.is_on() || !tls.key.empty() || !tls.trusted.empty();
   const bool all = tls.is_on() && !tls.key.empty() && !tls.trusted.empty();
   if (some && !all)
-    return invalid("config: cert-file, key-file and trusted-ca-file belong together");
+    return invalid("config: cert-file, key-file and trusted-ca-file must be set together");
   if (tls.verify_clients && !all)
-    return invalid("config: client-cert-auth needs cert-file, key-file and trusted-ca-file");
+    return invalid("config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
   if (!tls.revoked.empty() && !tls.verify_clients)
-    return invalid("config: client-crl-file needs client-cert-auth");
+    return invalid("config: client-crl-file requires client-cert-auth");
   return {};
 }
 
@@ -246,10 +247,10 @@ std::vector<std::string> idle_settings(const Settings& settings) {
 
 std::vector<std::string> old_names(const Settings& settings) {
   if (settings.at("webhook-url").back().empty()) return {};
-  return {"'webhook-url' is an older name and may go: use webhook-endpoint" +
+  return {"'webhook-url' is deprecated: use webhook-endpoint" +
           std::string(settings.at("webhook-endpoint").back().empty()
                           ? ""
-                          : ", which is given, too, and counts")};
+                          : ", which is also set and takes precedence")};
 }
 
 // By the flag --config or, as every setting, by the environment.
@@ -307,7 +308,7 @@ Result<Loaded> load(const Sources& sources) {
   loaded.file = choose_file(sources);
   FileValues file;
   if (loaded.file && is_left_out(*loaded.file)) {
-    loaded.warnings.push_back("there is no " + loaded.file->string() + ", which --config names");
+    loaded.warnings.push_back("ignoring --config: " + loaded.file->string() + " does not exist");
     loaded.file.reset();
   }
   if (loaded.file) {
@@ -357,9 +358,9 @@ Result<Loaded> load(const Sources& sources) {
   config.join = read_list(*settings, "join");
   config.retry_join = read_list(*settings, "retry-join");
   if (text("federation-mode") != "active")
-    return invalid("config: 'federation-mode' other than active is not available yet");
+    return invalid("config: 'federation-mode' supports only \"active\"");
   if (config.node_name.empty())
-    return invalid("config: node-name is empty and the machine has no host name");
+    return invalid("config: node-name is empty and the machine has no host name: set node-name");
   if (auto read = read_numbers(*settings, &config); !read) return fail(read.error());
   if (auto read = read_logging(*settings, &config); !read) return fail(read.error());
   if (auto read = read_times(*settings, &config); !read) return fail(read.error());

@@ -123,7 +123,7 @@ TEST_F(ConfigTest, refuses_malformed_and_reserved_tags) {
   EXPECT_EQ(error_of({"--tag", "novalue"}),
             "config: Error unmarshalling cli tags: invalid tag: 'novalue'");
   EXPECT_EQ(error_of({"--tag", "server=x"}),
-            "config: tag 'server' is set by dkron itself and cannot be given");
+            "config: tag 'server' is reserved by dkron: use another name");
   const auto loaded = load_with({"--tag", "dc=east"});  // As in published examples.
   EXPECT_TRUE(loaded->config.tags.empty());
   EXPECT_EQ(loaded->warnings.size(), 1U);
@@ -134,9 +134,12 @@ TEST_F(ConfigTest, tells_all_wrong_values_at_once_without_showing_them) {
   write("c.yml", "server: perhaps\nagent-run-retry-max-interval: soon\n");
   EXPECT_EQ(error_of({"--config", "c.yml"}),
             "config: Error unmarshalling config: decoding failed due to the following error(s):\n\n"
-            "'agent-run-retry-max-interval' time: invalid duration\n"
-            "'rpc-port' cannot parse value as 'int': strconv.ParseInt: invalid syntax\n"
-            "'server' cannot parse value as 'bool': strconv.ParseBool: invalid syntax");
+            "'agent-run-retry-max-interval' time: invalid duration (hint: use a number with a "
+            "unit, such as 500ms, 30s or 1h30m)\n"
+            "'rpc-port' cannot parse value as 'int': strconv.ParseInt: invalid syntax (hint: use a "
+            "whole number)\n"
+            "'server' cannot parse value as 'bool': strconv.ParseBool: invalid syntax (hint: use "
+            "true or false)");
 }
 
 TEST_F(ConfigTest, drops_quotes_that_templates_left) {
@@ -210,11 +213,12 @@ TEST_F(ConfigTest, takes_certificates_together_or_not_at_all) {
   EXPECT_EQ(tls.key, "k");
   EXPECT_EQ(tls.trusted, "t");
   EXPECT_EQ(tls.revoked, "r");
-  const std::string together = "config: cert-file, key-file and trusted-ca-file belong together";
+  const std::string together =
+      "config: cert-file, key-file and trusted-ca-file must be set together";
   EXPECT_EQ(error_of({"--cert-file=c", "--key-file=k"}), together);
   EXPECT_EQ(error_of({"--trusted-ca-file=t"}), together);
   EXPECT_EQ(error_of({"--client-cert-auth"}),
-            "config: client-cert-auth needs cert-file, key-file and trusted-ca-file");
+            "config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
   EXPECT_NE(error_of({"--auto-tls"}), "");
 }
 

@@ -166,7 +166,7 @@ Result<Tree> parse_dotenv(const std::string& text) {
     if (line.starts_with("export ")) line = line.substr(7);
     const auto equals = line.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return invalid("line " + std::to_string(number) + ": NAME=value is expected");
+      return invalid("line " + std::to_string(number) + ": expected NAME=value");
     }
     Tree value;
     value.text = line.substr(equals + 1);
@@ -188,7 +188,7 @@ std::string clean_key(const std::string& key) {
 
 Result<void> add_members(const std::string& key, const Tree& tree, Map* map) {
   for (const auto& [name, member] : tree.members) {
-    if (member.kind != Tree::Kind::Scalar) return invalid("'" + key + "' is nested too deep");
+    if (member.kind != Tree::Kind::Scalar) return invalid("'" + key + "' is nested too deeply");
     (*map)[name] = member.text;
   }
   return {};
@@ -204,12 +204,12 @@ Result<FileValue> to_value(const std::string& key, const Tree& tree) {
   if (tree.kind != Tree::Kind::List) return value;
   value.kind = FileValue::Kind::Sequence;
   for (const Tree& item : tree.items) {
-    if (item.kind == Tree::Kind::List) return invalid("'" + key + "' is nested too deep");
+    if (item.kind == Tree::Kind::List) return invalid("'" + key + "' is nested too deeply");
     if (item.kind == Tree::Kind::Scalar) value.list.push_back(item.text);
     if (auto added = add_members(key, item, &value.map); !added) return fail(added.error());
   }
   if (!value.map.empty() && !value.list.empty())
-    return invalid("'" + key + "' mixes texts and mappings");
+    return invalid("'" + key + "' mixes strings and mappings");
   if (!value.map.empty()) value.kind = FileValue::Kind::Mapping;
   return value;
 }
@@ -229,7 +229,7 @@ Result<FileValues> parse_config(std::string_view extension, const std::string& t
   auto tree = parse_tree(extension, text);
   if (!tree) return fail(tree.error());
   if (tree->kind != Tree::Kind::Map)
-    return invalid("a mapping of keys to values is expected at the top");
+    return invalid("the top level must be a mapping of keys to values");
   FileValues values;
   for (const auto& [name, member] : tree->members) {
     const std::string key = clean_key(name);

@@ -21,7 +21,8 @@ const Option* find_flag(std::span<const Option> options, std::string_view name) 
 Result<void> check_flag(const Option& option, const std::string& value) {
   if (auto checked = check_value(option.type, value); !checked) {
     return usage_error("invalid argument " + go::quote(value) + " for \"--" +
-                       std::string(option.name) + "\" flag: " + checked.error().message);
+                       std::string(option.name) + "\" flag: " + checked.error().message +
+                       value_hint(option.type));
   }
   return {};
 }

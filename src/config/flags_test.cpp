@@ -43,18 +43,17 @@ TEST(Flags, speaks_the_words_of_the_reference) {
   EXPECT_EQ(error_of({"--rpc-port"}), "flag needs an argument: --rpc-port");
   EXPECT_EQ(error_of({"--rpc-port=abc"}),
             "invalid argument \"abc\" for \"--rpc-port\" flag: strconv.ParseInt: parsing \"abc\": "
-            "invalid syntax");
+            "invalid syntax (hint: use a whole number)");
   EXPECT_EQ(error_of({"--server=maybe"}),
             "invalid argument \"maybe\" for \"--server\" flag: strconv.ParseBool: parsing "
-            "\"maybe\": invalid syntax");
+            "\"maybe\": invalid syntax (hint: use true or false)");
   EXPECT_EQ(error_of({"--mail-port=99999"}),
             "invalid argument \"99999\" for \"--mail-port\" flag: strconv.ParseUint: parsing "
-            "\"99999\": value out of "
-            "range");
-  EXPECT_EQ(error_of({"--agent-run-retry-initial-interval=soon"}),
-            "invalid argument \"soon\" for \"--agent-run-retry-initial-interval\" flag: time: "
-            "invalid duration "
-            "\"soon\"");
+            "\"99999\": value out of range (hint: use a whole number from 0 to 65535)");
+  EXPECT_EQ(
+      error_of({"--agent-run-retry-initial-interval=soon"}),
+      "invalid argument \"soon\" for \"--agent-run-retry-initial-interval\" flag: time: "
+      "invalid duration \"soon\" (hint: use a number with a unit, such as 500ms, 30s or 1h30m)");
 }
 
 TEST(Flags, does_not_know_keys_that_only_files_have) {

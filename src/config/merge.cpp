@@ -92,7 +92,8 @@ Result<std::optional<List>> read_flag(const Option& option, const List& texts) {
 }
 
 Result<std::optional<List>> read_file_value(const Option& option, const FileValue& value) {
-  if (value.kind == FileValue::Kind::Mapping) return wrong(option.name, "expected a value");
+  if (value.kind == FileValue::Kind::Mapping)
+    return wrong(option.name, "expected a value, got a mapping");
   if (value.kind == FileValue::Kind::Scalar) return read_text(option, value.text);
   if (option.type == Type::Strings) return value.list;
   // `mail-subject-prefix: [Dkron]` stands in a published example.
@@ -139,10 +140,10 @@ std::string why_bad(Type type, const Error& error) {
   if (message.starts_with("strconv.")) {
     return "cannot parse value as '" + std::string(type == Type::Bool ? "bool" : "int") +
            "': " + std::string(message.substr(0, message.find(": "))) +
-           std::string(message.substr(message.rfind(": ")));
+           std::string(message.substr(message.rfind(": "))) + value_hint(type);
   }
   // `time: invalid duration "soon"`
-  return std::string(message.substr(0, message.find(" \"")));
+  return std::string(message.substr(0, message.find(" \""))) + value_hint(type);
 }
 
 const std::string* find_variable(const Sources& sources, std::string_view name) {

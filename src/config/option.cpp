@@ -50,7 +50,7 @@ std::string_view type_word(Type type) {
 Result<void> check_value(Type type, std::string_view text) {
   switch (type) {
     case Type::Bool:
-      if (auto b = go::parse_bool(text); !b) return fail(b.error());
+      if (!go::parse_bool(text)) return parse_error("strconv.ParseBool", text, "invalid syntax");
       return {};
     case Type::Int:
       if (auto n = parse_number<std::int64_t>("strconv.ParseInt", text); !n) return fail(n.error());
@@ -68,6 +68,20 @@ Result<void> check_value(Type type, std::string_view text) {
       return {};
   }
   return {};
+}
+
+std::string value_hint(Type type) {
+  switch (type) {
+    case Type::Bool: return " (hint: use true or false)";
+    case Type::Int: return " (hint: use a whole number)";
+    case Type::Uint16: return " (hint: use a whole number from 0 to 65535)";
+    case Type::String: return "";
+    case Type::Strings:
+      return " (hint: if an item contains a comma or a double quote, enclose the item in double "
+             "quotes and write each inner quote twice)";
+    case Type::Duration: return " (hint: use a number with a unit, such as 500ms, 30s or 1h30m)";
+  }
+  return "";
 }
 
 bool read_bool(std::string_view text) {

@@ -37,6 +37,8 @@ std::string_view type_word(Type type);
 // Checks one value; the error is Go's text without the flag's name, for example
 // `strconv.ParseInt: parsing "abc": invalid syntax`.
 Result<void> check_value(Type type, std::string_view text);
+// " (hint: ...)", to follow the Go wording of an error of check_value().
+std::string value_hint(Type type);
 
 // The readers below expect a text that check_value() has accepted.
 bool read_bool(std::string_view text);
