@@ -163,9 +163,9 @@ TEST_F(ArchiveTest, every_cut_and_every_flipped_bit_of_the_content_is_refused) {
 
 TEST_F(ArchiveTest, a_foreign_file_is_told_from_a_damaged_one) {
   overwrite("hello");
-  EXPECT_EQ(decode(path_).error().message, path_.string() + ": this is no snapshot of dkron");
+  EXPECT_EQ(decode(path_).error().message, path_.string() + ": not a dkron snapshot");
   overwrite("");
-  EXPECT_EQ(decode(path_).error().message, path_.string() + ": this is no snapshot of dkron");
+  EXPECT_EQ(decode(path_).error().message, path_.string() + ": not a dkron snapshot");
   std::filesystem::remove(path_);
   EXPECT_EQ(decode(path_).error().code, ErrorCode::NotFound);
 }

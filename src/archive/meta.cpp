@@ -46,7 +46,7 @@ Result<std::vector<raft::Server>> read_servers(const json::object& object) {
   }
   std::vector<raft::Server> servers;
   for (const json::value& item : value->get_array()) {
-    if (!item.is_object()) return unreadable("lists a server that is no object");
+    if (!item.is_object()) return unreadable("lists a server that is not a JSON object");
     const json::object& entry = item.get_object();
     raft::Server server;
     server.node_name = text_of(entry, "id");
@@ -88,24 +88,27 @@ std::string to_json(const Meta& meta) {
 Result<Meta> parse_meta(std::string_view text) {
   json::error_code error;
   const json::value value = json::parse(text, error);
-  if (error || !value.is_object()) return unreadable("is no JSON object");
+  if (error || !value.is_object()) return unreadable("is not a JSON object");
   const json::object& object = value.get_object();
   Meta meta;
   std::uint64_t format = 0;
-  if (!read_number(object, "format", &format) || format == 0) return unreadable("has no format");
+  if (!read_number(object, "format", &format) || format == 0)
+    return unreadable("has no valid format field");
   if (format > kFormat) {
     return fail(ErrorCode::Unsupported, "the snapshot has format " + std::to_string(format) +
-                                            ", this version of dkron reads format " +
-                                            std::to_string(kFormat) + ": use a newer one");
+                                            ", but this version of dkron reads format " +
+                                            std::to_string(kFormat) +
+                                            ". Use a newer version of dkron");
   }
   for (const auto& [name, number] :
        {std::pair("cluster_id", &meta.cluster_id), std::pair("index", &meta.index),
         std::pair("term", &meta.term), std::pair("jobs", &meta.jobs),
         std::pair("executions", &meta.executions)}) {
-    if (!read_number(object, name, number)) return unreadable(std::string("has no ") + name);
+    if (!read_number(object, name, number))
+      return unreadable(std::string("has no valid ") + name + " field");
   }
   const auto time = parse_rfc3339(text_of(object, "time"));
-  if (!time) return unreadable("has no time");
+  if (!time) return unreadable("has no valid time field");
   meta.time = *time;
   meta.version = text_of(object, "version");
   auto servers = read_servers(object);

@@ -122,7 +122,8 @@ class Replay {
     while (!answer.is_done()) {
       auto applied = apply(Kind::SettleRestore, command);
       if (!applied) return fail(applied.error());
-      if (!answer.ParseFromString(*applied)) return fail(ErrorCode::Internal, "no valid answer");
+      if (!answer.ParseFromString(*applied))
+        return fail(ErrorCode::Internal, "cannot decode the result of a restore step");
     }
     return {};
   }

@@ -25,9 +25,9 @@ Result<bool> Pages::next(std::string* page) {
     if (!*found) return !page->empty();
     store::append_row(&ahead_, row.key, row.value);
     if (ahead_.size() > state::RestoreStep::kPageLimitBytes) {
-      return fail(ErrorCode::TooLarge, "the snapshot holds a row of " +
-                                           std::to_string(ahead_.size()) +
-                                           " bytes, more than an entry of the log can hold");
+      return fail(ErrorCode::TooLarge,
+                  "the snapshot contains a row of " + std::to_string(ahead_.size()) +
+                      " bytes, which exceeds the size limit of a Raft log entry");
     }
     if (!page->empty() && page->size() + ahead_.size() > kPageBytes) return true;
     *page += std::exchange(ahead_, {});

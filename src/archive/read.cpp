@@ -65,7 +65,7 @@ class FileReader final : public Reader {
     if (!header) return fail(header.error());
     const store::RowSize size = store::read_row_size(*header);
     if (size.key == 0 || size.key > kKeyLimitBytes || size.value > kValueLimitBytes) {
-      return damaged("state.bin holds a row of an impossible size");
+      return damaged("state.bin contains a row with an invalid size");
     }
     if (auto key = take(size.key); !key) {
       return fail(key.error());
@@ -73,7 +73,7 @@ class FileReader final : public Reader {
       row->key = *key;
     }
     if (row->key <= last_key_ || !is_archived(row->key)) {
-      return damaged("state.bin holds rows that do not belong there");
+      return damaged("state.bin contains unexpected rows");
     }
     last_key_ = row->key;
     if (auto value = take(size.value); !value) {
@@ -91,11 +91,11 @@ class FileReader final : public Reader {
   }
   tl::unexpected<Error> unreadable() const {
     const char* text = archive_error_string(archive_.get());
-    return damaged(text == nullptr ? "it ends too early" : text);
+    return damaged(text == nullptr ? "the file is truncated" : text);
   }
 
   Result<void> begin(bool is_gzip, const std::function<int()>& open_archive) {
-    static constexpr const char* kForeign = "this is no snapshot of dkron";
+    static constexpr const char* kForeign = "not a dkron snapshot";
     if (!is_gzip) return fail(ErrorCode::Corrupt, kForeign);
     archive_entry* entry = nullptr;
     if (open_archive() != ARCHIVE_OK ||
@@ -135,7 +135,7 @@ class FileReader final : public Reader {
     const auto size = archive_entry_size(entry);
     if (archive_entry_filetype(entry) != AE_IFREG || size < 0 ||
         static_cast<std::uint64_t>(size) > limit) {
-      return damaged(name + " is no file of a possible size");
+      return damaged(name + " has an invalid type or size");
     }
     return static_cast<std::uint64_t>(size);
   }
@@ -156,7 +156,7 @@ class FileReader final : public Reader {
 
   // The next `size` bytes of state.bin; the view lives until the next call.
   Result<std::string_view> take(std::size_t size) {
-    if (size > state_left_) return damaged("state.bin ends within a row");
+    if (size > state_left_) return damaged("state.bin ends in the middle of a row");
     if (buffer_.size() - taken_ < size) {
       buffer_.erase(0, taken_);
       taken_ = 0;
@@ -184,9 +184,9 @@ class FileReader final : public Reader {
     const auto expected = read_member(entry, "SHA256SUMS", kSumsLimitBytes);
     if (!expected) return fail(expected.error());
     sums_ += state_sum_.hex() + "  state.bin\n";
-    if (*expected != sums_) return damaged("its content does not fit its checksums");
+    if (*expected != sums_) return damaged("checksum mismatch");
     const int behind = archive_read_next_header(archive_.get(), &entry);
-    if (behind != ARCHIVE_EOF) return damaged("there is more in it than there should be");
+    if (behind != ARCHIVE_EOF) return damaged("it contains unexpected data at the end");
     has_ended_ = true;
     return {};
   }

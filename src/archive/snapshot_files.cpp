@@ -64,7 +64,8 @@ Result<void> check(const Path& part, const Path& directory) {
   const auto verified = archive::verify(part, directory);
   if (!verified) return fail(verified.error());
   if (verified->report.problems.empty()) return {};
-  return fail(ErrorCode::Corrupt, "the snapshot is not good: " + verified->report.problems.front());
+  return fail(ErrorCode::Corrupt,
+              "the snapshot failed verification: " + verified->report.problems.front());
 }
 
 std::optional<SnapshotFile> look_at(const Path& path) {
@@ -100,7 +101,7 @@ Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Me
   if (error) return fail_errno(path.string(), error.value());
   if (auto synced = fsync_directory(directory); !synced) return fail(synced.error());
   const auto file = look_at(path);
-  if (!file) return fail(ErrorCode::Io, path.string() + ": is gone");
+  if (!file) return fail(ErrorCode::Io, path.string() + ": the file no longer exists");
   return *file;
 }
 

@@ -50,7 +50,7 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
   }
   if (contents.kinds['j'].rows != contents.meta.jobs ||
       contents.kinds['x'].rows != contents.meta.executions) {
-    return named(name, {ErrorCode::Corrupt, "the snapshot holds other rows than meta.json says"});
+    return named(name, {ErrorCode::Corrupt, "the rows in the snapshot do not match meta.json"});
   }
   return contents;
 }
@@ -105,6 +105,23 @@ std::string_view name_of_kind(char kind) {
     case 'o': return "outputs";
     case 'p': return "runs that wait for further parents";
     case 'x': return "executions";
+    default: return "";
+  }
+}
+
+std::string_view noun_of_kind(char kind) {
+  switch (kind) {
+    case 'c': return "calendar";
+    case 'd': return "daily statistics record";
+    case 'f': return "pending dependency trigger";
+    case 'g': return "unfinished run";
+    case 'h': return "earlier job version";
+    case 'j': return "job";
+    case 'k': return "concurrency key";
+    case 'l': return "ledger row";
+    case 'o': return "output";
+    case 'p': return "waiting multi-parent run";
+    case 'x': return "execution";
     default: return "";
   }
 }

@@ -35,6 +35,9 @@ Result<Verified> verify(const Path& path, const Path& scratch = {});
 Result<Verified> verify_bytes(std::string_view bytes, const Path& scratch);
 
 // "executions", "" for a kind that nobody needs to know of.
+// These names are JSON keys and must not change.
 std::string_view name_of_kind(char kind);
+// The singular noun that text output uses for the same kinds: "execution".
+std::string_view noun_of_kind(char kind);
 
 }  // namespace dkron::archive

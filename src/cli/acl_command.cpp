@@ -10,7 +10,7 @@ Command acl_command() {
   command.takes = Command::Arguments::Raw;
   command.run = [](const config::Flags&) -> Result<int> {
     return fail(ErrorCode::Unsupported,
-                "policies and tokens (dkron acl) are not available yet in this version");
+                "ACL policies and tokens are not available yet in this version");
   };
   return command;
 }

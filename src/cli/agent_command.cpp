@@ -23,9 +23,9 @@ Command part_command(const std::string& name) {
   command.is_hidden = true;
   command.takes = Command::Arguments::Raw;
   command.run = [name](const config::Flags&) -> Result<int> {
-    return fail(ErrorCode::Unsupported, "the " + name +
-                                            " executor is a part of `dkron agent`, and is not "
-                                            "started by itself");
+    return fail(
+        ErrorCode::Unsupported,
+        "the " + name + " executor is built into `dkron agent` and cannot be started separately");
   };
   return command;
 }

@@ -19,6 +19,18 @@ net::FetchOptions ApiClient::options(const std::string& path) const {
   return options;
 }
 
+tl::unexpected<Error> ApiClient::request_failed(const Error& cause) const {
+  // Credentials in the address must not be printed.
+  std::string address = base_url_;
+  const std::size_t scheme_end = address.find("://");
+  if (const std::size_t at = address.rfind('@'); at != address.npos && at > scheme_end)
+    address.erase(scheme_end + 3, at - scheme_end - 2);
+  const std::string what = cause.code == ErrorCode::Unavailable
+                               ? "cannot reach the HTTP API at " + address
+                               : "the request to the HTTP API at " + address + " failed";
+  return fail(ErrorCode::Unavailable, what + ": " + cause.message + ". " + advice_);
+}
+
 Result<net::FetchResult> ApiClient::ask(const std::string& method, const std::string& path,
                                         std::string body, Duration timeout,
                                         const net::Headers& headers) const {
@@ -29,7 +41,7 @@ Result<net::FetchResult> ApiClient::ask(const std::string& method, const std::st
   options.headers.insert(options.headers.end(), headers.begin(), headers.end());
   if (!options.body.empty()) options.headers.emplace_back("Content-Type", "application/json");
   auto answer = net::http_fetch(options);
-  if (!answer) return fail(ErrorCode::Unavailable, answer.error().message);
+  if (!answer) return request_failed(answer.error());
   return answer;
 }
 
@@ -47,13 +59,13 @@ Result<void> ApiClient::download(const std::string& path,
   options.timeout = Duration(0);
   options.on_body = std::move(on_body);
   const auto answer = net::http_fetch(options);
-  if (!answer) return fail(ErrorCode::Unavailable, answer.error().message);
+  if (!answer) return request_failed(answer.error());
   if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
   return {};
 }
 
 std::string ApiClient::error_text(const net::FetchResult& answer) {
-  return answer.body.empty() ? "the server answered with status " + std::to_string(answer.status)
+  return answer.body.empty() ? "the server responded with status " + std::to_string(answer.status)
                              : answer.body;
 }
 

@@ -22,6 +22,9 @@ class ApiClient {
   // `address`: "http://host:port", "host:port" or ":port"; what is missing is http and 127.0.0.1.
   explicit ApiClient(const std::string& address, TlsFiles tls = {});
 
+  // Appended to the error when a request gets no response: how the user can change the address.
+  void set_advice(std::string advice) { advice_ = std::move(advice); }
+
   // The answer, whatever its status; an Error when there is none.
   Result<net::FetchResult> ask(const std::string& method, const std::string& path,
                                std::string body = {}, Duration timeout = seconds(30),
@@ -42,8 +45,10 @@ class ApiClient {
 
  private:
   net::FetchOptions options(const std::string& path) const;
+  tl::unexpected<Error> request_failed(const Error& cause) const;
 
   std::string base_url_;
+  std::string advice_ = "Check the address, and that the server is running";
   TlsFiles tls_;
 };
 

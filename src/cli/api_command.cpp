@@ -22,7 +22,11 @@ constexpr std::array kTlsOptions{Option{"cert-file", Type::String, "", ""},
 ApiClient client_of(const Flags& flags) {
   const char* variable = std::getenv("DKRON_API_ADDR");
   const bool from_variable = !flags.has("api-addr") && variable != nullptr && *variable != '\0';
-  return client_for(from_variable ? variable : flags.get("api-addr", kPlainOptions), flags);
+  ApiClient client =
+      client_for(from_variable ? variable : flags.get("api-addr", kPlainOptions), flags);
+  client.set_advice(
+      "Check that the server is running, or set another address with --api-addr or DKRON_API_ADDR");
+  return client;
 }
 
 ApiClient client_for(const std::string& address, const Flags& flags) {
@@ -31,7 +35,8 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
   sources->flags = flags;
   const auto values = config::load_values(*sources, kTlsOptions);
   if (!values) {
-    std::fprintf(stderr, "no certificates are used: %s\n", values.error().message.c_str());
+    std::fprintf(stderr, "warning: continuing without the configured TLS certificates: %s\n",
+                 values.error().message.c_str());
     return ApiClient(address);
   }
   return ApiClient(
@@ -47,7 +52,8 @@ Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {
 Result<json::value> parse(const std::string& text) {
   json::error_code error;
   auto value = json::parse(text, error);
-  if (error) return fail(ErrorCode::Corrupt, "the server's answer is not JSON: " + error.message());
+  if (error)
+    return fail(ErrorCode::Corrupt, "the server's response is not valid JSON: " + error.message());
   return value;
 }
 
@@ -72,6 +78,10 @@ Result<std::string> read_input(const std::string& file) {
   return std::string(std::istreambuf_iterator<char>(std::cin), {});
 }
 
+std::string count_text(std::uint64_t count, std::string_view noun) {
+  return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
+}
+
 void print(const std::string& text) {
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
@@ -93,7 +103,7 @@ Result<int> print_list(const Flags& flags, std::span<const Option> options, cons
   }
   const auto value = parse(*body);
   if (!value) return fail(value.error());
-  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's answer is not a list");
+  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
   print(to_table(value->as_array()));
   return 0;
 }

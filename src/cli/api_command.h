@@ -6,6 +6,7 @@
 
 #include <array>
 #include <boost/json/fwd.hpp>
+#include <cstdint>
 #include <functional>
 #include <span>
 #include <string>
@@ -38,6 +39,8 @@ std::string time_of(const json::object& object, std::string_view name);  // "-" 
 bool is_true(const json::object& object, std::string_view name);
 
 Result<std::string> read_input(const std::string& file);  // "-": standard input.
+// "1 job", "2 jobs". The plural of `noun` must be regular.
+std::string count_text(std::uint64_t count, std::string_view noun);
 void print(const std::string& text);
 void print_line(std::string text);  // Ends with one line break.
 // What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0.

@@ -30,12 +30,12 @@ std::string calendar_table(const json::array& calendars) {
 }
 
 Result<int> list_calendars(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("no argument is expected");
+  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   return print_list(flags, kCalendarListOptions, "/v1/calendars", calendar_table);
 }
 
 Result<int> get_calendar(const Flags& flags) {
-  if (flags.positional.size() != 1) return usage_error("the name of one calendar is needed");
+  if (flags.positional.size() != 1) return usage_error("expected exactly one calendar name");
   const auto body =
       client_of(flags).call("GET", calendar_path(flags.positional.front()) + "?pretty");
   if (!body) return fail(body.error());
@@ -44,7 +44,7 @@ Result<int> get_calendar(const Flags& flags) {
 }
 
 Result<int> set_calendar(const Flags& flags) {
-  if (flags.positional.size() != 2) return usage_error("a name and a file are needed");
+  if (flags.positional.size() != 2) return usage_error("expected a calendar name and a file");
   const std::string& name = flags.positional.front();
   const auto text = read_input(flags.positional.back());
   if (!text) return fail(text.error());
@@ -55,7 +55,7 @@ Result<int> set_calendar(const Flags& flags) {
 }
 
 Result<int> delete_calendars(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("the name of a calendar is needed");
+  if (flags.positional.empty()) return usage_error("expected at least one calendar name");
   for (const std::string& name : flags.positional) {
     if (auto answer = client_of(flags).call("DELETE", calendar_path(name)); !answer)
       return fail(answer.error());

@@ -24,19 +24,20 @@ constexpr std::string_view kImportPath = "/v1/jobs";
 Result<std::string> read_data_directory(const Path& directory) {
   if (!dkron4::is_data_directory(directory)) {
     return fail(ErrorCode::NotFound,
-                directory.string() + " is no data directory of Dkron 4: there is no raft/raft.db");
+                directory.string() + " is not a Dkron 4 data directory: raft/raft.db is missing");
   }
   const auto contents = dkron4::read_data_directory(directory);
   if (!contents) return fail(contents.error());
   std::string servers;
   for (const dkron4::Server& server : contents->raft.servers)
     servers += (servers.empty() ? "" : ", ") + server.name + " (" + server.address + ")";
-  print_line(directory.string() + " holds " + std::to_string(contents->jobs.size()) +
-             " jobs, up to entry " + std::to_string(contents->raft.last_index) +
-             " of the log; servers: " + servers);
+  print_line(directory.string() + " contains " + count_text(contents->jobs.size(), "job") +
+             "; last log index: " + std::to_string(contents->raft.last_index) +
+             "; servers: " + servers);
   for (const std::string& damage : contents->raft.damaged_snapshots)
-    print_line("warning: an older snapshot was taken: " + damage);
-  for (const std::string& job : contents->unreadable) print_line("warning: left out: " + job);
+    print_line("warning: skipped a damaged snapshot: " + damage);
+  for (const std::string& job : contents->unreadable)
+    print_line("warning: skipped unreadable " + job);
   std::string text = "[";
   for (const auto& [name, job] : contents->jobs) {
     if (text.size() > 1) text += ',';
@@ -96,14 +97,16 @@ class ParentsFirst {
 Result<int> import_jobs(const Flags& flags) {
   if (flags.positional.size() != 1) {
     return usage_error(
-        "one source is needed: the address of a cluster's HTTP API, a file, or a data directory");
+        "expected exactly one source: the address of a cluster's HTTP API, a file or a data "
+        "directory");
   }
   const std::string& source = flags.positional.front();
   const auto text = read_export(source);
   if (!text) return fail(text.error());
   auto value = parse_definitions(*text);
   if (!value) return fail(value.error());
-  if (!value->is_array()) return fail(ErrorCode::Corrupt, source + " holds no list of jobs");
+  if (!value->is_array())
+    return fail(ErrorCode::Corrupt, source + " does not contain a list of jobs");
   const bool disables = config::read_bool(flags.get("disabled", kImportOptions));
   JobUpload upload(client_of(flags));
   const ParentsFirst ordered(value->get_array());

@@ -20,8 +20,7 @@ void apply_file(const std::string& file, JobUpload* upload) {
 }  // namespace
 
 Result<int> apply_jobs(const Flags& flags) {
-  if (flags.positional.empty())
-    return usage_error("a JSON file is needed, or - for standard input");
+  if (flags.positional.empty()) return usage_error("expected a JSON file, or - for standard input");
   JobUpload upload(client_of(flags));
   for (const std::string& file : flags.positional) {
     if (upload.is_reached()) apply_file(file, &upload);

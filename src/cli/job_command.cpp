@@ -57,10 +57,10 @@ Result<int> get_job(const Flags& flags) {
 }
 
 Result<int> delete_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("the name of a job is needed");
+  if (flags.positional.empty()) return usage_error("expected at least one job name");
   const ApiClient client = client_of(flags);
   for (const std::string& name : flags.positional) {
-    if (name.empty()) return usage_error("the name of a job is empty");
+    if (name.empty()) return usage_error("a job name must not be empty");
     if (auto answer = client.call("DELETE", job_path(name)); !answer) return fail(answer.error());
     print_line("job " + name + " deleted");
   }
@@ -68,7 +68,7 @@ Result<int> delete_jobs(const Flags& flags) {
 }
 
 Result<int> toggle_jobs(const Flags& flags, bool disable) {
-  if (flags.positional.empty()) return usage_error("the name of a job is needed");
+  if (flags.positional.empty()) return usage_error("expected at least one job name");
   const ApiClient client = client_of(flags);
   const std::string action = disable ? "/toggle?disabled=true" : "/toggle?disabled=false";
   for (const std::string& name : flags.positional) {
@@ -94,7 +94,8 @@ std::string output_title(const json::object& execution) {
   std::string title = "\n--- " + text_of(execution, "id");
   if (!is_true(execution, "output_truncated")) return title + "\n";
   const std::string bytes = text_of(execution, "output_bytes");
-  return title + (bytes.empty() ? " (cut)\n" : " (cut: the end of " + bytes + " bytes)\n");
+  return title + (bytes.empty() ? " (truncated)\n"
+                                : " (truncated: showing the end of " + bytes + " bytes)\n");
 }
 
 std::string execution_table(const json::array& executions, bool with_output) {

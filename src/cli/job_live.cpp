@@ -32,7 +32,7 @@ std::string user_name() {
 // The path of the execution that was named behind the job, else of the newest one.
 Result<std::string> execution_path(const ApiClient& client, const Flags& flags) {
   if (flags.positional.empty() || flags.positional.size() > 2)
-    return usage_error("the name of a job is needed, and perhaps the id of an execution");
+    return usage_error("expected a job name and an optional execution ID");
   const std::string path = job_path(flags.positional[0]) + "/executions";
   if (flags.positional.size() == 2) return path + "/" + net::encode_segment(flags.positional[1]);
   const std::string newest = path + "?_start=0&_end=1&output_size_limit=0";
@@ -43,7 +43,7 @@ Result<std::string> execution_path(const ApiClient& client, const Flags& flags) 
   if (!body) return fail(body.error());
   const auto list = parse(*body);
   if (!list || !list->is_array())
-    return fail(ErrorCode::Corrupt, "the server's answer is not a list");
+    return fail(ErrorCode::Corrupt, "the server's response is not a list");
   if (list->get_array().empty())
     return fail(ErrorCode::NotFound, "job " + flags.positional[0] + " has not run yet");
   return path + "/" + net::encode_segment(text_of(list->get_array()[0].as_object(), "id"));
@@ -115,7 +115,7 @@ Result<int> show_logs(const Flags& flags) {
                                         [&follower](auto bytes) { return follower.take(bytes); });
   if (!followed) return fail(followed.error());
   if (!follower.has_ended())
-    return fail(ErrorCode::Unavailable, "the connection ended before the run did");
+    return fail(ErrorCode::Unavailable, "the connection closed before the attempt finished");
   return follower.status();
 }
 
@@ -132,8 +132,14 @@ Result<json::object> post_cancel(const Flags& flags, const std::string& path,
   if (!body) return fail(body.error());
   auto answer = parse(*body);
   if (!answer || !answer->is_object())
-    return fail(ErrorCode::Corrupt, "the server's answer is no object");
+    return fail(ErrorCode::Corrupt, "the server's response is not a JSON object");
   return std::move(answer->get_object());
+}
+
+// A count in a response, with its noun: "1 run", "2 runs".
+std::string count_in(const json::object& response, std::string_view field, std::string_view noun) {
+  const std::string count = text_of(response, field);
+  return count + " " + std::string(noun) + (count == "1" ? "" : "s");
 }
 
 Result<int> cancel_selected(const Flags& flags) {
@@ -143,17 +149,16 @@ Result<int> cancel_selected(const Flags& flags) {
   if (const auto given = flags.given.find("where"); given != flags.given.end()) {
     for (const std::string& filter : given->second) {
       const std::size_t sign = filter.find('=');
-      if (sign == filter.npos) return usage_error("--where needs NAME=VALUE");
+      if (sign == filter.npos) return usage_error("--where must be NAME=VALUE");
       filters += "&" + net::encode_query(filter.substr(0, sign)) + "=" +
                  net::encode_query(filter.substr(sign + 1));
     }
   }
-  if (filters.empty())
-    return usage_error("the name of a job is needed, or --where, --node or --all");
+  if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
   const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
   if (!answer) return fail(answer.error());
-  print_line(text_of(*answer, "cancelled") + " run(s) of " + text_of(*answer, "jobs") +
-             " job(s) are being ended");
+  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of " +
+             count_in(*answer, "jobs", "job"));
   return 0;
 }
 
@@ -162,18 +167,18 @@ Result<int> cancel_selected(const Flags& flags) {
 Result<int> cancel_runs(const Flags& flags) {
   if (flags.positional.empty()) return cancel_selected(flags);
   if (flags.positional.size() > 2)
-    return usage_error("the name of a job is needed, and perhaps the id of an execution");
+    return usage_error("expected a job name and an optional execution ID");
   for (const char* name : {"all", "node", "where"}) {
     if (flags.has(name))
-      return usage_error(std::string("--") + name + " selects jobs, and one is named already");
+      return usage_error(std::string("--") + name + " cannot be used with a job name");
   }
   std::string path = job_path(flags.positional[0]);
   if (flags.positional.size() == 2)
     path += "/executions/" + net::encode_segment(flags.positional[1]);
   const auto answer = post_cancel(flags, path + "/cancel", "");
   if (!answer) return fail(answer.error());
-  print_line(text_of(*answer, "cancelled") + " run(s) of job " + flags.positional[0] +
-             " are being ended");
+  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of job " +
+             flags.positional[0]);
   return 0;
 }
 

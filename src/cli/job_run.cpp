@@ -80,17 +80,17 @@ Result<int> report_end(const ApiClient& client, const std::string& name, const s
   if (answer->status == 404) {
     // An ephemeral job goes behind its success, and its history with it.
     const bool is_ephemeral = is_true(job, "ephemeral");
-    print_line("job " + name + (is_ephemeral ? ": success" : ": deleted while it ran"));
+    print_line("job " + name + (is_ephemeral ? ": success" : ": deleted while running"));
     return is_ephemeral ? 0 : 1;
   }
   if (!ApiClient::is_success(*answer))
     return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
   const auto executions = parse(answer->body);
   if (!executions || !executions->is_array())
-    return fail(ErrorCode::Corrupt, "the server's answer is not a list");
+    return fail(ErrorCode::Corrupt, "the server's response is not a list");
   const auto results = show_executions(executions->get_array(), group);
   if (results.empty())
-    return fail(ErrorCode::NotFound, "the executions of run " + group + " are no longer kept");
+    return fail(ErrorCode::NotFound, "the executions of run " + group + " are no longer stored");
   return show_end(name, results);
 }
 
@@ -157,7 +157,8 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
     return 0;
   }
   const auto job = parse(answer->body);
-  if (!job || !job->is_object()) return fail(ErrorCode::Corrupt, "the server's answer is no job");
+  if (!job || !job->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a job");
   return report_end(client, name, group, job->get_object());
 }
 
@@ -169,7 +170,7 @@ Result<std::string> read_env(const Flags& flags) {
   for (const std::string& variable : given->second) {
     const std::size_t equals = variable.find('=');
     if (equals == 0 || equals == std::string::npos)
-      return usage_error("--env needs NAME=VALUE, not " + variable);
+      return usage_error("--env must be NAME=VALUE, not " + variable);
     env[variable.substr(0, equals)] = variable.substr(equals + 1);
   }
   return json::serialize(json::object{{"env", std::move(env)}});
@@ -194,8 +195,7 @@ Result<int> run_job(const Flags& flags) {
 }
 
 Result<int> replay_run(const Flags& flags) {
-  if (flags.positional.size() != 2)
-    return usage_error("the name of a job and the id of one of its executions are needed");
+  if (flags.positional.size() != 2) return usage_error("expected a job name and an execution ID");
   const std::string action = "/executions/" + net::encode_segment(flags.positional[1]) + "/replay";
   return start_run(flags, flags.positional[0], action, {});
 }

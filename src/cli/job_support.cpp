@@ -12,7 +12,7 @@ std::string job_path(const std::string& name) {
 
 Result<std::string> single_name(const Flags& flags) {
   if (flags.positional.size() != 1 || flags.positional.front().empty()) {
-    return usage_error("the name of one job is needed");
+    return usage_error("expected exactly one job name");
   }
   return flags.positional.front();
 }

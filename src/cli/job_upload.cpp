@@ -11,7 +11,7 @@ namespace dkron::cli {
 
 Result<json::value> parse_definitions(const std::string& text) {
   if (const std::size_t at = model::find_malformed_utf8(text); at != text.npos) {
-    return fail(ErrorCode::Io, "the text is not UTF-8 at byte " + std::to_string(at + 1));
+    return fail(ErrorCode::Io, "invalid UTF-8 at byte " + std::to_string(at + 1));
   }
   json::stream_parser parser;
   json::error_code error;
@@ -39,8 +39,7 @@ void JobUpload::report_failure(const std::string& what, const std::string& why) 
 void JobUpload::send(const json::value& job, const std::string& source) {
   const json::object* object = job.if_object();
   const std::string name = object == nullptr ? "" : text_of(*object, "name");
-  const std::string what =
-      (name.empty() ? "a job without name" : "job " + name) + " (" + source + ")";
+  const std::string what = (name.empty() ? "unnamed job" : "job " + name) + " (" + source + ")";
   bool is_known = false;
   if (!name.empty()) {
     const auto known = client_.ask("GET", job_path(name));
@@ -64,7 +63,9 @@ Result<int> JobUpload::finish() {
     print_line(std::to_string(created_) + " created, " + std::to_string(updated_) + " updated, " +
                std::to_string(failed_) + " failed");
   }
-  if (!is_reached_) return fail(ErrorCode::Unavailable, "the rest was not tried");
+  if (!is_reached_)
+    return fail(ErrorCode::Unavailable,
+                "stopped because the server did not respond; any remaining jobs were not sent");
   return failed_ == 0 ? 0 : 1;
 }
 

@@ -53,7 +53,8 @@ Result<int> show_report(const Flags& flags, const std::string& body, bool is_lis
   if (!as_json) return fail(as_json.error());
   const auto value = parse(body);
   if (!value) return fail(value.error());
-  if (!value->is_object()) return fail(ErrorCode::Corrupt, "the server's answer is not a report");
+  if (!value->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a keyring report");
   const json::object& report = value->as_object();
   if (*as_json) {
     print_line(body);
@@ -61,8 +62,8 @@ Result<int> show_report(const Flags& flags, const std::string& body, bool is_lis
     if (is_list) print(key_table(report));
     print_messages(report);
     if (!is_list) {
-      print_line(number_of(report, "responses") + " of " + number_of(report, "members") +
-                 " members answered, " + number_of(report, "errors") + " with an error");
+      print_line("Members: " + number_of(report, "members") + ", responses: " +
+                 number_of(report, "responses") + ", errors: " + number_of(report, "errors"));
     }
   }
   const bool is_whole = number_of(report, "errors") == "0" &&
@@ -81,13 +82,13 @@ Result<int> ask_keyring(const Flags& flags, const std::string& method, std::stri
 }
 
 Result<int> list_keys(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("no argument is expected");
+  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   return ask_keyring(flags, "GET", {}, true);
 }
 
 std::function<Result<int>(const Flags&)> change(const std::string& method) {
   return [method](const Flags& flags) -> Result<int> {
-    if (flags.positional.size() != 1) return usage_error("one key in Base64 is needed");
+    if (flags.positional.size() != 1) return usage_error("expected exactly one Base64-encoded key");
     const json::object body{{"key", flags.positional.front()}};
     return ask_keyring(flags, method, json::serialize(body), false);
   };

@@ -28,8 +28,8 @@ constexpr std::array kPeerListOptions{kFormat};
 constexpr std::array kRemoveOptions{kPeerId, kForceRemoval};
 constexpr std::array kTransferOptions{kTo};
 
-// With a leader: "s4, s5 do not answer: 3 of 5 voting servers are there, and 3 are needed". Empty:
-// all are there.
+// With a leader: "Unreachable: s4, s5 (3 of 5 voters reachable, 3 required for quorum)". Empty when
+// all voters are reachable.
 std::string tell_gone(const std::vector<rpc::RaftServer>& servers) {
   std::string names;
   std::size_t voters = 0, gone = 0;
@@ -40,9 +40,9 @@ std::string tell_gone(const std::vector<rpc::RaftServer>& servers) {
     names += (gone++ == 0 ? "" : ", ") + server.id;
   }
   if (gone == 0) return "";
-  return names + (gone == 1 ? " does" : " do") + " not answer: " + std::to_string(voters - gone) +
-         " of " + std::to_string(voters) + " voting servers are there, and " +
-         std::to_string(voters / 2 + 1) + " are needed";
+  return "Unreachable: " + names + " (" + std::to_string(voters - gone) + " of " +
+         count_text(voters, "voter") + " reachable, " + std::to_string(voters / 2 + 1) +
+         " required for quorum)";
 }
 
 // The layout of the reference; what we have beyond it goes to stderr, so that scripts go on to read
@@ -96,20 +96,21 @@ Result<int> remove_peer(const Flags& flags) {
 
 Result<int> transfer_leadership(const Flags& flags) {
   const std::string to_server = flags.get("to", kTransferOptions);
-  auto done = call_node<void>(flags, "TransferLeadership",
+  auto done = call_node<void>(flags, kPlainErrors,
                               [&](rpc::Client& client, const std::string& to, auto answer) {
                                 client.transfer_leadership(to, to_server, std::move(answer));
                               });
   if (!done) return fail(done.error());
-  log::info("Leadership handed over");
+  log::info("Leadership transferred");
   return 0;
 }
 
 Result<int> leave(const Flags& flags) {
   const std::string node = flags.get("node", kLeaveOptions);
   const bool force = flags.get("force", kLeaveOptions) == "true";
+  const char* method = node.empty() ? "Leave" : kPlainErrors;
   auto left =
-      call_node<void>(flags, "Leave", [&](rpc::Client& client, const std::string& to, auto done) {
+      call_node<void>(flags, method, [&](rpc::Client& client, const std::string& to, auto done) {
         if (node.empty()) {
           client.leave(to, force, std::move(done));
         } else {
@@ -117,7 +118,7 @@ Result<int> leave(const Flags& flags) {
         }
       });
   if (!left) return fail(left.error());
-  log::info(node.empty() ? "Left the cluster successfully" : "The node counts as left now");
+  log::info(node.empty() ? "Left the cluster successfully" : "Removed failed node " + node);
   return 0;
 }
 

@@ -21,14 +21,16 @@ Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& t
   };
   const std::uint64_t first = number(text.substr(0, dots));
   const std::uint64_t last = dots == text.npos ? first : number(text.substr(dots + 2));
-  if (first == 0 || last < first) return usage_error("--entries must be FIRST..LAST");
+  if (first == 0 || last < first)
+    return usage_error("--entries must be a range of log indexes, such as 10..20");
   return std::pair(first, last);
 }
 
 Result<int> show_entries(const Flags& flags) {
   auto range = parse_range(flags.get("entries", kInspectOptions));
   if (!range) return fail(range.error());
-  if (flags.has("api-addr")) return usage_error("--entries needs the data directory");
+  if (flags.has("api-addr"))
+    return usage_error("--entries reads the data directory and cannot be used with --api-addr");
   auto as_json = wants_json(flags, kInspectOptions);
   if (!as_json) return fail(as_json.error());
   const auto data = data_directory(flags);
@@ -42,7 +44,7 @@ Result<int> show_entries(const Flags& flags) {
   for (const recover::ToldEntry& entry : *entries) {
     const std::string place =
         "index " + std::to_string(entry.index) + ", term " + std::to_string(entry.term) + ": ";
-    if (entry.commands.empty()) print_line(place + "(of the group itself)");
+    if (entry.commands.empty()) print_line(place + "(internal Raft entry)");
     for (const std::string& command : entry.commands) print_line(place + command);
   }
   return 0;

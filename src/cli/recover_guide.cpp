@@ -35,11 +35,12 @@ bool says_yes(const std::string& question) {
 std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& flags) {
   std::vector<recover::Inspection> reports{std::move(own)};
   print_line(
-      "\nWhich other servers of this cluster still have their data? Give for each one the file\n"
-      "that `dkron recover inspect --format json` has printed there, its data directory when it\n"
-      "can be seen from here, or the address of its HTTP API when it runs.");
+      "\nWhich other servers of this cluster still have their data? For each one, enter one of:\n"
+      "  - a file with its output of `dkron recover inspect --format json`\n"
+      "  - its data directory, if that is accessible from this machine\n"
+      "  - the address of its HTTP API, if it is running");
   for (;;) {
-    const std::string where = ask("Another server (empty line: no more):");
+    const std::string where = ask("Next server (press Enter if there are no more):");
     if (where.empty()) return reports;
     auto report = read_report(where, flags);
     if (!report) {
@@ -49,7 +50,7 @@ std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& f
     const bool is_known = std::ranges::any_of(
         reports, [&report](const auto& other) { return other.node_name == report->node_name; });
     if (is_known) {
-      print_line("  that is " + report->node_name + " again");
+      print_line("  " + report->node_name + " is already included");
       continue;
     }
     print_line("  " + report->node_name + ": " + verdict(*report));
@@ -65,7 +66,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   print_line("\n" + describe(*plan, file));
   if (auto lost = check_lost(*plan, flags); !lost) return fail(lost.error());
   if (plan->forced.empty() ||
-      !says_yes("Drop the entries of which nobody knows whether they were committed?")) {
+      !says_yes("Discard the entries that are not known to be committed?")) {
     return plan;
   }
   options.drop_uncertain = true;
@@ -81,7 +82,7 @@ Result<int> carry_out(const recover::Plan& plan, const Path& data, const std::st
   const auto tried = recover::apply(plan, data, options, system_clock());
   if (!tried) return failed(tried.error());
   print_line(describe(*tried, plan));
-  if (!says_yes("Do step 1, on this server, now?")) return 1;
+  if (!says_yes("Apply the plan to this server now (step 1)?")) return 1;
   options.is_trial = false;
   const auto applied = recover::apply(plan, data, options, system_clock());
   if (!applied) return failed(applied.error());
@@ -92,16 +93,17 @@ Result<int> carry_out(const recover::Plan& plan, const Path& data, const std::st
 }  // namespace
 
 Result<int> guide_recovery(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("no argument is expected");
+  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   if (::isatty(STDIN_FILENO) == 0) {
-    return usage_error("without a terminal there is nobody to ask: use inspect, plan and apply");
+    return usage_error(
+        "interactive recovery requires a terminal: use the inspect, plan and apply subcommands");
   }
   const auto directory = data_directory(flags);
   if (!directory) return fail(directory.error());
   const Path& data = *directory;
   auto own = recover::inspect(data);
   if (!own) return failed({own.error().code, own.error().message + " (see --data-dir)"});
-  print_line("The server in " + data.string() + ":\n\n" + describe(*own));
+  print_line("Server data in " + data.string() + ":\n\n" + describe(*own));
   if (!is_usable(*own)) return 1;
   if (const auto lock = lock_file(data / "LOCK", Duration(0)); !lock)
     return failed({lock.error().code, "stop the server first: " + lock.error().message});
@@ -113,9 +115,9 @@ Result<int> guide_recovery(const Flags& flags) {
   if (auto written = write_file_durably(file, recover::to_json(*plan) + "\n"); !written) {
     return fail(written.error());
   }
-  print_line("The plan is in " + file + "; the other servers need it as well.");
+  print_line("Saved the plan to " + file + ". Copy it to each of the other survivors.");
   if (plan->chosen.node != own->node_name) {
-    print_line("Take it to " + plan->chosen.node + ", which holds more, and begin there:\n  " +
+    print_line("Apply it first on " + plan->chosen.node + ", the server that the plan chose:\n  " +
                "dkron recover apply --plan FILE");
     return 0;
   }

@@ -30,7 +30,7 @@ Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
   options.despite_quorum = config::read_bool(flags.get("force", kPlanOptions));
   if (flags.has("up-to")) {
     const std::int64_t index = config::read_int(flags.get("up-to", kPlanOptions));
-    if (index < 1) return usage_error("--up-to must be an index of the log");
+    if (index < 1) return usage_error("--up-to must be a log index of 1 or higher");
     options.up_to = static_cast<std::uint64_t>(index);
   }
   return options;
@@ -47,7 +47,7 @@ std::span<const Option> apply_options() {
 
 Result<int> plan_recovery(const Flags& flags) {
   if (flags.positional.empty()) {
-    return usage_error("a report of each server that is left is needed");
+    return usage_error("expected one report for each surviving server");
   }
   auto as_json = wants_json(flags, kPlanOptions);
   if (!as_json) return fail(as_json.error());

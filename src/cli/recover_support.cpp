@@ -55,9 +55,9 @@ bool is_without_data(const std::string& address, const Flags& flags) {
 void add_log(const recover::Inspection& found, Rows* rows) {
   rows->emplace_back("Last entry", entry_text(found.last_term, found.last_index));
   rows->emplace_back("Log", found.first_index == 0
-                                ? "empty: the snapshot holds everything"
-                                : "begins at index " + std::to_string(found.first_index));
-  rows->emplace_back("Committed", "for certain up to index " + std::to_string(found.certain_index));
+                                ? "empty (all entries are in the snapshot)"
+                                : "starts at index " + std::to_string(found.first_index));
+  rows->emplace_back("Committed", "at least up to index " + std::to_string(found.certain_index));
   rows->emplace_back("Current term", std::to_string(found.term));
   if (found.snapshots.empty()) rows->emplace_back("Snapshot", "none");
   for (const recover::SnapshotVerdict& snapshot : found.snapshots) {
@@ -65,12 +65,12 @@ void add_log(const recover::Inspection& found, Rows* rows) {
                                        format_rfc3339(snapshot.taken_at.floor_seconds()) + ": " +
                                        (snapshot.problem.empty() ? "good" : snapshot.problem));
   }
-  rows->emplace_back("State", "on disk up to index " + std::to_string(found.applied_index) + " (" +
-                                  std::to_string(found.jobs) + " jobs), the log has the rest: " +
+  rows->emplace_back("State", "applied up to index " + std::to_string(found.applied_index) + " (" +
+                                  count_text(found.jobs, "job") + "): " +
                                   (found.state_problem.empty() ? "good" : found.state_problem));
   for (const raft::Server& server : found.configuration) {
     rows->emplace_back("Server", server.node_name + " at " + server.address +
-                                     (server.is_voter ? "" : " (no vote)"));
+                                     (server.is_voter ? "" : " (non-voter)"));
   }
 }
 
@@ -88,7 +88,9 @@ Result<Path> data_directory(const Flags& flags) {
   if (const auto file = flags.given.find("config"); file != flags.given.end())
     sources->flags.given.insert(*file);
   const auto loaded = config::load(*sources);
-  if (!loaded) return fail(loaded.error().code, loaded.error().message + " (or give --data-dir)");
+  if (!loaded)
+    return fail(loaded.error().code,
+                loaded.error().message + " (to skip the configuration, use --data-dir)");
   return with_known_formats(loaded->config.data_dir);
 }
 
@@ -100,7 +102,7 @@ Result<recover::Inspection> read_report(const std::string& where, const Flags& f
   if (std::filesystem::exists(where, error)) {
     text = read_file(where, recover::kReportLimitBytes);
   } else if (where.find('/') == 0 || where.find('.') == 0) {
-    return fail(ErrorCode::NotFound, "there is no file or directory " + where);
+    return fail(ErrorCode::NotFound, where + ": no such file or directory");
   } else {
     text = client_for(where, flags).call("GET", "/v1/recovery/report", {}, minutes(2));
   }
@@ -120,9 +122,9 @@ Result<void> check_lost(const recover::Plan& plan, const Flags& flags) {
     if (!answers(server.address) || is_without_data(server.address, flags)) continue;
     return fail(ErrorCode::Conflict,
                 server.node_name + " is not lost: " + server.address +
-                    " answers. Two clusters would run every job twice: stop it for good first, or "
-                    "take its report into the plan (`dkron recover apply --force` does it all the "
-                    "same)");
+                    " is reachable. Recovering now could cause a split brain, in which two "
+                    "clusters run every job. Stop that server permanently, or include its report "
+                    "in the plan. To skip this check, use `dkron recover apply --force`");
   }
   return {};
 }
@@ -132,7 +134,8 @@ Result<void> become_owner(const Path& data) {
   if (::geteuid() != 0 || ::stat(data.c_str(), &status) != 0 || status.st_uid == 0) return {};
   const bool is_done =
       ::setgroups(0, nullptr) == 0 && ::setgid(status.st_gid) == 0 && ::setuid(status.st_uid) == 0;
-  return is_done ? Result<void>() : fail_errno("becoming the owner of " + data.string(), errno);
+  return is_done ? Result<void>()
+                 : fail_errno("cannot switch to the user that owns " + data.string(), errno);
 }
 
 std::string describe(const recover::Inspection& found) {
@@ -153,16 +156,16 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
   const bool is_trial = applied.backup.empty();
   std::string text;
   if (applied.leads) {
-    text = (is_trial ? "This server would go on with " : "This server goes on with ") +
-           std::to_string(applied.jobs) + " jobs, " + std::to_string(applied.open_runs) +
-           " open runs, and every entry up to index " + std::to_string(applied.state->kept_index) +
-           ".\n";
+    text = (is_trial ? "This server would be recovered with " : "Recovered this server with ") +
+           count_text(applied.jobs, "job") + ", " +
+           count_text(applied.open_runs, "unfinished run") + " and all entries up to index " +
+           std::to_string(applied.state->kept_index) + ".\n";
   } else {
-    text = is_trial ? "This server would begin empty.\n" : "This server begins empty.\n";
-    text += "It gets everything from " + plan.chosen.node + ".\n";
+    text = is_trial ? "This server would be reset.\n" : "This server was reset.\n";
+    text += "After a reset, it resyncs from " + plan.chosen.node + " when it starts.\n";
   }
   if (is_trial) return text + "Nothing was changed.\n";
-  return text + "What was there before is kept in " + applied.backup.string() +
+  return text + "The previous data is kept in " + applied.backup.string() +
          "\nStart the server now.\n";
 }
 

@@ -7,6 +7,7 @@
 #include "cli/settings.h"
 #include "config/address.h"
 #include "net/loop.h"
+#include "rpc/calls.h"
 
 namespace dkron::cli {
 namespace {
@@ -44,6 +45,51 @@ Result<void> call(const rpc::Client::Options& options, const std::string& addres
   return outcome;
 }
 
+// A reachable server also reports Unavailable, so only gRPC's wording tells the two apart.
+bool is_connection_failure(const Error& error) {
+  const auto mentions = [&error](std::string_view word) {
+    return error.message.find(word) != std::string::npos;
+  };
+  return error.code == ErrorCode::Unavailable && !error.message.starts_with("no leader") &&
+         (mentions("connect") || mentions("resol") || mentions("lookup"));
+}
+
+std::string plain_failure(const Error& error, const std::string& address) {
+  if (!is_connection_failure(error)) return error.message;
+  return "cannot reach the node at " + address + ": " + error.message +
+         ". Check that it is running, or set another address with --rpc-addr";
+}
+
+// Advice for an error that Dkron 4 also reports. Empty for any other error.
+std::string_view dkron4_hint(std::string_view message) {
+  if (message.ends_with("was not found in the Raft configuration"))
+    return "use an ID that `dkron raft list-peers` shows";
+  if (message == rpc::kNotTheLeader) return "set --rpc-addr to the address of the leader";
+  return "";
+}
+
+// Logs the line that Dkron 4 logs and returns the text of the error. The log line repeats that
+// text only where Dkron 4 reports the same one, because scripts may match on it.
+std::string log_dkron4_failure(const Error& error, const char* method, const std::string& address) {
+  if (is_connection_failure(error)) {
+    log::error("grpc: error dialing.",
+               {{"method", method}, {"server_addr", address}, {"error", "node unreachable"}});
+    return error.message + " (hint: check that a node is running at " + address +
+           ", or set another address with --rpc-addr)";
+  }
+  const std::string text = error.code == ErrorCode::Unavailable
+                               ? error.message
+                               : "rpc error: code = Unknown desc = " + error.message;
+  const std::string_view hint = dkron4_hint(error.message);
+  if (hint.empty()) {
+    log::error("grpc: Error calling gRPC method", {{"method", method}, {"server_addr", address}});
+    return text;
+  }
+  log::error("grpc: Error calling gRPC method",
+             {{"method", method}, {"server_addr", address}, {"error", text}});
+  return text + " (hint: " + std::string(hint) + ")";
+}
+
 }  // namespace
 
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
@@ -74,20 +120,15 @@ Result<void> make_call(const config::Flags& flags, const char* method, const Sta
   auto options = read_options(*values);
   if (!options) return fail(options.error());
   auto called = call(*options, config::join_host_port(address->host, address->port), start);
-  bool is_unreached = !called && called.error().code == ErrorCode::Unavailable;
-  if (is_unreached && !is_given) {
+  if (!called && called.error().code == ErrorCode::Unavailable && !is_given) {
     *text = kLoopback;
     called = call(*options, *text, start);
-    is_unreached = !called && called.error().code == ErrorCode::Unavailable;
   }
   if (called) return called;
-  const std::string why = is_unreached
-                              ? called.error().message
-                              : "rpc error: code = Unknown desc = " + called.error().message;
-  log::error(is_unreached ? "grpc: error dialing." : "grpc: Error calling gRPC method",
-             {{"method", method}, {"server_addr", *text}, {"error", why}});
   // The call itself may be wrong, but not the command line.
-  return fail(ErrorCode::Internal, why);
+  return fail(ErrorCode::Internal, method == kPlainErrors
+                                       ? plain_failure(called.error(), *text)
+                                       : log_dkron4_failure(called.error(), method, *text));
 }
 
 }  // namespace dkron::cli

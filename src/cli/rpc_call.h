@@ -31,8 +31,10 @@ Result<rpc::Client::Options> node_call_options(const config::Flags& flags);
 
 using StartCall = std::function<void(rpc::Client&, const std::string& address,
                                      std::function<void(const Error*)> done)>;
-// Blocks. `method`: the call's name in the log. The error of a node has the words of the
-// reference's client in front.
+// The `method` of a command that Dkron 4 does not have: a failure is a plain error, not logged.
+inline constexpr const char* kPlainErrors = nullptr;
+// Blocks. Unless `method` is kPlainErrors, a failure is logged under that name and worded as
+// Dkron 4 words it.
 Result<void> make_call(const config::Flags& flags, const char* method, const StartCall& start);
 
 template <class T, class Start>

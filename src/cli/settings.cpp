@@ -18,7 +18,7 @@ Result<config::Sources> process_settings() {
   std::error_code error;
   sources.working_directory = std::filesystem::current_path(error);
   if (error) {
-    return fail(ErrorCode::Io, "the working directory cannot be read: " + error.message());
+    return fail(ErrorCode::Io, "cannot determine the working directory: " + error.message());
   }
   return sources;
 }

@@ -41,9 +41,9 @@ std::string tell_left_out(const std::vector<ToldEntry>& entries, std::uint64_t s
     }
   }
   if (lines.empty()) return lines;
-  return "warning: not in it is what follows in the server's log, since only a leader knows "
-         "whether it was\ncommitted. Without one, `dkron recover` on that server takes it "
-         "over:\n" +
+  return "warning: the snapshot omits the following log entries, which are not known to be "
+         "committed.\nIf quorum is permanently lost, `dkron recover` on that server can keep "
+         "them:\n" +
          lines;
 }
 
@@ -52,7 +52,7 @@ Result<int> save_stopped(const Path& data_directory, const Path& file) {
   const auto contents = save_state_of(data_directory, file, &problem);
   if (!contents) return fail(contents.error());
   print_line("saved and verified " + file.string() + ": " + summary_of(*contents));
-  if (!problem.empty()) print_line("warning: the last changes may be missing: " + problem);
+  if (!problem.empty()) print_line("warning: the latest changes may be missing: " + problem);
   if (const auto found = recover::inspect(data_directory))
     print(tell_left_out(found->uncertain, 0));
   return 0;
@@ -69,7 +69,7 @@ Result<int> save(const Flags& flags) {
   if (!contents) return fail(contents.error());
   print_line("saved and verified " + *file + ": " + summary_of(*contents));
   if (!uncertain) {
-    print_line("warning: whether the server's log holds more is not known: " +
+    print_line("warning: cannot check the server's log for entries that the snapshot omits: " +
                uncertain.error().message);
   } else {
     print(tell_left_out(*uncertain, contents->meta.index));
@@ -92,15 +92,14 @@ std::string to_text(const archive::Contents& contents) {
   line("Last entry", "term " + std::to_string(meta.term) + ", index " + std::to_string(meta.index));
   for (const raft::Server& server : meta.servers) {
     line("Server",
-         server.node_name + " at " + server.address + (server.is_voter ? "" : " (no vote)"));
+         server.node_name + " at " + server.address + (server.is_voter ? "" : " (non-voter)"));
   }
   for (const auto& [kind, size] : contents.kinds) {
-    const std::string name(archive::name_of_kind(kind));
-    if (name.empty()) continue;
-    line("Holds",
-         std::to_string(size.rows) + " " + name + ", " + std::to_string(size.bytes) + " bytes");
+    const std::string_view noun = archive::noun_of_kind(kind);
+    if (noun.empty()) continue;
+    line("Holds", count_text(size.rows, noun) + ", " + count_text(size.bytes, "byte"));
   }
-  line("File", std::to_string(contents.file_bytes) + " bytes, all checksums are right");
+  line("File", std::to_string(contents.file_bytes) + " bytes, checksums verified");
   return text;
 }
 
@@ -134,7 +133,7 @@ std::string job_json(const store::JobDefinition& job) {
 std::string job_line(const store::JobDefinition& job) {
   std::string when;
   for (const std::string& parent : model::parents_of(job))
-    when += (when.empty() ? "behind " : ", ") + parent;
+    when += (when.empty() ? "after " : ", ") + parent;
   if (when.empty()) when = job.schedule();
   return "  " + job.name() + ": " + when + (job.disabled() ? " (disabled)" : "") + "\n";
 }
@@ -174,7 +173,7 @@ Result<int> inspect_snapshot(const Flags& flags) {
 
 // For `dkron job apply`, so that single jobs can be taken from a backup.
 Result<int> extract_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("the name of a file is needed");
+  if (flags.positional.empty()) return usage_error("expected a snapshot file");
   std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
   const bool takes_all = missing.empty();
   std::string body = "[";
@@ -187,7 +186,7 @@ Result<int> extract_jobs(const Flags& flags) {
   });
   if (!read) return fail(read.error());
   if (!missing.empty())
-    return fail(ErrorCode::NotFound, "the snapshot has no job " + *missing.begin());
+    return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
   print_line(model::pretty(body + "]"));
   return 0;
 }
@@ -204,7 +203,7 @@ Result<int> verify(const Flags& flags) {
   if (!verified->report.problems.empty()) {
     return fail(ErrorCode::Corrupt, *file + ": the snapshot cannot be restored");
   }
-  print_line(*file + " is good: " + summary_of(verified->contents));
+  print_line(*file + " is valid: " + summary_of(verified->contents));
   return 0;
 }
 
@@ -226,7 +225,7 @@ Command snapshot_subcommand(std::string name, std::string summary, std::string d
 Result<std::string> single_file(const Flags& flags) {
   if (flags.positional.size() == 1 && !flags.positional.front().empty())
     return flags.positional.front();
-  return usage_error("the name of one file is needed");
+  return usage_error("expected exactly one snapshot file");
 }
 
 std::string to_seconds_text(Instant time) {

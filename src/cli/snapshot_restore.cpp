@@ -100,9 +100,10 @@ Result<bool> is_confirmed(const Flags& flags) {
   if (config::read_bool(flags.get("yes", kRestoreOptions))) return true;
   if (::isatty(STDIN_FILENO) == 0) {
     return fail(ErrorCode::Conflict,
-                "nothing was changed: there is no terminal to ask at, give --yes");
+                "cannot ask for confirmation without a terminal, so nothing was changed. Use --yes "
+                "to confirm");
   }
-  print("Type yes to go on: ");
+  print("Type yes to continue: ");
   std::fflush(stdout);
   std::string answer;
   return std::getline(std::cin, answer) && answer == "yes";
@@ -129,11 +130,11 @@ Result<void> show_difference(const Path& before, const Path& after,
   const auto reader = archive::Reader::open(after);
   if (!reader) return fail(reader.error());
   const archive::Meta& meta = (*reader)->meta();
-  print_line("The cluster's state (" + std::to_string(present.meta.jobs) +
-             " jobs) becomes that of " + to_seconds_text(meta.time) + " (" +
-             std::to_string(meta.jobs) + " jobs):");
+  print_line("The cluster state (" + count_text(present.meta.jobs, "job") +
+             ") will be replaced with the snapshot from " + to_seconds_text(meta.time) + " (" +
+             count_text(meta.jobs, "job") + "):");
   if (meta.cluster_id != present.meta.cluster_id)
-    print_line("  the snapshot is of another cluster");
+    print_line("  the snapshot is from a different cluster");
   print_difference("added", difference->added);
   print_difference("changed", difference->changed);
   print_difference("removed", difference->removed);
@@ -154,8 +155,9 @@ bool is_free(const Path& data) {
 Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
                                      const std::string& node_name, archive::Jobs jobs) {
   if (!is_free(data)) {
-    return fail(ErrorCode::Conflict,
-                data.string() + " exists: a new cluster needs a new directory");
+    return fail(
+        ErrorCode::Conflict,
+        data.string() + " is not empty: a new cluster requires a new or empty data directory");
   }
   if (auto checked = check(file); !checked) return fail(checked.error());
   if (auto made = make_directories(data); !made) return fail(made.error());
@@ -173,17 +175,19 @@ Result<int> make_new_cluster(const Path& file, const Flags& flags) {
   const std::string directory = flags.get("data-dir", kRestoreOptions);
   const std::string node_name = flags.get("node-name", kRestoreOptions);
   if (directory.empty() || node_name.empty())
-    return usage_error("--as-new-cluster needs --data-dir and --node-name");
+    return usage_error("--as-new-cluster requires --data-dir and --node-name");
   const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
   const auto cluster =
       fill_directory(file, directory, node_name,
                      is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere);
   if (!cluster) return fail(cluster.error());
-  print_line("made " + directory + ", the data of " + node_name + " in the new cluster " +
-             std::to_string(*cluster));
+  print_line("created data directory " + directory + " for server " + node_name +
+             " in new cluster " + std::to_string(*cluster));
   print_line("start it with: dkron agent --server --node-name=" + node_name +
              " --data-dir=" + directory);
-  if (!is_disabled) print_line("it runs the jobs at once; --disable-jobs makes one that does not");
+  if (!is_disabled)
+    print_line(
+        "jobs are scheduled as soon as it starts; to prevent that, restore with --disable-jobs");
   return 0;
 }
 
@@ -215,7 +219,7 @@ Result<int> restore_snapshot(const Flags& flags) {
   }
   // Anew: while the question stood, the cluster went on.
   if (auto saved = save_snapshot(client, safety, false); !saved) return fail(saved.error());
-  print_line("the present state is kept in " + safety.string());
+  print_line("saved the current state to " + safety.string());
   std::fflush(stdout);  // What follows takes its time.
   if (auto sent = Upload(client).run(file); !sent) return fail(sent.error());
   print_line("restored " + file.string());

@@ -35,7 +35,8 @@ Result<void> write_state_of(const Path& data, const Path& file, std::string* pro
   const auto lock = lock_file(data / "LOCK");
   if (!lock) {
     return fail(lock.error().code,
-                lock.error().message + " (a server that runs gives its state with --stale)");
+                lock.error().message +
+                    " (to save from a running server, use --stale instead of --data-dir)");
   }
   const auto identity = raft::read_identity(data / "raft");  // Not needed when it is damaged.
   const auto state = recover::read_stopped_state(data, problem);
@@ -89,8 +90,9 @@ Result<archive::Contents> save_state_of(const Path& data_directory, const Path& 
 
 std::string summary_of(const archive::Contents& contents) {
   return "index " + std::to_string(contents.meta.index) + ", " +
-         std::to_string(contents.meta.jobs) + " jobs, " + std::to_string(contents.meta.executions) +
-         " executions, " + std::to_string(contents.file_bytes) + " bytes";
+         count_text(contents.meta.jobs, "job") + ", " +
+         count_text(contents.meta.executions, "execution") + ", " +
+         std::to_string(contents.file_bytes) + " bytes";
 }
 
 }  // namespace dkron::cli

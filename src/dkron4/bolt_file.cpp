@@ -92,8 +92,7 @@ Result<BoltFile> BoltFile::open(const Path& path) {
   if (!file) return fail(file.error());
   if (::flock(file->get(), LOCK_SH | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return fail_errno("locking " + path.string(), errno);
-    return fail(ErrorCode::Conflict,
-                path.string() + " is in use: stop the Dkron server that works with it");
+    return fail(ErrorCode::Conflict, path.string() + " is in use: stop the Dkron 4 server first");
   }
   struct stat status = {};
   if (::fstat(file->get(), &status) != 0) return fail_errno(path.string(), errno);
@@ -111,7 +110,7 @@ Result<std::string> BoltFile::read(std::uint64_t offset, std::uint64_t bytes) co
                                 static_cast<off_t>(offset + done));
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return fail_errno(path_.string(), errno);
-    if (got == 0) return damaged("it has become shorter");
+    if (got == 0) return damaged("it was truncated while being read");
     done += static_cast<std::size_t>(got);
   }
   return text;
@@ -129,7 +128,8 @@ Result<void> BoltFile::read_meta() {
     if (meta.is_whole && (!newest || meta.transaction > newest->transaction)) newest = meta;
     offset = offset == 0 ? kMinPageBytes : offset * 2;
   }
-  if (!newest) return fail(ErrorCode::Corrupt, path_.string() + " is no BoltDB file, or damaged");
+  if (!newest)
+    return fail(ErrorCode::Corrupt, path_.string() + " is not a BoltDB file, or is damaged");
   page_bytes_ = newest->page_bytes;
   root_ = newest->root;
   return {};
@@ -137,7 +137,7 @@ Result<void> BoltFile::read_meta() {
 
 Result<std::string> BoltFile::read_page(std::uint64_t id) const {
   if (id >= size_bytes_ / page_bytes_)
-    return damaged("page " + std::to_string(id) + " lies behind its end");
+    return damaged("page " + std::to_string(id) + " is beyond the end of the file");
   const auto header = read(id * page_bytes_, kHeaderBytes);
   if (!header) return fail(header.error());
   const std::uint64_t more = number_at<std::uint32_t>(*header, 12);
@@ -145,18 +145,18 @@ Result<std::string> BoltFile::read_page(std::uint64_t id) const {
 }
 
 Result<void> BoltFile::walk_page(std::uint64_t id, Walk& walk) const {
-  if (walk.pages_left-- == 0) return damaged("its pages refer to each other in a circle");
+  if (walk.pages_left-- == 0) return damaged("its page references form a cycle");
   const auto page = read_page(id);
   if (!page) return fail(page.error());
   if (number_at<std::uint64_t>(*page, 0) != id)
-    return damaged("page " + std::to_string(id) + " is another one");
+    return damaged("page " + std::to_string(id) + " has the wrong page ID");
   return walk_items(*page, walk);
 }
 
 Result<void> BoltFile::walk_items(std::string_view page, Walk& walk) const {
   const auto kind = number_at<std::uint16_t>(page, 8);
   const auto count = number_at<std::uint16_t>(page, 10);
-  if (kind != kBranchPage && kind != kLeafPage) return damaged("a page of an unknown kind");
+  if (kind != kBranchPage && kind != kLeafPage) return damaged("a page has an unknown type");
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t at = kHeaderBytes + i * kItemBytes;
     if (kind == kBranchPage) {
@@ -168,7 +168,7 @@ Result<void> BoltFile::walk_items(std::string_view page, Walk& walk) const {
     const std::size_t key_bytes = number_at<std::uint32_t>(page, at + 8);
     const auto key = part(page, key_at, key_bytes);
     const auto value = part(page, key_at + key_bytes, number_at<std::uint32_t>(page, at + 12));
-    if (!key || !value) return damaged("an entry reaches beyond its page");
+    if (!key || !value) return damaged("an entry extends beyond its page");
     const bool is_bucket = (number_at<std::uint32_t>(page, at) & kIsBucket) != 0;
     if (auto taken = walk.on_item({is_bucket, *key, *value}); !taken) return fail(taken.error());
   }
@@ -185,7 +185,7 @@ Result<void> BoltFile::read_bucket(std::string_view name, const OnPair& on_pair)
              pages};
   if (auto walked = walk_page(root_, names); !walked) return fail(walked.error());
   if (bucket.empty()) return {};
-  if (bucket.size() < kBucketBytes) return damaged("a bucket without a root");
+  if (bucket.size() < kBucketBytes) return damaged("a bucket has no root page");
   Walk pairs{[&](const Item& item) -> Result<void> {
                return item.is_bucket ? Result<void>() : on_pair(item.key, item.value);
              },

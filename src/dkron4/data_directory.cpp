@@ -62,7 +62,7 @@ class Replay {
       std::string_view key;
       std::string_view value;
       if (!records.next(&key, &value))
-        return fail(ErrorCode::Corrupt, "the snapshot holds no list of records");
+        return fail(ErrorCode::Corrupt, "the snapshot does not contain a valid list of records");
       if (!key.starts_with(kJobPrefix)) continue;
       auto job = read_stored_job(value);
       if (job) {
@@ -93,7 +93,7 @@ class Replay {
 
  private:
   static tl::unexpected<Error> damaged() {
-    return fail(ErrorCode::Corrupt, "the log holds a command that cannot be read");
+    return fail(ErrorCode::Corrupt, "the Raft log contains a command that cannot be decoded");
   }
   // As the original, which refuses these two only when it applies them.
   void set(model::Job job) {

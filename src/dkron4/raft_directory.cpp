@@ -121,7 +121,7 @@ Result<Entry> read_entry(std::string_view bytes) {
       in.skip();
     }
   }
-  if (in.failed()) return fail(ErrorCode::Corrupt, "the log holds a damaged entry");
+  if (in.failed()) return fail(ErrorCode::Corrupt, "the Raft log contains a damaged entry");
   return entry;
 }
 
@@ -157,7 +157,7 @@ Result<void> take_snapshot(const Path& directory, const RaftReaders& readers, Ra
     const Path file = snapshot.directory / "state.bin";
     const auto bytes = read_file(file, kStateLimitBytes);
     if (!bytes || sum_of(*bytes) != snapshot.sum) {
-      state.damaged_snapshots.push_back(bytes ? file.string() + " does not have its checksum"
+      state.damaged_snapshots.push_back(bytes ? file.string() + " does not match its checksum"
                                               : bytes.error().message);
       continue;
     }
@@ -182,9 +182,10 @@ Result<RaftState> read_raft_directory(const Path& directory, const RaftReaders& 
         if (!entry) return fail(entry.error());
         if (entry->index <= state.snapshot_index) return {};
         if (entry->index != state.last_index + 1) {
-          return fail(ErrorCode::Corrupt, directory.string() + " lacks the entries " +
+          return fail(ErrorCode::Corrupt, directory.string() + " is missing entries " +
                                               std::to_string(state.last_index + 1) + " to " +
-                                              std::to_string(entry->index - 1) + " of its log");
+                                              std::to_string(entry->index - 1) +
+                                              " of its Raft log");
         }
         state.last_index = entry->index;
         if (entry->kind == kConfiguration) state.servers = read_servers(entry->data);

@@ -52,7 +52,7 @@ void flatten_processors(json::object& job) {
 Result<model::Job> read_stored_job(std::string_view text) {
   boost::system::error_code error;
   json::value value = json::parse(text, error);
-  if (error || !value.is_object()) return fail(ErrorCode::Corrupt, "a job that is no JSON object");
+  if (error || !value.is_object()) return fail(ErrorCode::Corrupt, "the job is not a JSON object");
   json::object& object = value.get_object();
   const Instant starts_at = take_time(object, "starts_at");
   const Instant expires_at = take_time(object, "expires_at");
