@@ -188,7 +188,7 @@ TEST_F(ArchiveTest, verification_finds_rows_that_do_not_fit_together) {
   EXPECT_EQ(
       verified->report.problems,
       (std::vector<std::string>{
-          "job b has no state", "job child has the parent nobody, who is missing",
+          "job b has no state", "job child has the parent nobody, which does not exist",
           "there are executions, outputs, runs, outcomes or versions of a job that does not exist "
           "(uid 9)"}));
 }

@@ -77,14 +77,14 @@ std::string log_dkron4_failure(const Error& error, const char* method, const std
     return error.message + " (hint: check that a node is running at " + address +
            ", or set another address with --rpc-addr)";
   }
-  const std::string text = error.code == ErrorCode::Unavailable
-                               ? error.message
-                               : "rpc error: code = Unknown desc = " + error.message;
   const std::string_view hint = dkron4_hint(error.message);
   if (hint.empty()) {
     log::error("grpc: Error calling gRPC method", {{"method", method}, {"server_addr", address}});
-    return text;
+    return error.message;
   }
+  const std::string text = error.code == ErrorCode::Unavailable
+                               ? error.message
+                               : "rpc error: code = Unknown desc = " + error.message;
   log::error("grpc: Error calling gRPC method",
              {{"method", method}, {"server_addr", address}, {"error", text}});
   return text + " (hint: " + std::string(hint) + ")";

@@ -30,7 +30,7 @@ constexpr std::array kRestoreOptions{
     Option{"disable-jobs", Type::Bool, "",
            "With --as-new-cluster, disable all jobs in the new cluster"},
     Option{"data-dir", Type::String, "",
-           "With --as-new-cluster, the data directory to create. It must not exist."},
+           "With --as-new-cluster, the data directory to create. It must be empty or absent."},
     Option{"node-name", Type::String, "",
            "With --as-new-cluster, the name of the server that will use the directory"}};
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/edit_distance.h"
+
 namespace dkron::cli {
 namespace {
 
@@ -20,23 +22,6 @@ std::string list_commands(const Command& group) {
     text += "  " + sub.name + std::string(width - sub.name.size() + 1, ' ') + sub.summary + "\n";
   }
   return text;
-}
-
-// Levenshtein's distance without regard to case.
-std::size_t distance(const std::string& a, const std::string& b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    std::size_t diagonal = row[0];
-    row[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t above = row[j];
-      const std::size_t change = std::tolower(a[i - 1]) == std::tolower(b[j - 1]) ? 0 : 1;
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, diagonal + change});
-      diagonal = above;
-    }
-  }
-  return row[b.size()];
 }
 
 std::vector<config::Option> own_options(const Command& command) {
@@ -76,7 +61,7 @@ std::string suggestions(const Command& group, const std::string& word) {
   std::string text;
   for (const Command& sub : group.commands) {
     const bool is_near =
-        distance(sub.name, word) <= kSuggestionDistance || sub.name.starts_with(word);
+        edit_distance(sub.name, word) <= kSuggestionDistance || sub.name.starts_with(word);
     if (is_near && !sub.is_hidden) text += "\t" + sub.name + "\n";
   }
   return text.empty() ? "" : "\nDid you mean this?\n" + text + "\n";

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstring>
-#include <numeric>
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/edit_distance.h"
 #include "base/go_text.h"
 #include "model/job_json.h"
 #include "model/json_text.h"
@@ -334,21 +334,6 @@ constexpr std::string_view kSettableFields[] = {
     "parents",        "parents_needed", "jitter",
     "on_parent",      "inputs",         "concurrency_scope",
     "concurrency_key"};
-
-// Levenshtein distance.
-std::size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), std::size_t{0});
-  for (const char c : a) {
-    std::size_t diagonal = row[0]++;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      const std::size_t replaced = c == b[j - 1] ? diagonal : diagonal + 1;
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
-    }
-  }
-  return row.back();
-}
 
 // Suggests the closest field within two edits, or within one edit for a short name.
 std::string unknown_field_warning(std::string_view name) {

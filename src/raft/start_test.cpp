@@ -104,7 +104,7 @@ TEST(Start, damage_in_an_open_segment_is_found_and_the_lost_range_named) {
   opened = broken.open();
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().code, ErrorCode::Corrupt);
-  EXPECT_TRUE(contains(opened.error().message, " to " + std::to_string(last) + " are lost"))
+  EXPECT_TRUE(contains(opened.error().message, " to " + std::to_string(last) + " are missing"))
       << opened.error().message;
   EXPECT_EQ(files_with_prefix(damaged / "raft", "unclean-").size(), 1u);
   EXPECT_EQ(broken.open().error().code, ErrorCode::Corrupt) << "it stays refused";

@@ -32,7 +32,7 @@ test('a snapshot is checked before anybody needs it', async () => {
   await (
     await give('letter.txt', Buffer.from('Dear Sir'))
   )
-    .getByText('this is no snapshot of dkron')
+    .getByText('not a dkron snapshot')
     .waitFor();
   await finish(seen);
 });
