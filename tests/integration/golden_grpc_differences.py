@@ -82,8 +82,8 @@ DIFFERENCES = [
                lambda e: e["file"] == "no_leader" and e.get("code", "OK") != "OK" and "GetJob" not in e["name"] and
                "SetExecution" not in e["name"], fails("no leader: <why>", "Unavailable")),
     Difference("the last voter cannot be removed, in our own words (recovery 2)", steps("raft", "removepeer.only_voter 1"),
-               fails("the server node1 is alive and would be added again: let it leave, or stop it first "
-                     "(a dead one counts as alive for some seconds)")),
+               fails("server node1 is alive and would be added again. Run `dkron leave` on it, or stop it and "
+                     "wait a few seconds until it is marked as failed")),
     # The end of a process.
     Difference("the process ends when it has left (cli 10.1)", steps("leave", "leave.single end"), has_ended),
     Difference("the process ends when it has left (cli 10.1): nobody answers",
@@ -98,7 +98,7 @@ DIFFERENCES = [
     # Agents, and the older services.
     Difference("an agent can be told to leave (cli 10.1)", steps("client_agent", "agent.methods 1"), works),
     Difference("an agent says what it is", steps("client_agent", *(f"agent.methods {n} " for n in (2, 3, 4))),
-               fails("this node is no server", "Unimplemented")),
+               fails("this node is not a server; send the request to a server", "Unimplemented")),
     Difference("the older services are served, too (decision 5)", steps("unimplemented", "types.Dkron/GetJob"),
                fails("not found")),
     Difference("the older services are served, too (decision 5): runs", steps("unimplemented", "types.Agent/AgentRun"),

@@ -65,15 +65,15 @@ class Calendars(ServerTest):
         self.put("used", "2030-01-01")
         job = {"name": "m", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"}}
         for members, status, text in (
-                ({"not_on": ["nothing"]}, 404, "no calendar nothing"),
-                ({"not_on": ["used"], "schedule": "@every 1h"}, 400, "need a schedule of cron fields"),
-                ({"not_on": ["used"], "only_on": ["used"]}, 400, "have a calendar twice")):
+                ({"not_on": ["nothing"]}, 404, "calendar nothing not found"),
+                ({"not_on": ["used"], "schedule": "@every 1h"}, 400, "require a cron expression as the schedule"),
+                ({"not_on": ["used"], "only_on": ["used"]}, 400, "a calendar can be listed only once")):
             answer = s.call("POST", "/v1/jobs", {**job, **members})
             self.assertEqual(answer.status, status, answer.text)
             self.assertIn(text, answer.text)
         self.put("empty")
         answer = s.call("POST", "/v1/jobs", {**job, "only_on": ["empty"]})
-        self.assertEqual(answer.headers["X-Dkron-Warning"], "its calendars leave no day of its schedule")
+        self.assertEqual(answer.headers["X-Dkron-Warning"], "the job's calendars exclude every day of its schedule")
         answer = s.call("DELETE", "/v1/calendars/empty")
         self.assertEqual(answer.status, 409)
         self.assertIn("the calendar empty is used by 1 job", answer.text)

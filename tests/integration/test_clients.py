@@ -53,7 +53,7 @@ class Scripts(ServerTest):
         self.assertEqual(self.one.get("/v1/jobs/hello")["dependent_jobs"], ["child"])
         self.assertEqual(self.curl("--data-binary", "@-", path="/v1/restore?format=json", stdin=backup),
                          '["success create hello","success create child",'
-                         '"warning child: it has no executor: its runs will fail"]')
+                         '"warning child: the job has no executor, so every run will fail"]')
 
     def test_a_job_that_was_read_is_sent_back_edited(self):
         self.one.set_job("edited", "true", metadata={"team": "a"})

@@ -33,6 +33,10 @@ class BringUp(ClusterTest):
             lambda: (all(m["Tags"].get("cluster_id") for m in leader.get("/v1/members"))
                      and leader.get("/v1/members")), "every member tells its cluster")}
         self.assertEqual(len(ids), 1)
+        refused = leader.dkron("raft", "transfer-leadership", "--to", "nobody")
+        self.assertEqual(refused.returncode, 1, refused.stderr)
+        self.assertRegex(refused.stderr, r"\AError: [^\n]*nobody[^\n]*\n\Z")
+        self.assertNotIn("rpc error", refused.stderr)
 
     def test_one_server_that_expects_the_others_is_enough(self):
         """As the original's documentation has it for containers."""
@@ -215,7 +219,7 @@ class Jobs(ClusterTest):
         leader.run("asked", wait=False)
         for node in cluster.servers:
             eventually(lambda n=node: n.call("GET", "/v1/busy").headers["X-Dkron-Partial"] ==
-                       "no answer yet from agent1", f"{node.name} says it")
+                       "no response yet from agent1", f"{node.name} says it")
         agent.signal(signal.SIGCONT)
         leader.wait_finished("asked")
         for node in cluster.servers:
@@ -254,9 +258,9 @@ class Losses(ClusterTest):
         answer = eventually(lambda: (a := leader.call("POST", "/v1/jobs", {
             "name": "no", "schedule": "@manually", "executor": "shell",
             "executor_config": {"command": "true"}})).status == 503 and a, "refused")
-        leader.wait_log(r"no leader: 2 of 3 voting servers are needed, 1 are there; missing: ")
+        leader.wait_log(r"no leader: quorum lost \(1 of 3 voters reachable, 2 required\): ")
         text = eventually(lambda: (a := leader.call("GET", "/health/ready")).status == 503 and
-                          "missing" in a.text and a.text, "the reason")
+                          "quorum lost" in a.text and a.text, "the reason")
         for node in others:
             self.assertIn(node.name, text)
         self.assertIn(answer.status, (503,))
@@ -286,7 +290,7 @@ class Losses(ClusterTest):
         eventually(lambda: server.get("/v1/busy"), "busy")
         agent.kill()
         agent.start()
-        agent.wait_log("taking up a run that an earlier agent has started")
+        agent.wait_log("Reattaching to a run that was started before the restart")
         with open(fifo, "w"):
             pass
         executions = server.wait_finished("long", 1)
@@ -325,7 +329,7 @@ class Losses(ClusterTest):
         for name in names:
             executions = leader.wait_finished(name)
             self.assertEqual([(e["node_name"], e["success"]) for e in executions], [("agent2", True)])
-        leader.wait_log(r"a run that never came to its node, which is gone, is another one's.* node=agent1")
+        leader.wait_log(r"Reassigning run: node failed before it started.* target_node=agent1")
 
     def test_an_agent_that_lost_its_data_starts_no_run_again(self):
         cluster = self.cluster_with_worker(servers=1)

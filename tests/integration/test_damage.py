@@ -44,7 +44,7 @@ class OneServer(ServerTest):
     def refused(self, s):
         s.launch()
         self.assertEqual(s.wait_exit(), 1, s.log())
-        self.assertIn("the data directory is damaged", s.log())
+        self.assertIn("The data directory is damaged", s.log())
 
     def with_snapshot(self):
         """A stopped server whose log begins behind a snapshot of raft."""
@@ -73,8 +73,8 @@ class OneServer(ServerTest):
         self.assertIn(f"the newest snapshot is damaged: raft/{newest.name}", told)
         plan = s.directory / "plan.json"
         told = self.run_recover(s, "plan", data, "--out", plan)
-        self.assertIn("Made good:     the newest snapshot is damaged", told)
-        self.assertRegex(told, r"What is lost:\n  nothing")
+        self.assertIn("Repairs:       the newest snapshot is damaged", told)
+        self.assertRegex(told, r"What will be lost:\n  nothing")
         self.run_recover(s, "apply", "--plan", plan, "--data-dir", data)
         s.start()
         self.assertEqual(self.names(s), names)
@@ -91,7 +91,7 @@ class OneServer(ServerTest):
     def mend(self, s, data, names, *arguments):
         self.refused(s)
         told = self.recover(s, data, *arguments)
-        self.assertIn("Made good: ", told)
+        self.assertIn("Repairs: ", told)
         self.assertEqual(self.names(s), names)
         return told
 
@@ -99,7 +99,7 @@ class OneServer(ServerTest):
         """The options with which a plan goes on without entries that were committed; it refuses at first."""
         refused = run_dkron("recover", "plan", str(data))
         self.assertEqual(refused.returncode, 1)
-        up_to = re.search(r"go on without them \(--up-to (\d+)\)", refused.stderr)
+        up_to = re.search(r"accept the loss of those entries with --up-to (\d+)", refused.stderr)
         self.assertTrue(up_to, refused.stderr)
         return "--up-to", up_to[1]
 
@@ -146,7 +146,7 @@ class OneServer(ServerTest):
         file = s.directory / "rescued"
         saved = run_dkron("snapshot", "save", str(file), "--data-dir", str(data))
         self.assertIn(" 3 jobs", saved.stdout, saved.stderr)
-        self.assertIn("warning: the last changes may be missing: ", saved.stdout)
+        self.assertIn("warning: the latest changes may be missing: ", saved.stdout)
         self.mend(s, data, ["job0", "job1", "job2"], *left)
 
     def after_a_crash(self):
@@ -287,7 +287,7 @@ class Survivors(ClusterTest):
             self.assertGreater(inspect(data)["applied_index"], 0)
             damage_state(data)
         plan, told = self.plan(*directories)
-        self.assertIn("Made good:     the state on disk is damaged: ", told)
+        self.assertIn("Repairs:       the state on disk is damaged: ", told)
         for node in survivors:
             self.apply(node, plan)
             node.launch()
@@ -310,7 +310,8 @@ class Survivors(ClusterTest):
         _, told = self.plan(data)
         self.assertIn('job "doubtful" created', told)
         plan, told = self.plan(data, arguments=["--drop-uncertain"])
-        self.assertRegex(told, r'as you asked, the entries behind index \d+:\n(.*\n)*.*job "doubtful" created')
+        self.assertRegex(told,
+                         r'the entries after index \d+ \(discarded as requested\):\n(.*\n)*.*job "doubtful" created')
         self.apply(leader, plan)
         leader.start()
         leader.wait_log(r"cluster leadership acquired")
@@ -342,7 +343,7 @@ class Copies(ClusterTest):
         # Each write shows it, at the latest.
         eventually(lambda: leader.call("POST", "/v1/jobs", {"name": "more", "schedule": "@manually"}).status and
                    not newest.is_running(), "the third stops")
-        self.assertIn("this server and the leader hold different data", newest.log())
+        self.assertIn("this server and the leader have different data", newest.log())
         self.assertTrue(all(n.is_running() for n in two))
 
     def test_a_server_that_comes_back_alone_shows_what_was_committed(self):

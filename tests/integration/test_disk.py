@@ -50,7 +50,7 @@ class FullDisk(ServerTest):
         s.run("files")
         run, = s.finished("files")
         self.assertEqual((run["success"], run["output"]), (True, "out\n"))
-        s.wait_log(r'a processor failed" error=".*No space left.* processor=files')
+        s.wait_log(r'A processor failed" error=".*No space left.* processor=files')
 
     def test_writes_are_refused_while_it_is_full_and_taken_again_behind_it(self):
         s = self.server(directory=self.mount / "node")
@@ -73,7 +73,7 @@ class FullDisk(ServerTest):
         self.assertIsNotNone(refused, "the disk is full, yet everything was accepted")
         self.assertEqual(refused.status, 503, refused.text)
         # The write on whose way the disk became full has an unknown outcome; the next one is told the cause.
-        if "outcome is not known" in refused.text:
+        if "outcome is unknown" in refused.text:
             refused = s.call("POST", "/v1/jobs", {"name": "full", "schedule": "@manually"}, timeout=30)
         self.assertEqual(refused.status, 503, refused.text)
         self.assertIn("disk is full", refused.text)
@@ -121,7 +121,7 @@ class FullDisk(ServerTest):
         ballast = disks.fill(self.mount)
         refused = run_dkron("recover", "apply", "--plan", plan, "--data-dir", data)
         self.assertEqual(refused.returncode, 1)
-        self.assertRegex(refused.stderr, r"takes up to \d+ MB: make room there and begin again, nothing was changed")
+        self.assertRegex(refused.stderr, r"needs up to \d+ MB\. Free disk space and try again\. Nothing was changed")
         ballast.unlink()
         self.assertEqual(run_dkron("recover", "apply", "--plan", plan, "--data-dir", data).returncode, 0)
         s.start()
@@ -160,7 +160,8 @@ class FullNode(ClusterTest):
         self.assertEqual(leader.get("/v1/jobs/passed-on")["name"], "passed-on")
         answer = full.ready()
         self.assertEqual((answer["status"], answer["leader"], answer["issues"]), ("not ready", "", ["the disk is full"]))
-        self.assertIn("the disk of this server is full: ask another one", full.dkron("raft", "list-peers").stderr)
+        self.assertIn("this server's disk is full; free some space, or use another server",
+                      full.dkron("raft", "list-peers").stderr)
 
     def test_jobs_run_on_a_node_whose_disk_is_full_and_only_their_output_is_lost(self):
         cluster = self.cluster(servers=1, agents=1)
@@ -176,7 +177,7 @@ class FullNode(ClusterTest):
         run, = server.wait_finished("prints", 1)
         self.assertTrue(run["success"], run)
         self.assertTrue((cluster.directory / "done").exists())
-        self.assertIn("a part of this output is missing", run["output"])
+        self.assertIn("part of this output is missing", run["output"])
 
 
 CANNOT_MOUNT = 77  # For ctest's SKIP_RETURN_CODE.

@@ -39,7 +39,7 @@ class OldData(ServerTest):
                     (old.COMMAND, old.set_job("job9", schedule="@every 2h"))]
         old.write_data_directory(self.directory, entries)
         printed, jobs = self.bring("--disabled")
-        self.assertIn(f"{self.directory} holds 400 jobs, up to entry {len(entries)} of the log; "
+        self.assertIn(f"{self.directory} contains 400 jobs; last log index: {len(entries)}; "
                       "servers: server1 (10.0.0.1:6868), server2 (10.0.0.2:6868)", printed)
         self.assertEqual(set(jobs), {f"job{i}" for i in range(400)} - {"job8"} | {"z-child"})
         self.assertEqual((jobs["job9"]["schedule"], jobs["z-child"]["parent_job"]), ("@every 2h", "job7"))
@@ -57,8 +57,8 @@ class OldData(ServerTest):
         old.write_snapshot(self.directory, 100, {"server2": "10.0.0.2:6868"}, {
             "jobs:backup": job, "jobs:bad": {"name": 5}, "executions:backup:1-server2": {"job_name": "backup"}})
         printed, jobs = self.bring()
-        self.assertIn("holds 1 jobs, up to entry 100 of the log; servers: server2 (10.0.0.2:6868)", printed)
-        self.assertIn("warning: left out: job bad: ", printed)
+        self.assertIn("contains 1 job; last log index: 100; servers: server2 (10.0.0.2:6868)", printed)
+        self.assertIn("warning: skipped unreadable job bad: ", printed)
         self.assertEqual(list(jobs), ["backup"])
         self.assertEqual((jobs["backup"]["processors"], jobs["backup"]["starts_at"], jobs["backup"]["success_count"]),
                          ({"log": {"forward": "true"}}, "2030-03-17T17:46:40Z", 0))
@@ -72,25 +72,25 @@ class OldData(ServerTest):
         entries = [(old.COMMAND, old.set_job(f"job{i}")) for i in range(5)]
         old.write_data_directory(self.directory, entries, first_index=9)
         printed, jobs = self.bring()
-        self.assertIn("warning: an older snapshot was taken: ", printed)
+        self.assertIn("warning: skipped a damaged snapshot: ", printed)
         self.assertEqual(set(jobs), {"first", "job2", "job3", "job4"})
         old.write_data_directory(self.directory, entries, first_index=13)
-        self.refused("lacks the entries 11 to 12 of its log")
+        self.refused("is missing entries 11 to 12 of its Raft log")
 
     def test_what_cannot_be_read_is_refused(self):
-        self.refused("is no data directory of Dkron 4: there is no raft/raft.db")
+        self.refused("is not a Dkron 4 data directory: raft/raft.db is missing")
         old.write_data_directory(self.directory, [(old.COMMAND, old.set_job("a"))])
         file = self.directory / "raft" / "raft.db"
         with open(file, "rb") as held:
             fcntl.flock(held, fcntl.LOCK_EX)
-            self.refused("raft.db is in use: stop the Dkron server that works with it")
+            self.refused("raft.db is in use: stop the Dkron 4 server first")
         whole = file.read_bytes()
         file.write_bytes(whole[:3 * old.PAGE])
-        self.refused(r"raft.db is damaged: page \d lies behind its end")
+        self.refused(r"raft.db is damaged: page \d is beyond the end of the file")
         file.write_bytes(bytes(old.PAGE) + whole[old.PAGE:])
         self.refused("127.0.0.1:1")  # The second meta does as well; there is no server to bring the job to.
         file.write_bytes(bytes(2 * old.PAGE) + whole[2 * old.PAGE:])
-        self.refused("is no BoltDB file, or damaged")
+        self.refused("is not a BoltDB file, or is damaged")
 
     def test_a_server_keeps_it_and_names_the_command(self):
         old.write_data_directory(self.directory, [(old.COMMAND, old.set_job("a"))])

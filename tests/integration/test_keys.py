@@ -26,14 +26,14 @@ def keys(node, *arguments):
 def losses(cluster):
     """What any node has logged of members that did not answer."""
     return [line for node in cluster.nodes.values() for line in node.lines
-            if re.search("member-failed|counts as dead|given up as lost", line)]
+            if re.search("member-failed|Marking member as failed|Marking run as lost", line)]
 
 
 class Keys(ClusterTest):
     def change(self, node, action, value, members=4):
         done = keys(node, action, value)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertIn(f"{members} of {members} members answered, 0 with an error", done.stdout)
+        self.assertIn(f"Members: {members}, responses: {members}, errors: 0", done.stdout)
 
     def all_members(self, cluster):
         """Every server sees every node alive."""
@@ -77,8 +77,9 @@ class Keys(ClusterTest):
         """A newcomer with the old key finds nobody; with the new one it is a member."""
         late = cluster.add("late", False)
         late.start()
-        late.wait_log("Join LAN failed: .*is the encryption key the same there")
-        joined = [n for n in cluster.servers if re.search("turned away.*no installed keys", "\n".join(n.lines))]
+        late.wait_log("Join LAN failed: .*check that both nodes use the same encryption key")
+        joined = [n for n in cluster.servers
+                  if re.search("Rejected connection: cannot read its message.*no installed keys", "\n".join(n.lines))]
         self.assertNotEqual(joined, [], "a server says why")
         self.assertNotIn("late", cluster["server1"].members())
         late.stop()
@@ -93,7 +94,7 @@ class Keys(ClusterTest):
         for node in (cluster.followers()[0], cluster["agent1"]):
             self.assertEqual(node.stop(), 0)
             node.start()
-            node.wait_log("the configured key is out of date.*keyring.json")
+            node.wait_log("The configured encryption key is out of date.*keyring.json")
             self.all_members(cluster)
 
 

@@ -78,7 +78,7 @@ class Ledger(ServerTest):
         self.assertEqual({r["reason"] for r in missed}, {"superseded"})
         answer = s.get("/v1/jobs/latest/explain?at=" + missed[0]["scheduled_at"])
         self.assertEqual(answer["outcome"], "missed")
-        self.assertIn("latest only", answer["text"])
+        self.assertIn("missed-run policy is latest", answer["text"])
 
     def test_policy_skip_runs_none_of_them(self):
         s = self.server().start()

@@ -68,7 +68,7 @@ class Life(ServerTest):
         eventually(lambda: s.executions("longer"), "the run is known to be under way")
         self.assertEqual(s.stop(), 0)
         s.start()
-        s.wait_log("taking up a run that an earlier agent has started")
+        s.wait_log("Reattaching to a run that was started before the restart")
         with open(fifo, "w") as out:
             out.write("end")
         self.assertTrue(s.wait_finished("longer")[0]["success"])
@@ -116,7 +116,7 @@ class Life(ServerTest):
         eventually(lambda: s.get("/v1/members")[0]["Tags"].get("rack") == "b", "the new tag")
         file.write_text("tags:\n\t- broken\n")
         s.signal(signal.SIGHUP)
-        s.wait_log("the configuration is kept")
+        s.wait_log("The new configuration is invalid; keeping the current one")
         self.assertEqual(s.get("/v1/members")[0]["Tags"]["rack"], "b")
 
     def test_sigusr1_writes_the_metrics_to_the_log_and_goes_on(self):
@@ -201,7 +201,7 @@ class Commands(ServerTest):
     def test_errors_of_our_own_commands_take_two_lines(self):
         for arguments, error in [
             (("job", "list", "--nope"), "unknown flag: --nope\nRun 'dkron job list --help' for usage.\n"),
-            (("job", "get"), "the name of one job is needed\nRun 'dkron job get --help' for usage.\n"),
+            (("job", "get"), "expected exactly one job name\nRun 'dkron job get --help' for usage.\n"),
             (("job", "--nope"), "unknown flag: --nope\nRun 'dkron job --help' for usage.\n"),
             (("job", "lisst"), 'unknown command "lisst" for "dkron job"\n\nDid you mean this?\n\tlist\n\n'
                                "Run 'dkron job --help' for usage.\n"),
@@ -300,18 +300,18 @@ class Commands(ServerTest):
         self.assertEqual(result.returncode, 1)
         lines = result.stdout.splitlines()
         self.assertEqual(lines[:2], [f"job ap1 ({good}) created", f"job ap2 ({good}) updated"])
-        self.assertIn("warning: no node has the executor nope", lines[2])
+        self.assertIn("warning: the executor nope is not available", lines[2])
         self.assertEqual(lines[3:], ["1 created, 1 updated, 5 failed"])
         errors = result.stderr.splitlines()
         self.assertEqual(errors[0], f"{broken} failed: unexpected '}}' at byte 15")
         self.assertTrue(errors[1].startswith(f"job BAD ({good}) failed: Job validation failed: name"), errors[1])
-        self.assertEqual(errors[2], f"{bytes_file} failed: the text is not UTF-8 at byte 48")
+        self.assertEqual(errors[2], f"{bytes_file} failed: invalid UTF-8 at byte 48")
         self.assertTrue(errors[3].startswith(f"{half} failed: "), errors[3])
         self.assertEqual(errors[4], f"{more} failed: unexpected 'm' at byte 39")
         self.assertEqual(len(errors), 5)
         result = run_dkron("job", "apply", *files, "--api-addr", "127.0.0.1:1")
         self.assertEqual(result.returncode, 1)
-        self.assertIn("the rest was not tried", result.stderr)
+        self.assertIn("any remaining jobs were not sent", result.stderr)
 
 
 if __name__ == "__main__":

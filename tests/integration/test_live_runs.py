@@ -132,7 +132,7 @@ class LiveRuns(ServerTest):
         self.assertEqual((follower.stdout.read(), follower.wait(DEADLINE_S)), ("two\n", 1))
         self.assertEqual(run_dkron("job", "logs", "cli1", address).stdout, "exit status 3\none\ntwo\n")
         self.start_long("cli2")
-        self.assertEqual(run_dkron("job", "cancel", "cli2", address).stdout, "1 run(s) of job cli2 are being ended\n")
+        self.assertEqual(run_dkron("job", "cancel", "cli2", address).stdout, "cancelling 1 run of job cli2\n")
         self.shared.wait_finished("cli2")
         self.assertIn("cancelled", run_dkron("job", "executions", "cli2", address).stdout)
 
@@ -166,7 +166,7 @@ class LiveRuns(ServerTest):
         self.assertFalse(s.executions("bulk3")[0].get("cancelled_by"))
         address = f"--api-addr={s.address}"
         self.assertEqual(run_dkron("job", "cancel", "--where=metadata[team]=data", "--node=node1", address).stdout,
-                         "1 run(s) of 1 job(s) are being ended\n")
+                         "cancelling 1 run of 1 job\n")
         s.wait_finished("bulk3")
         s.set_job("bulk4", command="false", retries=1, retry={"delay": "1h"}, metadata={"team": "ops"})
         s.run("bulk4", wait=False)
@@ -230,7 +230,8 @@ class LiveRuns(ServerTest):
         self.assertEqual(s.call("POST", "/v1/jobs/replay1/executions/1-none/replay").status, 404)
         s.set_job("replay1", executor="http", executor_config={"method": "GET", "url": "http://127.0.0.1:1/"})
         refused = s.call("POST", path)
-        self.assertEqual((refused.status, refused.text), (400, "the http executor takes a payload only"))
+        self.assertEqual((refused.status, refused.text),
+                         (400, "the http executor accepts only a payload, not env or args"))
 
     def test_a_replay_has_the_due_time_of_the_run(self):
         s = self.shared
@@ -246,8 +247,9 @@ class LiveRuns(ServerTest):
         s = self.shared
         inputs = {"TABLE": {"required": True}, "MODE": {"default": "full", "options": ["full", "quick"]}}
         s.set_job("declared1", executor_config=shell('echo "$TABLE $MODE"'), inputs=inputs)
-        for body, reason in [({}, "the job needs the input TABLE"),
-                             ({"env": {"TABLE": "t", "TABEL": "t"}}, 'the job takes no input "TABEL", only MODE, TABLE'),
+        for body, reason in [({}, "missing required input TABLE"),
+                             ({"env": {"TABLE": "t", "TABEL": "t"}},
+                              "unknown input \"TABEL\"; the job's inputs are MODE, TABLE"),
                              ({"env": {"TABLE": "t", "MODE": "slow"}},
                               'input MODE must be one of "full", "quick", not "slow"')]:
             refused = s.call("POST", "/v1/jobs/declared1/run?wait=true", body)
@@ -260,7 +262,7 @@ class LiveRuns(ServerTest):
         self.assertEqual(run["inputs"]["env"], {"TABLE": "a, b", "MODE": "full"})
         answer = s.call("POST", "/v1/jobs", {**s.get("/v1/jobs/declared1"), "schedule": "@daily"})
         self.assertEqual(answer.status, 400)
-        self.assertIn("input TABLE is required and needs a default", answer.text)
+        self.assertIn("input TABLE is required and must have a default", answer.text)
         s.set_job("declared2", schedule="@every 1s", executor_config=shell("echo $MODE"), inputs={"MODE": {"default": "full"}})
         self.assertEqual(s.wait_finished("declared2")[0]["output"], "full\n")
         s.call("DELETE", "/v1/jobs/declared2")
@@ -297,7 +299,8 @@ class LiveRuns(ServerTest):
         self.assertEqual(waiting["blocked_by_job"], "key1")
         self.assertEqual(s.call("POST", "/v1/jobs/key2/run?respect_concurrency=true").status, 409)
         why = s.get(f"/v1/jobs/key2/explain?at={waiting['scheduled_at']}")
-        self.assertEqual(why["text"], f"It waits for the end of run {waiting['blocked_by']} of job key1 (concurrency queue).")
+        self.assertEqual(why["text"],
+                         f"It is waiting for run {waiting['blocked_by']} of job key1 to finish (concurrency queue).")
         self.assertEqual(s.executions("key2"), [])
         (s.directory / "fifo-key").write_text("go\n")
         first = s.wait_finished("key2")[-1]
@@ -314,12 +317,14 @@ class LiveRuns(ServerTest):
         offsets = [at[-6:] for at in (today, *preview["next"])]
         self.assertEqual(len(preview["notes"]), sum(a != b for a, b in zip(offsets, offsets[1:])))
         self.assertTrue(all("the clocks change" in note for note in preview["notes"]))
-        for policy, then in (("skip", "it does not run then"), ("run_once_after_gap", "it runs at 03:00 instead")):
+        for policy, then in (("skip", "the job does not run then"),
+                             ("run_once_after_gap", "the job runs at 03:00 instead")):
             notes = s.get("/v1/schedule/preview?schedule=0%2030%202%20*%20*%20*&timezone=Europe/Berlin&count=380"
                           f"&dst_policy={policy}")["notes"]
             self.assertTrue(any("the clocks change" in note for note in notes))
             gap = next(note for note in notes if "skip" in note)
-            self.assertRegex(gap, f"^on 20..-03-.. the clocks skip 02:00 to 03:00, in which it was due: {then}$")
+            self.assertRegex(gap,
+                             f"^on 20..-03-.. the clocks skip 02:00 to 03:00, which includes a scheduled time: {then}$")
         minute = (datetime.datetime.now().minute + 30) % 60  # The job must not run during the test.
         s.set_job("tea", schedule=f"0 {minute} * * * *", jitter="10m")
         shown = s.get(f"/v1/schedule/preview?schedule=0%20{minute}%20*%20*%20*%20*&name=tea&jitter=10m&load=true")
@@ -440,7 +445,7 @@ class AcrossTheCluster(ClusterTest):
         for file in kept.iterdir():
             file.unlink()
         note, _, text = server.call("GET", path).text.partition("\n")
-        self.assertRegex(note, r"^dkron: \d+ bytes are missing here, the end of a long output is kept$")
+        self.assertRegex(note, r"^dkron: \d+ bytes omitted; only the end of a long output is kept$")
         self.assertEqual(text, run["output"])
 
     def test_with_scope_node_a_run_goes_where_none_is(self):

@@ -32,7 +32,7 @@ class RunsOfLostServers(ClusterTest):
                 node.kill()
         recover_alone(survivor)
         survivor.start()
-        survivor.wait_log("the nodes have told of runs that only lost servers knew")
+        survivor.wait_log("Recovered executions from nodes")
         eventually(lambda: [r["job_name"] for r in survivor.get("/v1/busy")] == ["long"], "the run is seen again")
         (cluster.directory / "end").touch()
         for name, trace in traces.items():
