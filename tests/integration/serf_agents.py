@@ -87,7 +87,7 @@ class Agents(ClusterTest):
         # Nobody tells it whom to join: it remembers.
         node.arguments = [a for a in node.arguments if not a.startswith("--join")]
         node.start()
-        node.wait_log("rejoined the members of before")
+        node.wait_log("Rejoined previously known members")
         s1.wait_event("Join", "node1", mark)
         s1.wait_members(alive("s1", "node1"))
 
@@ -134,7 +134,7 @@ class Agents(ClusterTest):
         elsewhere = new_address()
         node.arguments += [f"--bind-addr={elsewhere}", f"--advertise-addr={elsewhere}"]
         node.launch()
-        node.wait_log(r"gossip: nobody answers to our name there: this node is a member again when")
+        node.wait_log(r"gossip: No node with this name responds at the conflicting address; this node will rejoin")
         self.assertIsNone(node.process.poll())
 
     @takes(12)
@@ -153,8 +153,8 @@ class Agents(ClusterTest):
         self.serf("s2", join=s1)
         node = self.server("s2", f"--join={s1.address}").launch()
         self.assertEqual(node.wait_exit(30), 1)
-        self.assertRegex(node.log(), r'level=fatal msg="agent: the node cannot go on".*another node answers to the name '
-                                     r'\\"s2\\" at .*--node-name')
+        self.assertRegex(node.log(), r'level=fatal msg="agent: Shutting down after a fatal error".*'
+                                     r'another node is already using the name \\"s2\\" at .*--node-name')
         s1.wait_members(alive("s1", "s2"))
 
     @sets_keys
@@ -199,10 +199,10 @@ class Agents(ClusterTest):
         self.assertNotEqual(*ids)
         for server, other, theirs, ours in ((one, "node2", ids[1], ids[0]), (two, "node1", ids[0], ids[1])):
             text = rf'member \\"{other}\\" belongs to cluster {theirs}, not to cluster {ours}'
-            server.wait_log(r'level=error msg="agent: a member of another cluster was refused".*' + text)
+            server.wait_log(r'level=error msg="agent: Rejected member: it belongs to another cluster".*' + text)
             # And who wanted to join is told why it may not.
             text = rf'member \\"{server.name}\\" belongs to cluster {ours}, not to cluster {theirs}'
-            server.wait_log(r"Join LAN failed: \S+ the remote says: " + text)
+            server.wait_log(r"Join LAN failed: \S+ remote error: " + text)
             row = eventually(lambda: rows(server).get(other), f"{other} is shown as refused")
             self.assertEqual(row["statusText"], "refused")
             self.assertIn(f"belongs to cluster {theirs}", row["refused"])
@@ -222,7 +222,7 @@ class Agents(ClusterTest):
         agent = self.server("agent1", f"--retry-join={s1.address}", "--server=false").launch()
         eventually(lambda: sorted(statuses_of(server, "agent1") for server in servers) == [["alive"], ["refused"]],
                    "the agent is a member of one of them")
-        agent.wait_log("a member of another cluster was refused.*member=node[12]")
+        agent.wait_log("Rejected member: it belongs to another cluster.*member=node[12]")
 
 
 @sets_keys

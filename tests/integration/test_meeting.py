@@ -37,7 +37,8 @@ class Meetings(ClusterTest):
         lone.run("there")
         cluster.heal()
         self.assertEqual(lone.wait_exit(60), 1)
-        self.assertRegex(lone.log(), r"recovery refused: server\d \(\S+\) knows a leader: the cluster is back")
+        self.assertRegex(lone.log(),
+                         r"recovery refused: server\d \(\S+\) has a leader: the pre-recovery cluster is running again")
         self.assertTrue(all(n.is_running() for n in others))
         # Also the agent that has obeyed it.
         eventually(lambda: leader.members()[agent.name]["Status"] == 1, "the agent is back", 60)

@@ -70,7 +70,7 @@ class Members(unittest.TestCase):
         first = self.start("first")
         second = self.start("second", arguments=[f"--join={first.gossip}"])
         second.wait_log("Can not join.*belongs to cluster")
-        first.wait_log("a member of another cluster was refused.*second")
+        first.wait_log("Rejected member: it belongs to another cluster.*second")
         eventually(lambda: first.status("second") == "refused", "the refused member is shown")
         self.assertIn("belongs to cluster", first.member("second")["refused"])
         self.assertEqual(first.get("/v1")["serf"]["members"], "1")
@@ -107,7 +107,7 @@ class Members(unittest.TestCase):
         for step in (("install", key("b")), ("use", key("b")), ("remove", key("a"))):
             done = keys(*step)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertIn("1 of 1 members answered, 0 with an error", done.stdout)
+            self.assertIn("Members: 1, responses: 1, errors: 0", done.stdout)
         fingerprint = hashlib.sha256(key("b").encode()).hexdigest()[:8]
         self.assertEqual(server.get("/v1/agent/keyring?fingerprints=true")["keys"], {fingerprint: 1})
         self.assertEqual(keys("remove", key("b")).returncode, 1)
@@ -126,7 +126,7 @@ class Members(unittest.TestCase):
 
     def test_an_address_to_join_that_cannot_be_found_is_told(self):
         server = self.start("lost", arguments=["--join=provider=digitalocean tag_name=a"])
-        line = server.wait_log("an address to join was not found.*").group(0)
+        line = server.wait_log("Could not resolve a join address.*").group(0)
         self.assertTrue(re.search("digitalocean.*exec", line), line)
 
     def start_with_tags_of_a_file(self, name):
@@ -149,7 +149,8 @@ class Members(unittest.TestCase):
         server, config = self.start_with_tags_of_a_file("room")
         config.write_text("tags:\n  rack: two\n" + "".join(f"  k{i}: {'v' * 60}\n" for i in range(6)))
         server.signal(1)
-        server.wait_log("the configuration is kept, the new one is not valid.*the tags are [0-9]+ bytes too large")
+        server.wait_log("The new configuration is invalid; keeping the current one.*"
+                        "the tags are too large: they take [0-9]+ bytes")
         config.write_text("tags:\n  rack: three\n")
         server.signal(1)
         eventually(lambda: server.member("room")["Tags"].get("rack") == "three", "the next change of tags")
@@ -158,7 +159,7 @@ class Members(unittest.TestCase):
         server.arguments = [f"--tag=k={'v' * 400}"]
         server.launch()
         self.assertEqual(server.wait_exit(), 1)
-        self.assertIn("bytes too large", server.log())
+        self.assertIn("the tags are too large", server.log())
 
     def test_a_recovery_that_somebody_invents_stops_no_server(self):
         server = self.start("calm")
@@ -166,7 +167,7 @@ class Members(unittest.TestCase):
         for address in ("", "127.0.0.1:1"):
             send_alive(server.gossip, f"liar{address[-1:]}", {
                 "cluster_id": cluster_id, "server": "true", "rpc_addr": address, "recovery_epoch": str(1 << 63)})
-        server.wait_log("does not say so when asked.*liar1")
+        server.wait_log("Could not verify the member's newer recovery epoch.*liar1")
         self.assertEqual(server.member("liar1")["statusText"], "refused")
         self.assertEqual(server.stop(), 0)
         server.start()
@@ -226,8 +227,8 @@ class Homes(ClusterTest):
         eventually(lambda: set(statuses()) == {"alive", "refused"}, "the agent is a member of one of them")
         home, other = servers if statuses()[0] == "alive" else servers[::-1]
         self.assertIn("belongs to cluster", other.members()["agent1"]["refused"])
-        other.wait_log("a member of another cluster was refused.*member=agent1")
-        agent.wait_log("a member of another cluster was refused.*member=server1")
+        other.wait_log("Rejected member: it belongs to another cluster.*member=agent1")
+        agent.wait_log("Rejected member: it belongs to another cluster.*member=server1")
         for server in servers:
             server.set_job("there", tags={"kind": "worker:1"})
         home.run("there")

@@ -150,7 +150,7 @@ class Metrics(ClusterTest):
 
 class Jobs(ServerTest):
     def test_statsd_that_is_not_found_is_told(self):
-        self.server(arguments=["--statsd-addr=127.0.0.1:none"]).start().wait_log("metrics do not reach StatsD yet")
+        self.server(arguments=["--statsd-addr=127.0.0.1:none"]).start().wait_log("Cannot send metrics to StatsD")
 
     def test_shell_runs_show_what_they_take(self):
         server = self.server(arguments=["--enable-prometheus"]).start()

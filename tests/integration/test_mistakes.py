@@ -29,12 +29,12 @@ class Damage(ServerTest):
         flip_in_open_segment(s, b"job-number-3")
         s.launch()
         self.assertEqual(s.wait_exit(), 1)
-        self.assertIn("are lost", s.log())
+        self.assertIn("are missing. A copy of the log segments", s.log())
 
         data, report, plan = s.directory / "data", s.directory / "report", s.directory / "plan"
         inspected = run_dkron("recover", "inspect", "--data-dir", str(data), "--format", "json")
         found = json.loads(inspected.stdout)
-        self.assertIn("were committed too, and are lost here by damage", found["verdict"])
+        self.assertIn("were committed but are missing because the log is damaged", found["verdict"])
         report.write_text(inspected.stdout)
         refused = run_dkron("recover", "plan", str(report), "--force", "--out", str(plan))
         self.assertIn(f"--up-to {found['last_index']}", refused.stderr)
@@ -61,10 +61,10 @@ class NotLost(ClusterTest):
         leader = cluster.wait_leader(others)
         leader.set_job("meanwhile")
         recover_alone(follower)
-        self.refused(follower, "knows a leader, so there is nothing to recover")
+        self.refused(follower, "has a leader, so there is nothing to recover")
         both = [{"id": follower.name, "address": follower.rpc}, {"id": "server9", "address": "127.0.0.1:1"}]
         peers_file(follower).write_text(json.dumps(both))
-        self.refused(follower, "knows a leader, so there is nothing to recover")
+        self.refused(follower, "has a leader, so there is nothing to recover")
         self.assertTrue(all(n.is_running() for n in others))
         peers_file(follower).unlink()
         follower.start()
@@ -89,10 +89,10 @@ class NotLost(ClusterTest):
         self.assertTrue(stays.is_running())
         gave_way.wait_exit()
         # They may see each other before both have started, or behind that.
-        apart = r"two recoveries were made of the same cluster|was recovered apart from this server"
+        apart = r"was recovered separately from this server|this server and member .* were recovered separately"
         self.assertRegex(gave_way.log(), apart)
         stays.kill()
-        self.refused(gave_way, "It was told so at an earlier start")
+        self.refused(gave_way, "This was detected before the server last stopped")
 
 
 if __name__ == "__main__":

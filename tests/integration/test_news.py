@@ -82,7 +82,7 @@ class News(ServerTest):
         s.set_job("broken", command="echo out", processors={"files": {"log_dir": "file"}})
         s.run("broken")
         self.assertEqual(s.executions("broken")[0]["output"], "out\n")
-        s.wait_log(r'agent: a processor failed" .*processor=files')
+        s.wait_log(r'agent: A processor failed" .*processor=files')
         os.mkfifo(s.directory / "1.log")
         # A server that takes the connection and reads nothing.
         silent = socketserver.TCPServer(("127.0.0.1", 0), None)
@@ -150,7 +150,7 @@ class News(ServerTest):
         web = self.web()
         s = self.server(arguments=[f"--webhook-endpoint=http://127.0.0.1:{web.port}/end",
                                    "--webhook-payload={{.JobName"]).start()
-        s.wait_log("a template is wrong.*webhook-payload")
+        s.wait_log("Invalid template.*webhook-payload")
         s.set_job("job")
         s.run("job")
         self.assertTrue(s.finished("job")[0]["success"])
@@ -159,7 +159,7 @@ class News(ServerTest):
     def test_a_webhook_that_is_no_url_is_told_when_its_job_is_saved(self):
         job = {"name": "job", "schedule": "@manually", "metadata": {"notify_webhook": "127.0.0.1:1/own"}}
         answer = self.server().start().call("POST", "/v1/jobs", job)
-        self.assertIn("notify_webhook is no http or https URL", answer.headers["X-Dkron-Warning"])
+        self.assertIn("notify_webhook is not an http or https URL", answer.headers["X-Dkron-Warning"])
 
     def test_a_job_has_its_own_webhook_and_calls_are_signed(self):
         web = self.web()
@@ -222,7 +222,7 @@ class News(ServerTest):
         begun = time.monotonic()
         s.stop()
         self.assertLess(time.monotonic() - begun, 15)
-        self.assertEqual(s.log().count("notifier: a notification is dropped"), 3)
+        self.assertEqual(s.log().count("notifier: Dropped an unsent notification"), 3)
 
     def told(self, **job):
         """What the webhook hears of a job, with its server."""
@@ -245,14 +245,14 @@ class News(ServerTest):
         _, told = self.told(command="sleep 1000", schedule="@every 1s", concurrency="forbid", notify_on=["missed"])
         news, reason, text = told()
         self.assertEqual((news, reason), ("missed", "concurrency"))
-        self.assertRegex(text, r"^Nothing ran for what was due at 20.*Z: concurrency\.$")
+        self.assertRegex(text, r"^No run was launched for the scheduled time 20.*Z: concurrency\.$")
 
     def test_a_late_start_is_told(self):
         _, told = self.told(command="sleep 1.8", schedule="@every 1s", concurrency="queue", notify_on=["late"],
                             late_after="200ms")
         news, _, text = told()
         self.assertEqual(news, "late")
-        self.assertRegex(text, r"^It was due at 20.*Z and is launched .*s later\.$")
+        self.assertRegex(text, r"^The run was scheduled for 20.*Z and was launched .*s late\.$")
 
     def test_a_run_that_takes_too_long_is_told_and_goes_on(self):
         s, told = self.told(command="sleep 1000", notify_on=["too_long"], too_long_after="1s")

@@ -49,7 +49,7 @@ class Operators(ClusterTest):
         eventually(lambda: {n.leader() for n in others} < {n.name for n in others}, "another leads")
         took = time.monotonic() - began
         self.assertEqual(leader.wait_exit(40), 0)
-        leader.wait_log("raft leadership is handed over")
+        leader.wait_log("raft: Transferring leadership")
         leader.start()
         cluster.wait_voters({"server1", "server2", "server3"})
         print(f"another leads {took:.2f} s after SIGTERM")
@@ -94,12 +94,12 @@ class Operators(ClusterTest):
         dead.kill()  # Its membership lasts some seconds longer.
         result = needed.dkron("leave")
         self.assertEqual(result.returncode, 1, result.stderr)
-        self.assertIn("the cluster would lose its quorum", result.stderr)
+        self.assertIn("the cluster would lose quorum", result.stderr)
         leader.set_job("after")
         forced = needed.dkron("leave", "--force")
         self.assertEqual(forced.returncode, 0, forced.stderr)
         self.assertEqual(needed.wait_exit(40), 0)
-        leader.wait_log(f"no leader: 2 of 2 voting servers are needed, 1 are there; missing: {dead.name} ")
+        leader.wait_log(rf"no leader: quorum lost \(1 of 2 voters reachable, 2 required\): {dead.name} ")
         dead.start()
         cluster.wait_voters({leader.name, dead.name})
         leader.set_job("later")
@@ -112,7 +112,7 @@ class Operators(ClusterTest):
         eventually(lambda: len(leader.executions("long")) == 3, "it runs on all")
         draining.signal(signal.SIGTERM)
         eventually(lambda: "draining" in needed.members()[draining.name]["Tags"], "it has told so")
-        self.assertIn("the cluster would lose its quorum", needed.dkron("leave").stderr)
+        self.assertIn("the cluster would lose quorum", needed.dkron("leave").stderr)
 
     def leave_while_another_dies(self):
         cluster = self.cluster(servers=3, arguments=["--drain-timeout=0"]).start()
@@ -123,7 +123,7 @@ class Operators(ClusterTest):
         self.assertEqual(leaving.dkron("leave").returncode, 0)
         dead.kill()
         self.assertLess(leader.call("POST", "/v1/jobs/long/cancel").status, 300)
-        leaving.wait_log("this server stays until its vote can be spared")
+        leaving.wait_log("Waiting until this server is safe to remove")
         leader.set_job("meanwhile")
         return cluster, leader, leaving, dead
 
@@ -211,8 +211,8 @@ class Operators(ClusterTest):
         for i in range(300):  # More bytes than the log keeps.
             leader.set_job(f"job{i}", metadata={"ballast": "x" * 200_000})
         away.start()
-        away.wait_log("raft snapshot: the files are here")
-        away.wait_log("the state was replaced by that of a snapshot")
+        away.wait_log("raft: Downloaded snapshot")
+        away.wait_log("Replaced the state with a snapshot")
         self.assertEqual(away.get("/v1/jobs/job0?consistent=true")["name"], "job0")
         self.assertEqual(away.get("/v1/pause"), {"paused": False})
 

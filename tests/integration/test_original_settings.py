@@ -69,7 +69,7 @@ class Settings(ServerTest):
         s = self.original("config/dkron.yml", PACKAGE).start()
         tags = self.own_tags(s)
         self.assertEqual((tags["kind"], tags["dc"]), ("worker", "dc1"))
-        s.wait_log("the tag 'dc' is set by dkron itself")
+        s.wait_log("ignoring tag 'dc': it is reserved and set by dkron")
 
     def test_the_file_of_a_chart(self):
         s = self.original("config/dkron.yaml", CHART)
@@ -105,7 +105,7 @@ class Settings(ServerTest):
         for name in ("dkron-executor-nats", "dkron-processor-log"):
             shutil.copy("/bin/true", plugins / name)
         s.start()
-        s.wait_log("plugins are not available yet.*: " + str(plugins / "dkron-executor-nats") + '"')
+        s.wait_log("this version does not support plugins.*: " + str(plugins / "dkron-executor-nats") + '"')
         acl = run_dkron("acl", "token", "create", "-n", "name")
         self.assertEqual((acl.returncode, acl.stdout), (1, ""))
         self.assertIn("not available yet", acl.stderr)
@@ -137,7 +137,7 @@ class Settings(ServerTest):
         check = lambda *more: run_dkron("agent", "--check-config", f"--config={s.directory / 'config/dkron.yml'}", *more)
         good = check("--advertise-addr=127.0.0.1")
         self.assertEqual((good.returncode, good.stdout.splitlines()[-1]), (0, "The settings are valid."), good.stderr)
-        self.assertIn("warning: the tag 'dc' is set by dkron itself", good.stdout)
+        self.assertIn("warning: ignoring tag 'dc': it is reserved and set by dkron", good.stdout)
         self.assertIn(f"127.0.0.1:{GOSSIP_PORT} for gossip, 127.0.0.1:6868 for RPC", good.stdout)
         bad = check("--profile=moon")
         self.assertEqual((bad.returncode, bad.stdout), (1, ""))
@@ -153,11 +153,11 @@ class Settings(ServerTest):
         text = file.read_text()
         file.write_text("a:\n\t- b\n")
         s.signal(signal.SIGHUP)
-        s.wait_log("the configuration is kept, the new one is not valid")
+        s.wait_log("The new configuration is invalid; keeping the current one")
         file.write_text(text.replace("kind: worker", "kind: other").replace("debug", "info") + "ui: false\n")
         s.signal(signal.SIGHUP)
-        s.wait_log('a new value is in use" key=log-level')
-        s.wait_log('takes effect with the next start" key=ui')
+        s.wait_log('Applied a changed setting" key=log-level')
+        s.wait_log('A changed setting requires a restart" key=ui')
         eventually(lambda: self.own_tags(s)["kind"] == "other", "the new tag is told")
 
 

@@ -74,7 +74,7 @@ class Outage(ClusterTest):
         for node in with_old_data:
             node.launch()
         for node in with_old_data:
-            node.wait_log(r"this server holds data from before the recovery")
+            node.wait_log(r"this server has data from before the recovery")
             self.assertEqual(node.wait_exit(), 1)
             self.assertNotIn(node.name, leader.peers())
         for node in lost:

@@ -71,7 +71,7 @@ class Overload(ClusterTest):
         names = [f"load{i:03}" for i in range(JOBS)]
         self.for_all(names, add_job)
 
-        s.wait_log("too many runs wait for their process or their record, instants are held back", deadline_s=30)
+        s.wait_log("Delaying launches: too many runs are waiting to start or to be recorded", deadline_s=30)
         # Everything is held back now; each job gets instants that it cannot run.
         eventually(lambda: self.metric(s, "dkron_jobs_held_back") == JOBS, "all jobs are held back")
         eventually(lambda: all(s.is_behind(name) for name in SAMPLE), "several instants of each job are due")
@@ -86,7 +86,7 @@ class Overload(ClusterTest):
         signal.pidfd_send_signal(frozen, signal.SIGCONT)
         self.for_all(set(names) - set(SAMPLE), disable)
         shed = 'dkron_instants_without_run_total{reason="overload"}'
-        s.wait_log("no more instants are held back", deadline_s=60)
+        s.wait_log("Launches are no longer delayed", deadline_s=60)
         eventually(lambda: self.metric(s, shed) >= len(SAMPLE), "each job has shed instants")
         self.for_all(SAMPLE, disable)
         self.check_answers(s)
@@ -116,7 +116,8 @@ class Overload(ClusterTest):
             self.assertNotIn("overload", {row.get("reason") for row in s.ledger(name)})
         runs = s.wait_finished("everywhere", 4)
         self.assertEqual({(e["node_name"], e["success"]) for e in runs}, {(s.name, True), (agent.name, False)})
-        self.assertRegex(next(e["output"] for e in runs if not e["success"]), "not begun: the node agent1 is a member, but")
+        self.assertRegex(next(e["output"] for e in runs if not e["success"]),
+                         "not started: node agent1 is unresponsive and already has")
         self.assertLessEqual(self.metric(s, "dkron_runs_waiting"), WAITING_LIMIT + 10)
 
     def check_ledgers(self, s):

@@ -59,7 +59,7 @@ class Splits(TroubleTest):
         cluster.wait_successor(leader)
         ticking.wait_new(4)
         self.refused(leader)
-        leader.wait_log(r"no leader: 2 of 3 voting servers are needed, 1 are there; missing: ", 60)
+        leader.wait_log(r"no leader: quorum lost \(1 of 3 voters reachable, 2 required\): ", 60)
         self.assertEqual(leader.get("/v1/jobs/tick0")["name"], "tick0")  # Reads are local.
         cluster.heal()
         ticking.wait_new(2)
@@ -141,7 +141,7 @@ class Splits(TroubleTest):
         cluster.split([server], agents)
         start_together(nodes)
         for node in nodes:  # That the agents have found each other does not count.
-            node.wait_log("the cluster of before is not found yet", 60)
+            node.wait_log("Cannot reach previously known members", 60)
         cluster.heal()
         self.converged(cluster)
 
@@ -178,7 +178,7 @@ class Agents(TroubleTest):
         cluster.split(cluster.servers, [agent])
         execution = leader.wait_finished("long", deadline_s=60)[0]
         self.assertFalse(execution["success"])
-        self.assertIn("the node agent1 is gone", execution["output"])
+        self.assertIn("node agent1 is down", execution["output"])
         eventually(lambda: leader.get("/v1/jobs/long")["status"] != "running", "its place is free")
         # The process was alive all the time, and its end is news.
         cluster.heal()

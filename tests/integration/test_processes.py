@@ -36,7 +36,7 @@ class Processes(ServerTest):
         s.set_job("murder", executor_config={"command": "kill -9 $PPID; sleep 1", **SHELL})
         with contextlib.suppress(ConnectionError):  # The program may begin anew before it answers.
             s.run("murder", wait=False)
-        s.wait_log("the process that starts runs was killed, this program begins anew")
+        s.wait_log("The reaper process was killed; restarting")
         eventually(lambda: sum("cluster leadership acquired" in line for line in s.lines) == 2, "it leads again")
         s.address = "http://" + re.findall(r'Running HTTP server" address="?([^" ]+)', "\n".join(s.lines))[-1]
         self.assertRegex(pathlib.Path(f"/proc/{s.process.pid}/comm").read_text(), "^dkron")
@@ -117,7 +117,7 @@ class StartsThatHang(ServerTest):
     def test_the_timeout_of_the_job_ends_them(self):
         self.hang(1, timeout="1s")
         run, = self.ends(1)
-        self.assertIn("the process was not started within 1s", run["output"])
+        self.assertIn("the process did not start within 1s", run["output"])
         self.assertTrue(run["timed_out"], run)
 
     def test_they_keep_no_agent_from_starting_again(self):

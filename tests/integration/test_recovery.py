@@ -73,7 +73,7 @@ class OneServer(ServerTest):
             self.assertFalse(peers_file(s).exists())
             self.assertEqual(len(s.get("/v1/recoveries")), 1)
             if start > 0:
-                s.wait_log(r"the group is the one of peers.json already, nothing is to be done")
+                s.wait_log(r"Ignoring peers.json: the Raft configuration needs no recovery")
             self.assertEqual(s.stop(), 0)
         self.assertEqual(len(list((s.directory / "data").glob("recovery.backup-*"))), 1)
 
@@ -105,7 +105,7 @@ class OneServer(ServerTest):
         s = self.stopped_server()
         for text, reason in (
                 ('[{"id": "other", "address": "127.0.0.1:1"}]', "is not in peers.json"),
-                (f'[{{"id": "{s.name}", "address": "http://127.0.0.1:1"}}]', "write host:port")):
+                (f'[{{"id": "{s.name}", "address": "http://127.0.0.1:1"}}]', "use host:port")):
             peers_file(s).write_text(text)
             self.assertIn(reason, self.refused(s))
         peers_file(s).unlink()
@@ -116,7 +116,7 @@ class OneServer(ServerTest):
         recover_alone(s)
         os.rename(peers_file(s), s.directory / "data/peers.json")
         s.start()
-        s.wait_log(r"level=warning msg=.*a peers.json beside raft/ is ignored; to recover, move it into raft/")
+        s.wait_log(r"level=warning msg=.*Ignoring peers.json outside raft/; to recover, move it into raft/")
 
     def test_a_directory_without_state_is_refused_until_the_file_is_gone(self):
         s = self.server()
@@ -170,7 +170,7 @@ class MajorityLost(ClusterTest):
         lost = [n for n in cluster.servers if n is not survivor]
         for node in lost:
             node.kill()
-        survivor.wait_log(r"no leader: 2 of 3 voting servers are needed, 1 are there; missing: ")
+        survivor.wait_log(r"no leader: quorum lost \(1 of 3 voters reachable, 2 required\): ")
         self.assertEqual(survivor.stop(), 0)
         recover_alone(survivor, survivor.rpc)
         survivor.start()
@@ -181,8 +181,8 @@ class MajorityLost(ClusterTest):
         # With its old data a lost server is kept out, and both sides say why.
         old, empty = lost
         old.start()
-        survivor.wait_log(rf'member \\"{old.name}\\" holds data from before the recovery')
-        old.wait_log(r"this server holds data from before the recovery .* empty this server's data directory")
+        survivor.wait_log(rf'member \\"{old.name}\\" has data from before the recovery')
+        old.wait_log(r"this server has data from before the recovery .* empty its data directory")
         self.assertNotIn(old.name, survivor.peers())
         self.assertEqual(old.wait_exit(), 1)
         # Without them both join.
@@ -210,15 +210,15 @@ class MajorityLost(ClusterTest):
         # The first one waits, says why, and shows what it has.
         behind.start()
         behind.wait_log(r"found peers.json file, recovering Raft configuration\.\.\.")
-        behind.wait_log(rf"the recovery waits for the other voters of peers.json.* {ahead.name} \(")
+        behind.wait_log(rf"recovery is waiting for the other voters in peers.json.* {ahead.name} \(")
         self.assertEqual(set(behind.peers()), {behind.name, ahead.name})
         self.assertEqual([j["name"] for j in behind.get("/v1/jobs")], ["early"])
         refused = behind.call("POST", "/v1/jobs", {"name": "no", "schedule": "@manually"})
         self.assertEqual(refused.status, 503)
-        self.assertIn("the recovery waits for", refused.text)
+        self.assertIn("recovery is waiting for", refused.text)
         self.assertTrue(peers_file(behind).exists())
         backup = run_dkron("snapshot", "save", str(behind.directory / "early"), "--stale", "--api-addr", behind.address)
-        self.assertIn(" 1 jobs", backup.stdout, backup.stderr)
+        self.assertIn(" 1 job, ", backup.stdout, backup.stderr)
         ahead.start()
         for node in (behind, ahead):
             node.wait_log(r"deleted peers.json file after successful recovery")
@@ -234,7 +234,7 @@ class MajorityLost(ClusterTest):
             node.kill()
             peers_file(node).write_text(text)
             node.start()
-            node.wait_log("the group is the one of peers.json already")
+            node.wait_log("Ignoring peers.json: the Raft configuration needs no recovery")
             cluster.wait_leader([behind, ahead])
         self.assertEqual([j["name"] for j in ahead.get("/v1/jobs?consistent=true")], ["after", "early", "late"])
 
@@ -246,7 +246,7 @@ class MajorityLost(ClusterTest):
             self.assertEqual(node.stop(), 0)
             peers_file(node).write_text(text)
             node.start()
-            node.wait_log("the group is the one of peers.json already")
+            node.wait_log("Ignoring peers.json: the Raft configuration needs no recovery")
             cluster.wait_leader()
         self.assertEqual(cluster.servers[0].call("GET", "/v1/jobs/a?consistent=true").status, 200)
 
@@ -256,7 +256,7 @@ class MajorityLost(ClusterTest):
         for node in others:
             os.rename(node.directory / "data", node.directory / "old-data")
             node.start()
-        eventually(lambda: "is there, but without its data" in survivor.call("GET", "/health/ready").text, "the reason")
+        eventually(lambda: "is running without its data" in survivor.call("GET", "/health/ready").text, "the reason")
         survivor.kill()
         planned, plan = self.plan(*map(self.report, cluster.servers))
         self.assertEqual(planned.returncode, 0, planned.stderr)
@@ -294,23 +294,24 @@ class MajorityLost(ClusterTest):
 
         enough, _ = self.plan(*map(self.report, (survivor, lost[0])))
         self.assertEqual(enough.returncode, 1)
-        self.assertIn("there is nothing to recover: 2 of 3 voting servers are left", enough.stderr)
+        self.assertRegex(enough.stderr,
+                         r"there is nothing to recover: the surviving voters \(.*\) form a quorum, 2 of 3")
         planned, plan = self.plan(self.report(survivor))
         self.assertEqual(planned.returncode, 0, planned.stderr)
-        self.assertIn(f"{survivor.name} goes on alone", planned.stdout)
+        self.assertIn(f"Recover as a single-server cluster from {survivor.name}", planned.stdout)
         for node in lost:
             self.assertIn(node.name, planned.stdout)
 
         before = raft_files(survivor)
         tried = self.apply(survivor, plan, "--dry-run")
-        self.assertIn("would go on with 2 jobs", tried.stdout, tried.stderr)
+        self.assertIn("would be recovered with 2 jobs", tried.stdout, tried.stderr)
         self.assertEqual(raft_files(survivor), before)
-        self.assertIn("the plan was made without the server", self.apply(lost[0], plan).stderr)
+        self.assertIn("the plan does not include server", self.apply(lost[0], plan).stderr)
         done = self.apply(survivor, plan)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("goes on with 2 jobs", done.stdout)
+        self.assertIn("Recovered this server with 2 jobs", done.stdout)
         again = self.apply(survivor, plan)
-        self.assertIn("the plan was carried out already", again.stderr)
+        self.assertIn("the plan was already applied", again.stderr)
         survivor.start()
         survivor.wait_log(r"cluster leadership acquired")
         self.assertEqual(len(survivor.finished("a")), 1)
@@ -334,7 +335,7 @@ class MajorityLost(ClusterTest):
         for node in survivors:
             result = self.apply(node, plan)
             self.assertEqual(result.returncode, 0, result.stderr)
-            self.assertIn("goes on with" if node.name == chosen else "begins empty", result.stdout)
+            self.assertIn("Recovered this server with" if node.name == chosen else "was reset", result.stdout)
             node.launch()
         for node in survivors:
             node.wait_up()
@@ -382,8 +383,10 @@ class MajorityLost(ClusterTest):
         leader.set_job("acknowledged")
         for _ in range(2):
             log = self.refused(survivor)
-            self.assertRegex(log, r"recovery refused: server\d \(\S+\) knows a leader: the cluster is back")
-            self.assertIn("To join it, put raft/, store/ and identity.json of", log)
+            self.assertRegex(log,
+                             r"recovery refused: server\d \(\S+\) has a leader: "
+                             r"the pre-recovery cluster is running again")
+            self.assertIn("To rejoin it, replace raft/, store/ and identity.json with the copies in", log)
         self.assertTrue(all(n.is_running() for n in others))
         # The way out that it names.
         self.put_back(survivor)
@@ -396,7 +399,7 @@ class MajorityLost(ClusterTest):
         others[0].start()  # Alone it knows no leader.
         survivor.start()
         survivor.wait_log(r"cluster leadership acquired")
-        survivor.wait_log(rf'member \\"{others[0].name}\\" holds data from before the recovery')
+        survivor.wait_log(rf'member \\"{others[0].name}\\" has data from before the recovery')
         self.assertEqual(others[0].wait_exit(), 1)
         self.assertEqual(survivor.stop(), 0)
         # While it is away the others come back and take on work, which it does not end.
@@ -406,12 +409,13 @@ class MajorityLost(ClusterTest):
         for node in others:
             node.wait_up()
         cluster.wait_leader(others).set_job("acknowledged")
-        self.assertRegex(self.refused(survivor), r"recovery refused: server\d \(\S+\) knows a leader: the cluster is back")
+        self.assertRegex(self.refused(survivor),
+                         r"recovery refused: server\d \(\S+\) has a leader: the pre-recovery cluster is running again")
         self.assertTrue(all(n.is_running() for n in others))
         # Without them it goes on, and with others beside it there is nobody to ask for.
         for node in others:
             node.kill()
-        self.assertIn("It was told so at an earlier start", self.refused(survivor))
+        self.assertIn("This was detected before the server last stopped", self.refused(survivor))
         (survivor.directory / "data/raft/outdated").unlink()
         survivor.start()
         survivor.wait_log(r"cluster leadership acquired")
@@ -426,7 +430,7 @@ class MajorityLost(ClusterTest):
             node.launch()
         for node in others:
             self.assertEqual(node.wait_exit(), 1)
-            self.assertIn("this server holds data from before the recovery", node.log())
+            self.assertIn("this server has data from before the recovery", node.log())
         # Nor do they keep it from its next start.
         self.assertEqual(survivor.stop(), 0)
         for node in others:
@@ -451,7 +455,7 @@ class MajorityLost(ClusterTest):
             node.launch()
         for node in others:
             self.assertEqual(node.wait_exit(), 1)
-            self.assertIn("this server holds data from before the recovery", node.log())
+            self.assertIn("this server has data from before the recovery", node.log())
         cluster.wait_voters(voters)
         self.assertEqual(survivor.call("GET", "/v1/jobs/since59?consistent=true").status, 200)
 
@@ -463,7 +467,9 @@ class MajorityLost(ClusterTest):
         others[0].wait_log(r"cluster leadership acquired")
         survivor.start()
         self.assertEqual(others[0].wait_exit(60), 1)
-        self.assertRegex(others[0].log(), "recovered apart|two recoveries were made")
+        self.assertRegex(others[0].log(),
+                         r"was recovered separately from this server|"
+                         r"this server and member .* were recovered separately")
         eventually(lambda: survivor.call("GET", "/v1/jobs/since59?consistent=true").status == 200, "it leads")
 
     def test_servers_that_founded_another_cluster_cost_no_data(self):
@@ -480,7 +486,7 @@ class MajorityLost(ClusterTest):
         own = json.loads(self.report(survivor).read_text())["cluster_id"]
         recover_alone(survivor)
         log = self.refused(survivor)
-        self.assertRegex(log, rf"is part of another cluster, \d+, which was founded without .* \(cluster {own}\)")
+        self.assertRegex(log, rf"belongs to another cluster, \d+, which was bootstrapped without .* \(cluster {own}\)")
         self.assertIn("Keep this data directory", log)
         self.assertNotRegex(log, "[Ee]mpty|[Dd]elete")
         # What it says to do.
@@ -506,8 +512,8 @@ class MajorityLost(ClusterTest):
             node.kill()
         compared, plan = self.plan(*map(self.report, pair))
         self.assertEqual(compared.returncode, 0, compared.stderr)
-        self.assertIn("recovered apart from each other", compared.stdout)
-        told = compared.stdout.split(" went on with what the old cluster had")
+        self.assertIn("these servers were recovered separately", compared.stdout)
+        told = compared.stdout.split(" was recovered with the entries of the old cluster")
         for node, text in zip(pair, told[1:]):
             self.assertIn(f'job "only-{node.name}" ', text)
         self.assertEqual(len(told), 3, compared.stdout)
@@ -536,10 +542,10 @@ class MajorityLost(ClusterTest):
         self.assertEqual(survivor.stop(), 0)
         with Terminal("recover", "--data-dir", str(survivor.directory / "data"), cwd=survivor.directory) as terminal:
             terminal.expect(f"Node:           {survivor.name}")
-            terminal.answer("Another server (empty line: no more):", str(survivor.directory / "nothing"))
-            terminal.expect("there is no file or directory")
-            terminal.answer("Another server (empty line: no more):", "")
-            while "Do step 1" not in terminal.expect(r"yes/no\]"):
+            terminal.answer("Next server (press Enter if there are no more):", str(survivor.directory / "nothing"))
+            terminal.expect("nothing: no such file or directory")
+            terminal.answer("Next server (press Enter if there are no more):", "")
+            while "Apply the plan to this server now (step 1)" not in terminal.expect(r"yes/no\]"):
                 terminal.send("no")  # Nothing is dropped.
             terminal.send("yes")
             terminal.expect("Start the server now")

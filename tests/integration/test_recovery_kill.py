@@ -132,7 +132,7 @@ class Killed(unittest.TestCase):
                 data = self.survivor.directory / "data"
                 again = run_dkron("recover", "apply", "--plan", plan, "--data-dir", str(data))
                 if again.returncode != 0:  # It was decided before the kill.
-                    self.assertRegex(again.stderr, "is finished now|was carried out already", call)
+                    self.assertRegex(again.stderr, "was completed instead|the plan was already applied", call)
                 self.check(data, call)
                 if count % 4 == 0 or not was_killed:
                     self.leads()

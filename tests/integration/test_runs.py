@@ -69,15 +69,15 @@ class Runs(ServerTest):
                                              "processors": {"log": {"forward": "true"}, "nonsense": {}}})
         self.assertEqual(answer.status, 201)
         self.assertEqual(answer.headers["X-Dkron-Warning"],
-                         "no node has the executor nope?: its runs will fail; there is no processor nonsense: it is "
-                         "left out")
+                         "the executor nope? is not available, so every run will fail; unknown processor nonsense is "
+                         "ignored")
         answer = s.call("POST", "/v1/jobs", {"name": "nope2", "schedule": "@manually", "executor": "shell",
                                              "executor_config": {"command": "true"},
                                              "processors": {"log": {"only": "sometimes"}, "syslog": {"facility": "none"}}})
         self.assertEqual(answer.headers["X-Dkron-Warning"],
-                         'processor log: `only` is success or failure, not "sometimes"; processor syslog: syslog knows '
-                         'no none')
-        s.wait_log(r'level=warning msg="api: a job was accepted with a warning" .*warning="no node has the executor nope')
+                         'processor log: `only` must be success or failure, not "sometimes"; processor syslog: unknown '
+                         'syslog facility or severity none')
+        s.wait_log(r'level=warning msg="api: Accepted job with a warning" .*warning="the executor nope')
         self.assertEqual(s.run("nope1")["status"], "failed")
         self.assertIn("Specified executor is not present: nope", s.executions("nope1")[0]["output"])
 
@@ -88,12 +88,12 @@ class Runs(ServerTest):
                 {"name": "back3", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"},
                  "processors": {"nonsense": {}}}]
         answer = s.call("POST", "/v1/restore?format=json", jobs)
-        told = {"back1": "no node has the executor nope: its runs will fail",
-                "back3": "there is no processor nonsense: it is left out"}
+        told = {"back1": "the executor nope is not available, so every run will fail",
+                "back3": "unknown processor nonsense is ignored"}
         self.assertEqual(answer.json, ["success create back1", "warning back1: " + told["back1"], "success create back2",
                                        "success create back3", "warning back3: " + told["back3"]])
         self.assertEqual(answer.headers["X-Dkron-Warning"], "; ".join(f"job {name}: {text}" for name, text in told.items()))
-        s.wait_log(r'level=warning msg="api: a job was accepted with a warning" job=back3 ')
+        s.wait_log(r'level=warning msg="api: Accepted job with a warning" job=back3 ')
         plain = s.call("POST", "/v1/restore", jobs[:1])
         self.assertEqual((plain.json, plain.headers["X-Dkron-Warning"]), ('["success create back1"]', "job back1: " + told["back1"]))
         self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/restore", jobs[1:2]).headers)
@@ -103,7 +103,7 @@ class Runs(ServerTest):
         job = {"name": "misspelt", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}}
         answer = s.call("POST", "/v1/jobs", {**job, "retrys": 3})
         self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]),
-                         (201, 'a job has no member "retrys": it is ignored'))
+                         (201, 'unknown field "retrys" is ignored; did you mean "retry"?'))
         self.assertNotIn("X-Dkron-Warning", s.call("POST", "/v1/jobs", s.get("/v1/jobs/misspelt")).headers)
 
     def test_the_process_learns_which_run_it_is(self):
@@ -204,7 +204,7 @@ class Runs(ServerTest):
         self.assertTrue(output.rstrip().endswith("200000"))
         self.assertTrue(execution["output_truncated"])
         shown = run_dkron("job", "executions", "long1", "--output", environment={"DKRON_API_ADDR": s.address}).stdout
-        self.assertIn(f"--- {execution['id']} (cut: the end of 1288895 bytes)\n", shown)
+        self.assertIn(f"--- {execution['id']} (truncated: showing the end of 1288895 bytes)\n", shown)
 
     def test_a_run_that_writes_without_end_takes_little_of_the_disk(self):
         s = self.shared
@@ -287,7 +287,7 @@ class Crash(ServerTest):
         eventually(lambda: s.executions("survivor"), "the run is known to be under way")
         s.kill()
         s.start()
-        s.wait_log("taking up a run that an earlier agent has started")
+        s.wait_log("Reattaching to a run that was started before the restart")
         self.assertEqual(s.finished("survivor"), [])
         with open(fifo, "w") as out:
             out.write("kept")

@@ -413,7 +413,7 @@ class Steps(ClusterTest):
         mark = 0
         for _ in range(4 if IS_SOAK else 2):
             mark = s1.wait_line(pattern, mark, 40) + 1
-        c.wait_line("answers over TCP but not over UDP", deadline_s=40)
+        c.wait_line("responds over TCP but not UDP", deadline_s=40)
         self.assert_no_failures(s1, s2, c)
         c.ask("undrop", address="*")
         self.wait_all(alive("s1", "s2", "c"), s1, s2, c)
@@ -427,14 +427,14 @@ class Steps(ClusterTest):
         mark, ours = s2.mark(), c.mark()
         for _ in range(3):
             mark = s2.wait_line(r"Failed (UDP )?ping: c \(timeout reached\)", mark, 40) + 1
-            ours = c.wait_line("no answer to a ping, asking through others", ours, 40) + 1
+            ours = c.wait_line("No response to ping; probing through other members", ours, 40) + 1
         self.assertEqual(s1.find("Suspect") + s2.find("Suspect"), [])
         self.assertEqual(c.counters()["suspicions"], 0)
         # S1 does not reach it either and says so (nacks): our own health is not in doubt then.
         c.ask("undrop", address=s2.address)
         c.until(lambda: c.counters()["health_score"] == 0, "C is well", 30)
         s2.freeze()
-        c.wait_line("does not answer, suspected", deadline_s=FAILURE_S)
+        c.wait_line("is unresponsive; marking it as suspect", deadline_s=FAILURE_S)
         self.assertEqual(c.counters()["health_score"], 0)
 
     def test_20_s1_hears_our_nacks(self):

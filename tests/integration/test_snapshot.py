@@ -51,7 +51,7 @@ class OneServer(ServerTest):
         file = s.directory / name
         result = snapshot("save", file, "--api-addr", s.address)
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertRegex(result.stdout, r"^saved and verified .*: index \d+, 2 jobs, \d+ executions, \d+ bytes\n$")
+        self.assertRegex(result.stdout, r"^saved and verified .*: index \d+, 2 jobs, \d+ executions?, \d+ bytes\n$")
         return file
 
     def test_a_snapshot_is_saved_shown_and_verified(self):
@@ -63,10 +63,10 @@ class OneServer(ServerTest):
         self.assertEqual([j["name"] for j in found["jobs"]], ["a", "b"])
         text = snapshot("inspect", file, "--jobs").stdout
         self.assertIn("2 jobs, ", text)
-        self.assertIn("  b: behind a\n", text)
+        self.assertIn("  b: after a\n", text)
         good = snapshot("verify", file)
         self.assertEqual(good.returncode, 0, good.stderr)
-        self.assertIn("is good: index", good.stdout)
+        self.assertIn("is valid: index", good.stdout)
         # The same over HTTP, for other tools.
         content = members_of(s.call("GET", "/v1/snapshot").body)
         self.assertEqual(list(content), ["meta.json", "state.bin", "SHA256SUMS"])
@@ -87,7 +87,7 @@ class OneServer(ServerTest):
         after = s.get("/v1/jobs/b")
         self.assertEqual([after[m] for m in ("parent_job", "executor_config")],
                          [before[m] for m in ("parent_job", "executor_config")])
-        self.assertIn("the snapshot has no job nope", snapshot("jobs", file, "nope").stderr)
+        self.assertIn('job "nope" is not in the snapshot', snapshot("jobs", file, "nope").stderr)
 
     def test_what_is_damaged_or_foreign_is_refused_with_the_reason(self):
         s = self.started()
@@ -105,8 +105,8 @@ class OneServer(ServerTest):
                  ("missing sums", archive_of({k: v for k, v in members.items() if k != "SHA256SUMS"}),
                   "the snapshot is damaged: SHA256SUMS is missing"),
                  ("another content", archive_of({**members, "state.bin": bytes(state)}), "the snapshot is damaged"),
-                 ("a foreign file", b"hello", "this is no snapshot of dkron"),
-                 ("a foreign archive", archive_of({"etc/passwd": b"x"}), "this is no snapshot of dkron"))
+                 ("a foreign file", b"hello", "not a dkron snapshot"),
+                 ("a foreign archive", archive_of({"etc/passwd": b"x"}), "not a dkron snapshot"))
         before = names(s)
         for what, damaged, reason in cases:
             with self.subTest(what):
@@ -127,7 +127,7 @@ class OneServer(ServerTest):
         s.set_job("a", command="false")
         refused = snapshot("restore", file, "--api-addr", s.address)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("nothing was changed: there is no terminal to ask at, give --yes", refused.stderr)
+        self.assertIn("without a terminal, so nothing was changed. Use --yes to confirm", refused.stderr)
         for line in ("  1 added: b\n", "  1 changed: a\n", "  1 removed: late\n"):
             self.assertIn(line, refused.stdout)
         self.assertEqual(sorted(os.listdir(s.directory)), ["data", "one.snapshot"])
@@ -139,7 +139,7 @@ class OneServer(ServerTest):
         restored = snapshot("restore", file, "--yes", "--api-addr", s.address)
         self.assertEqual(restored.returncode, 0, restored.stderr)
         waiter.join(20)
-        self.assertIn("the state was replaced by a snapshot; the run goes on", answers[0].text)
+        self.assertIn("the state was replaced by a snapshot; the run continues", answers[0].text)
         self.assertEqual(names(s), {"a", "b"})
         s.run("a")
         # Its result comes to a job that nobody knows, and is settled all the same.
@@ -172,7 +172,7 @@ class OneServer(ServerTest):
         self.assertIn("start it with: dkron agent --server --node-name=other", made.stdout)
         refused = snapshot(*arguments)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("exists: a new cluster needs a new directory", refused.stderr)
+        self.assertIn("is not empty: a new cluster requires a new or empty data directory", refused.stderr)
         other.start()
         self.assertEqual(names(other), {"a", "b", "every", "slow"})
         self.assertEqual([e.get("lost") for e in other.executions("slow")], [True])
@@ -238,7 +238,7 @@ class OneServer(ServerTest):
         # Where nothing can be written the log says so.
         bad = self.server(arguments=("--snapshot-interval=1s", "--snapshot-dir=/proc/nowhere"))
         bad.start()
-        bad.wait_log(r"level=warning msg=\"agent: no snapshot was saved\"")
+        bad.wait_log(r"level=warning msg=\"agent: Could not save the automatic snapshot\"")
 
 
 class ThreeServers(ClusterTest):

@@ -155,7 +155,7 @@ class Tls(ClusterTest):
         for i in range(300):  # More bytes than the log keeps.
             leader.set_job(f"job{i}", metadata={"ballast": "x" * 200_000})
         away.start()
-        away.wait_log("the state was replaced by that of a snapshot")
+        away.wait_log("Replaced the state with a snapshot")
         away.set_job("everywhere")
         away.run("everywhere", wait=False)
         self.assertEqual([e["success"] for e in away.wait_finished("everywhere", 3)], [True] * 3)
@@ -181,7 +181,7 @@ class Tls(ClusterTest):
         eventually(lambda: ssl.get_server_certificate((node.ip, 8080)) != before, "the new certificate")
         certificate.write_text("no certificate\n")
         node.signal(1)
-        node.wait_log("the certificates are kept, the new ones are not valid")
+        node.wait_log("The new certificates are invalid; keeping the current ones")
         with urllib.request.urlopen(url, context=context, timeout=10) as answer:
             self.assertEqual(answer.status, 200)
 

@@ -68,7 +68,7 @@ class Traces(ServerTest):
         self.collector.close()
         s.set_job("job")
         s.run("job")
-        s.wait_log("traces are not taken")
+        s.wait_log("Could not export traces")
         self.assertEqual(s.stop(), 0)
 
     def test_an_endpoint_that_is_none_ends_the_start(self):

@@ -1,5 +1,6 @@
 """Whatever a release has stored opens whole: its data directory and its snapshot archive, in fixtures/."""
 
+import copy
 import json
 import shutil
 import unittest
@@ -7,6 +8,12 @@ import unittest
 from harness import ServerTest, run_dkron
 from stored_state import (EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, differences, load, read_restored_state,
                           read_settled_state, unpack)
+
+# A restore writes this output for each run that was open, so its wording is that of the program that restores.
+RESTORED_OUTPUTS = {
+    "the run was under way when the snapshot was taken, and nobody knows its end":
+        "the run was in progress when the snapshot was taken; its result is unknown",
+}
 
 
 class Version1(ServerTest):
@@ -26,7 +33,18 @@ class Version1(ServerTest):
 
     def assert_state(self, expected, actual):
         self.assertEqual(sorted(actual["jobs"]), sorted(expected["jobs"]))
+        expected = copy.deepcopy(expected)
+        for entry in expected["jobs"].values():
+            for execution in entry["executions"]:
+                if execution.get("lost"):
+                    execution["output"] = RESTORED_OUTPUTS.get(execution["output"], execution["output"])
+        for recovery in expected["recoveries"]:
+            del recovery["text"]  # Generated from the other fields on each read, and free to change its wording.
         self.assertEqual(list(differences(expected, actual)), [])
+        for recovery in actual["recoveries"]:
+            for fact in (recovery["at"][:19], recovery["way"], recovery["node"], f"index {recovery['kept_index']}",
+                         ", ".join(recovery["old_voters"])):
+                self.assertIn(fact, recovery["text"])
 
     def test_the_fixture_has_a_snapshot_a_log_tail_open_runs_and_a_recovery(self):
         unpack(self.fixture, self.node.directory)
