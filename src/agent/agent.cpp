@@ -157,7 +157,7 @@ Result<int> Agent::run() {
 // A job may have killed its parent. The runs under way are taken up, but their outputs are broken
 // pipes, and how they end only their parent would have heard.
 Result<int> Agent::begin_anew(const rlimit& open_files) {
-  log::error("agent: The reaper process was killed; restarting");
+  log::error("agent: The reaper process was killed; restarting this node");
   loop_.reset();
   std::vector<char*> arguments{program_invocation_name};
   for (std::string& argument : command_line_) arguments.push_back(argument.data());

@@ -299,7 +299,7 @@ void Core::keep_draining() {
     if (active == 0) {
       log::info("No jobs left. Exiting.");
     } else {
-      log::warning("Jobs are still running; this node will reattach to them when it restarts",
+      log::warning("Jobs are still running; this node will reattach to shell jobs when it restarts",
                    {{"runs", active}});
     }
     std::exchange(drained_, nullptr)(active);

@@ -28,7 +28,7 @@ std::string_view why_not_ready(const Health& health) {
   if (health.is_stopping) return "the server is shutting down";
   if (!health.why_not_ready.empty()) return health.why_not_ready;
   if (health.leader.empty()) return kLeaderUnknownText;
-  return "the server is starting";
+  return "starting";
 }
 
 // The families that the request names (`name[]=`), or all. `text`: in Prometheus' format.

@@ -45,8 +45,8 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";
     case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
     case LedgerRow::RESTORED:
-      return "the cluster was restored from a snapshot, or recovered from a server, with data "
-             "older than that time. It may have run before the restore or recovery";
+      return "the cluster was restored or recovered with data from before that time (unless it had "
+             "already run before the restore or recovery)";
     default: return "of a reason that this version of dkron does not recognize";
   }
 }

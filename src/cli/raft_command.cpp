@@ -83,7 +83,8 @@ Result<int> list_peers(const Flags& flags) {
 
 Result<int> remove_peer(const Flags& flags) {
   const std::string id = flags.get("peer-id", kRemoveOptions);
-  if (id.empty()) return usage_error("--peer-id is missing: the name of the server to remove");
+  if (id.empty())
+    return usage_error("--peer-id is required: set it to the name of the server to remove");
   const bool force = flags.get("force", kRemoveOptions) == "true";
   auto removed = call_node<void>(flags, "RaftRemovePeerByID",
                                  [&](rpc::Client& client, const std::string& to, auto done) {

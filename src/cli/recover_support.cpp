@@ -63,11 +63,11 @@ void add_log(const recover::Inspection& found, Rows* rows) {
   for (const recover::SnapshotVerdict& snapshot : found.snapshots) {
     rows->emplace_back("Snapshot", entry_text(snapshot.term, snapshot.index) + ", " +
                                        format_rfc3339(snapshot.taken_at.floor_seconds()) + ": " +
-                                       (snapshot.problem.empty() ? "good" : snapshot.problem));
+                                       (snapshot.problem.empty() ? "intact" : snapshot.problem));
   }
   rows->emplace_back("State", "applied up to index " + std::to_string(found.applied_index) + " (" +
                                   count_text(found.jobs, "job") + "): " +
-                                  (found.state_problem.empty() ? "good" : found.state_problem));
+                                  (found.state_problem.empty() ? "intact" : found.state_problem));
   for (const raft::Server& server : found.configuration) {
     rows->emplace_back("Server", server.node_name + " at " + server.address +
                                      (server.is_voter ? "" : " (non-voter)"));

@@ -50,8 +50,9 @@ bool is_connection_failure(const Error& error) {
   const auto mentions = [&error](std::string_view word) {
     return error.message.find(word) != std::string::npos;
   };
-  return error.code == ErrorCode::Unavailable && !error.message.starts_with("no leader") &&
-         (mentions("connect") || mentions("resol") || mentions("lookup"));
+  return error.code == ErrorCode::Unavailable &&
+         (mentions("failed to connect") || mentions("DNS resolution failed") ||
+          mentions("errors resolving") || mentions("Socket closed"));
 }
 
 std::string plain_failure(const Error& error, const std::string& address) {
@@ -114,7 +115,7 @@ Result<void> make_call(const config::Flags& flags, const char* method, const Sta
   const auto given = flags.given.find("rpc-addr");  // An empty one does not mean the default.
   const bool is_empty = given != flags.given.end() && given->second.back().empty();
   if (text->empty() || is_empty)
-    return usage_error("--rpc-addr is empty: the address of a node is needed");
+    return usage_error("--rpc-addr is empty: set it to the RPC address of a node");
   auto address = config::split_host_port(*text, kDefaultPort);
   if (!address) return fail(address.error());
   auto options = read_options(*values);

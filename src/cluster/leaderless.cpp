@@ -28,7 +28,7 @@ std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
     return std::string(
                "no leader: this server has not joined a cluster yet, so it has no quorum. ") +
            (is_alone
-                ? "It sees no other servers. Run `dkron agent --server` with --retry-join to join "
+                ? "It sees no other servers. Restart `dkron agent` with --retry-join to join "
                   "a cluster, or with --bootstrap-expect=1 to start a single-server cluster"
                 : "It is waiting for bootstrap-expect servers, or for a leader to add it. Check "
                   "the other servers with `dkron raft list-peers`");

@@ -51,8 +51,9 @@ Result<void> LeaveCheck::verdict(std::size_t responding) const {
   Voters others = count_voters(status, services_.peers, name, name);
   others.alive = std::min(others.alive, responding);
   if (!is_voter || others.total == 0 || others.have_majority()) return {};
-  return fail(ErrorCode::Conflict, "the cluster would lose quorum (" + describe(others) +
-                                       "). Start or remove the missing servers first");
+  return fail(ErrorCode::Conflict,
+              "the cluster would lose quorum (without this server: " + describe(others) +
+                  "). Start or remove the missing servers first");
 }
 
 bool LeaveCheck::has_successor() const {

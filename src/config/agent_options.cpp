@@ -177,7 +177,7 @@ constexpr std::array kOptions = {
     Option{"devmode", Type::Bool, "", "Allow advertising a loopback address", kFileOnly},
     Option{"reconcileinterval", Type::Duration, "60s",
            "Has no effect, because the Raft configuration is reconciled on every change", kFileOnly,
-           kAvailable, "members and peers are compared whenever one of them changes"},
+           kAvailable, "the Raft configuration is reconciled on every change"},
 };
 
 using Options = std::array<Option, kOptions.size()>;

@@ -110,7 +110,7 @@ void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable
   for (const model::Job& job : jobs) {
     if (auto valid = validate(job); !valid) return done(fail(valid.error()));
   }
-  make_set_commands(std::move(jobs), true, "a restore from backup",
+  make_set_commands(std::move(jobs), true, "the restore of a backup",
                     [this, repeatable, done = std::move(done)](const Result<Commands>& commands) {
                       if (!commands) return done(fail(commands.error()));
                       store::TransactionCommand all;

@@ -138,10 +138,11 @@ void RunNews::on_change(const state::InstantsSkipped& change) {
   run.job_name = change.job_name;
   run.scheduled_at = change.first;
   const std::string reason(state::reason_name(change.reason));
-  run.output = "No run was launched for the scheduled time " + format_rfc3339(change.first);
+  run.output = std::string("No run was launched for the scheduled ") +
+               (change.last == change.first ? "time " : "times ") + format_rfc3339(change.first);
   if (change.last != change.first) {
-    run.output +=
-        " through " + format_rfc3339(change.last) + " (" + std::to_string(change.count) + " times)";
+    run.output += " through " + format_rfc3339(change.last) + " (" + std::to_string(change.count) +
+                  " in all)";
   }
   run.output += ": " + reason + ".";
   notify::Report report;

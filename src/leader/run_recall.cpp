@@ -148,7 +148,8 @@ void RunRecall::propose(std::map<Run, store::ManualRunCommand> runs, std::functi
     model::set_time(command.mutable_now(), services_.runner.clock.wall());
     commands.push_back(state::make_command(state::Kind::ManualRun, command));
   }
-  log::warning("dkron: Recovered executions from nodes", {{"runs", runs.size()}});
+  log::warning("dkron: Recovered executions from nodes; only the lost servers had recorded them",
+               {{"runs", runs.size()}});
   services_.runner.propose(
       std::move(commands),
       [turn = turn_, this, done = std::move(done)](const auto&) {

@@ -31,7 +31,7 @@ Result<int> find_word(const std::array<std::string_view, N>& words, std::string_
   const auto found = std::find(words.begin(), words.end(), word);
   if (found == words.end())
     return fail(ErrorCode::InvalidArgument,
-                "unknown syslog facility or severity " + std::string(word));
+                "unknown syslog facility or severity \"" + std::string(word) + "\"");
   return static_cast<int>(found - words.begin());
 }
 

@@ -169,7 +169,7 @@ Result<std::uint64_t> kept_of(const Inspection& best, std::uint64_t certain,
   std::uint64_t kept = options.drop_uncertain ? certain : best.last_index;
   if (options.up_to) kept = std::min(kept, *options.up_to);
   if (kept >= best.applied_index) return kept;
-  return no("cannot discard entries up to index " + std::to_string(best.applied_index) +
+  return no("cannot discard entries at or before index " + std::to_string(best.applied_index) +
             ": they are committed, and " + best.node_name +
             " has already applied them. Set --up-to to that index or a higher one");
 }

@@ -103,7 +103,7 @@ Result<std::uint64_t> kept_index(const Order& order, const raft::LogContents& lo
   if (!order.up_to || *order.up_to >= last) return last;
   if (*order.up_to >= found_index) return *order.up_to;
   return fail(ErrorCode::InvalidArgument,
-              "cannot discard entries up to index " + std::to_string(found_index) +
+              "cannot discard entries at or before index " + std::to_string(found_index) +
                   ": they are committed and already applied to the state on disk");
 }
 

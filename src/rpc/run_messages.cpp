@@ -30,7 +30,7 @@ void shorten(ActiveRuns* runs, std::size_t limit_bytes) {
   }
   if (const std::size_t left_out = runs->executions.size() - kept; left_out > 0) {
     runs->executions.resize(kept);
-    runs->partial_because += (runs->partial_because.empty() ? "" : "; ") +
+    runs->partial_because += std::string(runs->partial_because.empty() ? "" : "; ") +
                              "the response is too large, so runs were omitted (" +
                              std::to_string(left_out) + "); query the leader to see them";
   }

@@ -166,8 +166,9 @@ Result<void> RpcService::may_remove(const std::string& name) const {
   const cluster::Voters rest =
       cluster::count_voters(services_.raft.status(), services_.peers, services_.own_name, name);
   if (rest.have_majority()) return {};
-  return fail(ErrorCode::Conflict, "the cluster would lose quorum (" + cluster::describe(rest) +
-                                       "). Start the missing servers first, or use --force");
+  return fail(ErrorCode::Conflict,
+              "the cluster would lose quorum (after the removal: " + cluster::describe(rest) +
+                  "). Start the missing servers first, or use --force");
 }
 
 void RpcService::remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) {

@@ -76,7 +76,7 @@ class Runs(ServerTest):
                                              "processors": {"log": {"only": "sometimes"}, "syslog": {"facility": "none"}}})
         self.assertEqual(answer.headers["X-Dkron-Warning"],
                          'processor log: `only` must be success or failure, not "sometimes"; processor syslog: unknown '
-                         'syslog facility or severity none')
+                         'syslog facility or severity "none"')
         s.wait_log(r'level=warning msg="api: Accepted job with a warning" .*warning="the executor nope')
         self.assertEqual(s.run("nope1")["status"], "failed")
         self.assertIn("Specified executor is not present: nope", s.executions("nope1")[0]["output"])

@@ -50,8 +50,7 @@ void ConflictVote::decide() {
   const bool is_ours = answers_ > 0 ? for_us_ >= majority : !is_newcomer_;
   log::write(is_ours ? log::Level::Info : log::Level::Error,
              is_ours ? "gossip: Name conflict resolved: this node keeps its name"
-                     : "gossip: Name conflict lost: no majority of members knows this name at this "
-                       "node's address",
+                     : "gossip: Name conflict resolved: another node keeps this name",
              {{"name", name_}, {"answers", answers_}, {"for_us", for_us_}});
   if (!is_ours) on_lost_(rival_);
 }

@@ -63,7 +63,7 @@ std::string Survivors::waits_for() const {
     }
   }
   if (troubles.empty()) {
-    return "recovery is in progress from " + best->node_name +
+    return "quorum was lost; the cluster is being recovered from " + best->node_name +
            ", which is the most up to date; waiting for it to become the leader. Check with `dkron "
            "raft list-peers`";
   }

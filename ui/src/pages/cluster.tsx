@@ -89,10 +89,10 @@ function Backup() {
       {age !== undefined && (
         <p className="soft">
           {age >= 0 ? (
-            `The latest scheduled snapshot on this server is ${formatDuration(age * 1000)} old.`
+            `The latest automatic snapshot on this server is ${formatDuration(age * 1000)} old.`
           ) : (
             <>
-              This server has no scheduled snapshots. The leader saves them if <code>snapshot-interval</code>{' '}
+              This server has no automatic snapshots. The leader saves them if <code>snapshot-interval</code>{' '}
               is set.
             </>
           )}
