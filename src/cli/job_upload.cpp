@@ -8,6 +8,26 @@
 #include "model/unicode.h"
 
 namespace dkron::cli {
+namespace {
+
+// The API keeps Dkron 4's validation errors unchanged. These are the ones that need advice.
+std::string with_hint(const std::string& error) {
+  static constexpr std::pair<std::string_view, std::string_view> kHints[] = {
+      {"exactly 6 fields, found 5", "the first field is the second; put 0 before a crontab entry"},
+      {"above maximum (6)", "the day of the week is 0 (Sunday) to 6"},
+      {"empty spec string", "set the field \"schedule\"; @manually means no schedule"},
+      {"unknown unit", "a duration takes the units h, m and s, such as 24h"},
+      {"unknown time zone", "use an IANA name, such as Asia/Tokyo"},
+      {"Error parsing job timeout value", "executor_config.timeout needs a unit, such as 30s"},
+      {"name contains illegal character", "use lowercase letters, digits, _ and -"},
+      {"invalid concurrency policy value", "\"queue\" and \"replace\" are also valid"}};
+  for (const auto& [recorded, hint] : kHints) {
+    if (error.find(recorded) != error.npos) return error + " (hint: " + std::string(hint) + ")";
+  }
+  return error;
+}
+
+}  // namespace
 
 Result<json::value> parse_definitions(const std::string& text) {
   if (const std::size_t at = model::find_malformed_utf8(text); at != text.npos) {
@@ -49,7 +69,7 @@ void JobUpload::send(const json::value& job, const std::string& source) {
   is_reached_ = answer.has_value();
   if (!answer) return report_failure(what, answer.error().message);
   if (!ApiClient::is_success(*answer)) {
-    return report_failure(what, ApiClient::error_text(*answer));
+    return report_failure(what, with_hint(ApiClient::error_text(*answer)));
   }
   ++(is_known ? updated_ : created_);
   print_line(what + (is_known ? " updated" : " created"));

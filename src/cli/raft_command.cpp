@@ -15,8 +15,8 @@ namespace {
 
 constexpr Option kPeerId{"peer-id", Type::String, "", "Name of the server to remove"};
 constexpr Option kForceRemoval{"force", Type::Bool, "",
-                               "Proceed even if quorum is at risk.\n"
-                               "With raft remove-peer, also remove a server that is alive."};
+                               "Proceed even if quorum is at risk.\nOnly raft remove-peer can "
+                               "remove another server that is alive."};
 constexpr Option kTo{"to", Type::String, "",
                      "Name of the new leader. Defaults to any server that is up to date."};
 constexpr Option kNode{"node", Type::String, "",

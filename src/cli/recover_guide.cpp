@@ -41,7 +41,7 @@ std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& f
       "  - the address of its HTTP API, if it is running");
   for (;;) {
     const std::string where = ask("Next server (press Enter if there are no more):");
-    if (where.empty()) return reports;
+    if (where.empty() || where == "n" || where == "no") return reports;
     auto report = read_report(where, flags);
     if (!report) {
       print_line("  " + report.error().message);
@@ -115,7 +115,8 @@ Result<int> guide_recovery(const Flags& flags) {
   if (auto written = write_file_durably(file, recover::to_json(*plan) + "\n"); !written) {
     return fail(written.error());
   }
-  print_line("Saved the plan to " + file + ". Copy it to each of the other survivors.");
+  print_line("Saved the plan to " + file +
+             (plan->others.empty() ? "." : ". Copy it to each of the other survivors."));
   if (plan->chosen.node != own->node_name) {
     print_line("Apply it first on " + plan->chosen.node + ", the server that the plan chose:\n  " +
                "dkron recover apply --plan FILE");

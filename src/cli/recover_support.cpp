@@ -164,7 +164,7 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
     text = is_trial ? "This server would be reset.\n" : "This server was reset.\n";
     text += "After a reset, it resyncs from " + plan.chosen.node + " when it starts.\n";
   }
-  if (is_trial) return text + "Nothing was changed.\n";
+  if (is_trial) return text + "This was a dry run. Nothing was changed.\n";
   return text + "The previous data is kept in " + applied.backup.string() +
          "\nStart the server now.\n";
 }

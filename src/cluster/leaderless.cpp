@@ -15,7 +15,7 @@ std::string gone_text(const PeerTable& peers, const raft::Server& server, Durati
   if (peer->is_alive())
     return text + (peer->cluster_id.empty() ? "is running without its data" : "is unresponsive");
   const Duration gone = now - peer->gone_since;
-  text += peer->status == gossip::MemberStatus::Failed ? "failed " : "shut down ";
+  text += peer->status == gossip::MemberStatus::Failed ? "was marked as failed " : "shut down ";
   return text + format_duration(gone - gone % seconds(1)) + " ago";
 }
 
@@ -28,8 +28,9 @@ std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
     return std::string(
                "no leader: this server has not joined a cluster yet, so it has no quorum. ") +
            (is_alone
-                ? "It sees no other servers. Restart `dkron agent` with --retry-join to join "
-                  "a cluster, or with --bootstrap-expect=1 to start a single-server cluster"
+                ? "It sees no other servers. Start them with `dkron agent --server`, and check "
+                  "retry-join and the gossip port. Only a single-server cluster needs "
+                  "--bootstrap-expect=1"
                 : "It is waiting for bootstrap-expect servers, or for a leader to add it. Check "
                   "the other servers with `dkron raft list-peers`");
   }
@@ -46,7 +47,8 @@ std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
   const Voters voters = count_voters(status, peers, own_name);
   if (voters.have_majority()) {
     return "no leader: quorum is available (" + describe(voters) +
-           ") and an election is in progress. Retry shortly, or check `dkron raft list-peers`";
+           ") and an election is in progress, unless servers have just failed. Check again in 10 "
+           "seconds with `dkron raft list-peers`";
   }
   std::string missing;
   for (const raft::Server& server : voters.missing) {

@@ -58,7 +58,8 @@ TEST_F(LeaderlessTest, every_reason_mentions_quorum_and_names_a_command) {
   peers_.apply(failed);
   loop_.pass(seconds(6));
   EXPECT_EQ(leaderless_.why(),
-            "no leader: quorum lost (1 of 3 voters reachable, 2 required): s2 (s2) failed 6s ago, "
+            "no leader: quorum lost (1 of 3 voters reachable, 2 required): s2 (s2) was marked as "
+            "failed 6s ago, "
             "s3 (s3) has not been seen since this server started. Start the missing servers, or "
             "run `dkron recover` if they are permanently lost");
   collect();

@@ -124,7 +124,7 @@ constexpr std::array kOptions = {
     Option{"region", Type::String, "global",
            "Region of this node. Jobs run only on nodes in the leader's region."},
     Option{"retry-interval", Type::String, "30s",
-           "Time to wait between attempts to join the retry-join addresses"},
+           "Maximum time between attempts to join the retry-join addresses"},
     Option{"retry-join", Type::Strings, "",
            "Address of a node to join, retrying until a join succeeds. Can be repeated.\n"
            "Accepts host names, address templates and discovery providers (aws, azure,\n"

@@ -95,7 +95,7 @@ class Examples(PageTest):
 
         systemctl("reload", server)  # The page adds the webhook after its last reload.
         server.run("mail-test")
-        self.assertEqual(json.loads(web.get()[2]), {"text": "failure: mail-test on server1"})
+        self.assertEqual(json.loads(web.get()[2]), {"text": "failure: mail-test"})
 
     def test_settings_are_valid(self):
         path = self.cluster(servers=0).directory / "dkron.yml"

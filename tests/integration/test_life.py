@@ -305,6 +305,7 @@ class Commands(ServerTest):
         errors = result.stderr.splitlines()
         self.assertEqual(errors[0], f"{broken} failed: unexpected '}}' at byte 15")
         self.assertTrue(errors[1].startswith(f"job BAD ({good}) failed: Job validation failed: name"), errors[1])
+        self.assertTrue(errors[1].endswith(". (hint: use lowercase letters, digits, _ and -)"), errors[1])
         self.assertEqual(errors[2], f"{bytes_file} failed: invalid UTF-8 at byte 48")
         self.assertTrue(errors[3].startswith(f"{half} failed: "), errors[3])
         self.assertEqual(errors[4], f"{more} failed: unexpected 'm' at byte 39")

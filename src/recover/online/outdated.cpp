@@ -19,8 +19,10 @@ Error why_outdated(const std::string& member, std::uint64_t own_epoch, std::uint
     return {ErrorCode::InvalidArgument,
             "split brain: this server has data from before the recovery of member \"" + member +
                 "\". To check for changes that only this server has, run `dkron recover plan DIR "
-                "URL`. Then empty its data directory and start it again. To keep this server's "
-                "data instead, stop the other side permanently and delete raft/outdated here"};
+                "URL` with its data directory and the API address of a running server. Then empty "
+                "its data directory and start it again. To keep this server's "
+                "data instead, stop the other side permanently and delete raft/outdated in the "
+                "data directory"};
   }
   return {ErrorCode::InvalidArgument,
           made_apart_text(member) +
@@ -72,8 +74,8 @@ bool OutdatedCheck::may_stay(const Hint& hint, const rpc::Standing& other) {
   Met& met = found->second;
   if (is_new) {
     log::warning(
-        "agent: Split brain: other servers were recovered while this cluster was running; one side "
-        "will shut down",
+        "agent: Split brain: the cluster was recovered without this server; one side will shut "
+        "down",
         {{"member", hint.member}, {"address", hint.rpc_address}});
   }
   // It gives way to those that lead, and has to hear of them.
