@@ -41,6 +41,9 @@ class KilledLife(ClusterTest):
         life.define(leader)
         clients = start_clients(cluster, self.chance.random())
         troubles = [self.kill_some(cluster, kinds, agent_away_s) for _ in range(rounds)]
+        # The faults may have hit every run that these jobs depend on, and the checks need at least one of each.
+        for child in ("merge", "repair"):
+            cluster.wait_leader().wait_finished(child)
         for client in (clients.giver, clients.canceler, clients.closer, clients.follower):
             client.end()
         clients.closer.set(False)
