@@ -25,7 +25,8 @@ ECHO = "-event-handler=query:echo=tr -d '\\n'"
 # Behind a freeze: 4 s of suspicion, and what probing and gossip take until then.
 FAILURE_S = 30
 # Gossip may miss one of many members; the next exchange of states does not.
-STATES_S = 40
+# Serf's first exchange comes 30 to 60 seconds after its start, and its partner may have missed the same message.
+STATES_S = 100
 
 
 class Steps(ClusterTest):
@@ -503,7 +504,7 @@ class Steps(ClusterTest):
         peers = [self.peer(f"c{i:02}", join=[s1] if i == 0 else [self.programs[i // 2 + 1]])
                  for i in range(20)]
         everyone = alive("s1", *(p.name for p in peers))
-        self.wait_all(everyone, s1, *peers, deadline_s=30)
+        self.wait_all(everyone, s1, *peers, deadline_s=STATES_S)
         s1.call("event", "-coalesce=false", "one", "x")
         peers[13].ask("event", name="two", payload="y")
         for peer in peers:

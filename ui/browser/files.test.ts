@@ -29,11 +29,7 @@ test('a snapshot is checked before anybody needs it', async () => {
   await page.keyboard.press('Escape');
   await (await give('tuesday.snapshot', damaged)).getByText('cannot be restored').waitFor();
   await page.keyboard.press('Escape');
-  await (
-    await give('letter.txt', Buffer.from('Dear Sir'))
-  )
-    .getByText('not a dkron snapshot')
-    .waitFor();
+  await (await give('letter.txt', Buffer.from('Dear Sir'))).getByText('not a dkron snapshot').waitFor();
   await finish(seen);
 });
 
