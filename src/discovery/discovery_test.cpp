@@ -97,7 +97,7 @@ TEST(Exec, refuses_a_list_with_a_line_that_is_no_address) {
 TEST(Exec, is_bounded_in_time_bytes_and_lines) {
   EXPECT_EQ(ran("sleep 1000", "20ms"), "error: discover-exec: did not finish within 20ms");
   EXPECT_EQ(ran("while :; do echo 10.0.0.1; done", "30s"),
-            "error: discover-exec: more than 65536 bytes of output");
+            "error: discover-exec: produced more than 65536 bytes of output");
   EXPECT_EQ(ran("i=0; while [ $i -lt 1025 ]; do echo a; i=$((i+1)); done", "30s"),
             "error: discover-exec: the command printed more than 1024 addresses");
 }

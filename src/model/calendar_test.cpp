@@ -77,7 +77,7 @@ TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
   EXPECT_EQ(one_event(christmas, "Europe/Berlin"), R"(["2026-12-25"])");
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Europe/Berlin\n"), R"(["2026-12-25"])");
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Middle/Earth\n"),
-            "the calendar: unknown time zone Middle/Earth");
+            "the calendar has an invalid time zone: unknown time zone Middle/Earth");
   EXPECT_EQ(one_event("DTSTART:20261225T0000Z"), "a calendar event has no valid start date");
 }
 

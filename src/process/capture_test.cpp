@@ -41,7 +41,7 @@ TEST(RunCaptured, kills_a_command_that_writes_too_much) {
   const auto captured = run_captured(shell("while :; do echo 0123456789; done"), limits);
   ASSERT_FALSE(captured);
   EXPECT_EQ(captured.error().code, ErrorCode::TooLarge);
-  EXPECT_EQ(captured.error().message, "more than 1000 bytes of output");
+  EXPECT_EQ(captured.error().message, "produced more than 1000 bytes of output");
 }
 
 TEST(RunCaptured, takes_output_of_exactly_the_limit) {

@@ -394,7 +394,7 @@ TEST_F(GuardsTest, a_log_that_is_too_short_is_refused_before_the_term_moves) {
   fake.servers = {{1, RAFT_VOTER}};
   EXPECT_EQ(load(), RAFT_CORRUPT);
   ASSERT_TRUE(guards_->tripped());
-  EXPECT_NE(guards_->tripped()->message.find("entries 2 to 5 are lost"), std::string::npos);
+  EXPECT_NE(guards_->tripped()->message.find("entries 2 to 5 are missing"), std::string::npos);
   EXPECT_EQ(fake.stored_term, 0u);
   EXPECT_EQ(loaded_, 0u);
 }

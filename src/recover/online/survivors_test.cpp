@@ -47,7 +47,7 @@ TEST(Survivors, the_others_begin_empty_once_one_leads) {
   c.hear("a", standing("a", 3, 100));
   c.hear("b", standing("b", 3, 90));
   EXPECT_EQ(c.decide(), Decision::Wait);
-  EXPECT_NE(c.waits_for().find("the data of a"), std::string::npos) << c.waits_for();
+  EXPECT_NE(c.waits_for().find("being recovered from a,"), std::string::npos) << c.waits_for();
   c.hear("b", fail(ErrorCode::Unavailable, "gone"));
   c.hear("a", rpc::Standing{"a", false, kDigest, 1 << 20, 102});
   EXPECT_EQ(c.decide(), Decision::BeginEmpty);
