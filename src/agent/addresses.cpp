@@ -105,7 +105,8 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
   tags["region"] = config.region;
   tags["version"] = version();
   if (config.server) tags["server"] = "true";
-  if (config.server && config.bootstrap) tags["bootstrap"] = "1";
+  // A Dkron 4 leader does not make a server with this tag a voter if it knows another one.
+  if (config.server) tags["bootstrap"] = "1";
   if (config.server && config.bootstrap_expect != 0)
     tags["expect"] = std::to_string(config.bootstrap_expect);
   tags["rpc_addr"] = addresses.rpc();
@@ -121,6 +122,7 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
   Addresses longest = addresses;
   if (longest.rpc_port == 0) longest.rpc_port = std::numeric_limits<std::uint16_t>::max();
   auto tags = member_tags(config, longest);
+  tags.erase("bootstrap");  // It uses the space of cluster::kLeavingTag; see Core::tags().
   for (const std::string_view key : {cluster::kClusterIdTag, cluster::kLedgerTag})
     tags[std::string(key)] = number;
   for (const std::string_view key : {cluster::kDrainingTag, cluster::kStalledTag})

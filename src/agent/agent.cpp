@@ -23,6 +23,8 @@
 #include "model/unicode.h"
 #include "notify/notifications.h"
 #include "process/init.h"
+#include "raft/identity.h"
+#include "recover/peers_file.h"
 
 namespace dkron::agent {
 namespace {
@@ -78,9 +80,25 @@ void expect_another(int) noexcept {
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, exit_at_once);
 }
 
+// A new container has a new host name, but is still the same server. A peers.json may rename it,
+// and a damaged identity is reported when the directory is opened.
+void use_stored_name(config::Config* config) {
+  const Path raft_directory = config->data_dir / "raft";
+  const auto stored = raft::read_identity(raft_directory);
+  if (!config->server || !stored || !*stored) return;
+  const auto peers =
+      read_file(raft_directory / "peers.json", recover::kPeersFileLimitBytes)
+          .and_then([](const std::string& text) { return recover::parse_peers(text); });
+  if (peers &&
+      std::ranges::find(*peers, config->node_name, &raft::Server::node_name) != peers->end())
+    return;
+  config->node_name = (*stored)->identity.node_name;
+}
+
 Result<config::Loaded> load_checked(const config::Sources& sources) {
   auto loaded = config::load(sources);
   if (!loaded) return loaded;
+  if (!loaded->has_explicit_name) use_stored_name(&loaded->config);
   if (auto checked = check_config(loaded->config); !checked) return fail(checked.error());
   return loaded;
 }

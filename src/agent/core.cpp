@@ -240,6 +240,9 @@ std::map<std::string, std::string> Core::tags() const {
   tags[std::string(cluster::kMaxVersionTag)] = std::to_string(max_cluster_version());
   // A draining node gets no runs anyway; see check_tags_fit().
   if (is_stalled_ && !is_draining_) tags[std::string(cluster::kStalledTag)] = "true";
+  // Only a server that has drained and is leaving can exceed the limit; see check_tags_fit().
+  if (gossip::encode_tags(tags).size() > gossip::kMaxMetaBytes)
+    tags.erase(std::string(cluster::kDrainingTag));
   return tags;
 }
 

@@ -111,7 +111,11 @@ class ServerDaemon final : public Daemon {
         loop, system_clock(), core_.peers(), core_.client(), name,
         joins_only_ ? 0 : config().bootstrap_expect, joins_only_,
         [&raft] { return raft.status().role == raft::Status::Role::Outside; },
-        std::bind_front(&raft::Node::found, &raft)});
+        std::bind_front(&raft::Node::found, &raft),
+        [this] { return core_.membership().has_joined(); },
+        [this](const Error& why) {
+          core_.membership().leave(Stop::Leave, [this, why] { core_.options().on_fatal(why); });
+        }});
     shutdown_.emplace(ServerShutdown::Services{
         core_, *replica_, parts_->leader, *locator_, parts_->hand_over, *leaderless_, led_periods_,
         [this](Task closed) { http_->stop(std::move(closed)); }});

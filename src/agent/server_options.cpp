@@ -12,8 +12,9 @@ raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only
   options.directory = config.data_dir / "raft";
   options.node_name = config.node_name;
   options.address = core.addresses().rpc();
-  options.bootstrap =
-      !joins_only && (config.bootstrap_expect == 1 || config.bootstrap || config.devmode);
+  // With retry-join, cluster::Founder first looks for an existing cluster.
+  const bool is_alone = config.bootstrap_expect == 1 && config.retry_join.empty();
+  options.bootstrap = !joins_only && (is_alone || config.bootstrap || config.devmode);
   options.multiplier = config.raft_multiplier;
   options.observer = &observer;
   options.on_fatal = core.options().on_fatal;

@@ -11,6 +11,7 @@ Founder::Founder(Services services)
 
 void Founder::start() {
   running_ = services_.expect > 0;
+  joining_until_ = services_.clock.steady() + kJoinTimeout;
   look();
 }
 
@@ -21,10 +22,33 @@ void Founder::stop() {
   look_timer_->cancel();
 }
 
+// A Dkron 4 leader would make this server a voter that never votes, and could lose its quorum.
+void Founder::check_for_dkron4() {
+  if (has_met_dkron4_ || !services_.is_outside()) return;
+  for (const Peer* peer : services_.peers.alive_servers()) {
+    if (!peer->is_dkron4_server()) continue;
+    has_met_dkron4_ = true;
+    return services_.on_dkron4_cluster(
+        {ErrorCode::Conflict,
+         "server " + peer->name +
+             " runs Dkron 4, whose servers cannot be replaced one by one. Start a separate cluster "
+             "with its own retry-join addresses and a different encrypt key, and copy the jobs "
+             "with `dkron import`"});
+  }
+}
+
+// After a join, one more poll lets the events about the other members arrive.
+bool Founder::has_tried_to_join() {
+  const Duration now = services_.clock.steady();
+  if (services_.has_joined()) joining_until_ = std::min(joining_until_, now + kLookEvery);
+  return now >= joining_until_;
+}
+
 void Founder::look() {
+  check_for_dkron4();
   if (!running_) return;
   if (!services_.is_outside()) return stop();
-  if (!is_asking_) {
+  if (!is_asking_ && (services_.expect > 1 || has_tried_to_join())) {
     const auto names = founders(services_.expect);
     if (names && names->front() == services_.own_name) ask(*names);
   }
@@ -48,6 +72,7 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
           " belongs to an existing cluster; waiting for its leader to add this server");
       return std::nullopt;
     }
+    if (expect == 1 && peer->expect != 1) continue;  // It is added afterwards.
     if (peer->expect != 0 && peer->expect != expect) {
       say("peer has a conflicting expect value. All nodes should expect the same number: " +
           peer->name + " expects " + std::to_string(peer->expect) + ", others " +

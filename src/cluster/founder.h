@@ -30,6 +30,8 @@ class Founder {
   static constexpr Duration kPromiseHolds = seconds(10);
   static constexpr Duration kFoundWithin = seconds(5);
 
+  static constexpr Duration kJoinTimeout = seconds(5);
+
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
@@ -40,6 +42,11 @@ class Founder {
     bool joins_only = false;  // Belongs to a cluster that will take it in, so it promises nothing.
     std::function<bool()> is_outside;  // This server is part of no cluster.
     std::function<void(rpc::OnDone)> found;
+    // Whether retry-join has succeeded. Until then, or until kJoinTimeout, a server that expects
+    // only itself does not bootstrap.
+    std::function<bool()> has_joined = [] { return true; };
+    // Called once if this server has no cluster and meets a Dkron 4 server.
+    std::function<void(Error)> on_dkron4_cluster = [](const Error&) {};
   };
   explicit Founder(Services services);
 
@@ -55,6 +62,8 @@ class Founder {
   // The founders as this server sees them, the candidate first; nothing when there are fewer than
   // `expect`, or when none may found.
   std::optional<std::vector<std::string>> founders(int expect);
+  bool has_tried_to_join();
+  void check_for_dkron4();
   void ask(const std::vector<std::string>& founders);
   void on_promise(const std::string& from, const Result<void>& promised);
   void found();
@@ -62,6 +71,8 @@ class Founder {
 
   Services services_;
   bool running_ = false;
+  bool has_met_dkron4_ = false;
+  Duration joining_until_{0};
   std::uint64_t round_ = 0;
   Duration asked_at_{0};
   std::set<std::string> missing_promises_;

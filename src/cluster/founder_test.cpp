@@ -49,6 +49,21 @@ TEST_F(FounderTest, the_first_by_name_founds_when_all_have_promised) {
   EXPECT_EQ(a_.founded, 1);
 }
 
+TEST_F(FounderTest, a_single_server_bootstraps_only_after_it_has_tried_to_join) {
+  PeerTable peers(clock_, "global");
+  FakeClient client;
+  int founded = 0;
+  Founder founder({loop_, clock_, peers, client, "a", 1, false, [&] { return founded == 0; },
+                   [&](const rpc::OnDone&) { ++founded; }, [] { return false; }});
+  peers.apply(server("a", {}, 1));
+  peers.apply(server("b", {}, 3));
+  founder.start();
+  loop_.pass(Founder::kJoinTimeout - seconds(1));
+  EXPECT_EQ(founded, 0);
+  loop_.pass(seconds(2));
+  EXPECT_EQ(founded, 1);
+}
+
 TEST_F(FounderTest, one_that_expects_three_is_enough) {
   b_.peers.apply(server("a"));
   b_.peers.apply(server("b", {}, 3));

@@ -28,6 +28,23 @@ const raft::Server* find_server(const raft::Status& status, const std::string& n
   return nullptr;
 }
 
+// True for a server that was rebuilt under a new name on the address of `old`.
+bool takes_address_of(const GroupView& view, const Peer& peer, const raft::Server& old) {
+  return find_server(view.raft, peer.name) == nullptr && peer.has_journal() &&
+         (peer.cluster_id.empty() || peer.cluster_id == view.cluster_id) &&
+         peer.rpc_address == view.peers.rpc_address(old.node_name, old.address);
+}
+
+// Why an unreachable server is no longer expected back. Empty while it is.
+std::string why_dead(const GroupView& view, const raft::Server& server, Duration since) {
+  for (const Peer* peer : view.peers.alive_servers()) {
+    if (takes_address_of(view, *peer, server)) return peer->name + " has taken its address";
+  }
+  if (view.replaced.contains(server.node_name)) return "a new server has replaced it";
+  if (view.dead_server_limit == Duration(0) || view.now - since < view.dead_server_limit) return "";
+  return "it has been unreachable for " + format_duration(view.now - since);
+}
+
 std::optional<GroupStep> removal(const GroupView& view, const raft::Server& server) {
   if (server.node_name == view.own_name) return std::nullopt;
   const Peer* peer = view.peers.find(server.node_name);
@@ -46,13 +63,11 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
   const Duration since = peer != nullptr && !peer->is_alive()
                              ? peer->gone_since
                              : view.missed_since.at(server.node_name);
-  const bool is_dead =
-      view.dead_server_limit != Duration(0) && view.now - since >= view.dead_server_limit;
-  if (!is_dead) return std::nullopt;
+  step.reason = why_dead(view, server, since);
+  if (step.reason.empty()) return std::nullopt;
   // The servers that are alive must be able to decide alone once it is out.
   const Voters rest = count_voters(view.raft, view.peers, view.own_name, server.node_name);
   if (server.is_voter && !rest.have_majority()) return std::nullopt;
-  step.reason = "it has been unreachable for " + format_duration(view.now - since);
   return step;
 }
 
@@ -60,6 +75,10 @@ std::optional<GroupStep> admission(const GroupView& view, const Peer& peer) {
   if (peer.name == view.own_name || !peer.has_journal()) return std::nullopt;
   if (peer.max_version < view.required_version) return std::nullopt;
   if (peer.is_draining || peer.leaves_for_good) return std::nullopt;  // It is about to go.
+  // Otherwise one machine would count as two voters.
+  for (const raft::Server& old : view.raft.configuration) {
+    if (takes_address_of(view, peer, old)) return std::nullopt;
+  }
   const raft::Server* known = find_server(view.raft, peer.name);
   if (peer.cluster_id.empty()) {
     if (known != nullptr) return std::nullopt;  // Removed first.
@@ -108,6 +127,8 @@ void GroupKeeper::look() {
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
   note_missing(status, now);
+  auto replaced = replacements_.update(count_voters(status, services_.peers, services_.own_name),
+                                       status.configuration_index, now);
   if (!running_) return;
   report_strangers();
   const raft::Identity identity = services_.raft.identity();
@@ -119,7 +140,8 @@ void GroupKeeper::look() {
                        now,
                        missed_since_,
                        services_.dead_server_limit,
-                       services_.required_version()};
+                       services_.required_version(),
+                       std::move(replaced)};
   const auto step = next_step(view, [this, now](const std::string& name) {
     const auto pause = pauses_.find(name);
     return under_way_.contains(name) || (pause != pauses_.end() && pause->second.until > now);
@@ -203,13 +225,13 @@ void GroupKeeper::on_done(const GroupStep& step, const Result<void>& done) {
   look_later(done ? Duration(0) : kAgain);
 }
 
-// They speak another raft protocol, so they can be no part of the group; as agents they are
-// welcome.
+// Dkron 4 servers speak another Raft protocol, so they never join the Raft configuration.
 void GroupKeeper::report_strangers() {
   for (const Peer* peer : services_.peers.alive_servers()) {
     if (peer->has_journal() || !strangers_.insert(peer->name).second) continue;
-    log::error(
-        "dkron: A Dkron 4 server cannot join the Raft configuration; see the migration guide",
+    log::warning(
+        "dkron: A Dkron 4 server is in the gossip pool. No runs are dispatched to it or to the "
+        "Dkron 4 agents that appeared with it. Give the two clusters different encrypt keys",
         {{"server", peer->name}, {"address", peer->rpc_address}});
   }
 }

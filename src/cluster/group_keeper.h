@@ -18,6 +18,7 @@
 
 #include "base/task_loop.h"
 #include "cluster/peer_table.h"
+#include "cluster/replacements.h"
 #include "raft/node.h"
 #include "rpc/client.h"
 
@@ -44,6 +45,7 @@ struct GroupView {
   const std::map<std::string, Duration>& missed_since;  // Servers of the group, by name.
   Duration dead_server_limit{0};                        // Zero: dead servers are never removed.
   state::ClusterVersion required_version = state::kFirstClusterVersion;  // Of a new server.
+  std::set<std::string> replaced{};                                      // See replacements.h.
 };
 // Steps that are due, the most urgent first; those of servers that `skip` names are left out.
 std::optional<GroupStep> next_step(const GroupView& view,
@@ -94,6 +96,7 @@ class GroupKeeper {
   std::set<std::string> under_way_;  // Servers with a step that is not done.
   // Kept by followers too, and for longer than gossip remembers a member.
   std::map<std::string, Duration> missed_since_;
+  Replacements replacements_;
   std::map<std::string, Pause> pauses_;
   std::set<std::string> strangers_;  // Servers of the original, told once.
   std::unique_ptr<Timer> look_timer_;

@@ -112,6 +112,43 @@ TEST_F(NextStepTest, removes_a_dead_server_only_behind_the_limit_and_with_a_livi
   EXPECT_FALSE(next());
 }
 
+TEST_F(NextStepTest, removes_the_old_voter_before_it_adds_a_new_name_on_its_address) {
+  for (const char* name : {"s2", "s3"}) {
+    add_to_group(name);
+    peers_.apply(server(name, "7"));
+  }
+  peers_.apply(member("new", {{"server", "true"}, {"rpc_addr", "s3:6868"}}));
+  EXPECT_FALSE(next()) << "gossip has not noticed the failure yet";
+  peers_.apply(failed(server("s3", "7")));
+  ASSERT_TRUE(next());
+  EXPECT_EQ(next()->kind, Kind::Remove);
+  EXPECT_EQ(next()->server, "s3");
+  status_.configuration.pop_back();
+  ASSERT_TRUE(next());
+  EXPECT_EQ(next()->kind, Kind::Adopt);
+}
+
+TEST_F(NextStepTest, keeps_a_voter_whose_address_went_to_another_voter) {
+  for (const char* name : {"s2", "s3"}) add_to_group(name);
+  peers_.apply(failed(server("s3", "7")));
+  peers_.apply(member("s2", {{"server", "true"}, {"cluster_id", "7"}, {"rpc_addr", "s3:6868"}}));
+  EXPECT_FALSE(next());
+}
+
+TEST(Replacements, one_stable_new_voter_replaces_one_unreachable_voter) {
+  using Names = std::set<std::string>;
+  const raft::Server a{1, "a", "", true};
+  const raft::Server b{2, "b", "", true};
+  Replacements replacements;
+  EXPECT_EQ(replacements.update({5, 3, {a, b}}, 1, minutes(1)), Names());
+  EXPECT_EQ(replacements.update({5, 3, {a, b}}, 1, minutes(2)), Names());
+  EXPECT_EQ(replacements.update({6, 4, {a, b}}, 2, minutes(3)), Names());
+  EXPECT_EQ(replacements.update({6, 3, {a, b}}, 2, minutes(4)), Names()) << "it failed too";
+  EXPECT_EQ(replacements.update({6, 4, {a, b}}, 2, minutes(5)), (Names{"a", "b"}));
+  EXPECT_EQ(replacements.update({5, 4, {b}}, 3, minutes(6)), Names());
+  EXPECT_EQ(replacements.update({5, 4, {b}}, 3, minutes(7)), Names());
+}
+
 TEST_F(NextStepTest, refuses_servers_of_other_products_and_clusters) {
   peers_.apply(without_tag(server("original"), kLedgerTag));
   peers_.apply(server("foreign", "8"));

@@ -22,6 +22,8 @@ class Joiner {
          Membership::JoinOptions options, std::function<void(Error)> on_given_up);
   ~Joiner();
   void start();
+  // Whether retry-join has reached a member.
+  bool has_joined() const { return has_joined_; }
 
  private:
   // Expires with this: joining goes on for a while when the node leaves.
@@ -53,6 +55,7 @@ class Joiner {
   std::function<void(Error)> on_given_up_;
   std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Timer> rejoin_timer_;
+  bool has_joined_ = false;
   bool has_rejoined_ = false;  // Or tried to.
   int attempts_ = 0;           // Behind the early ones.
   Duration pause_{0};

@@ -283,6 +283,10 @@ model::GossipStatus Membership::status() {
   return status;
 }
 
+bool Membership::has_joined() const {
+  return joiner_ != nullptr && joiner_->has_joined();
+}
+
 void Membership::stop_joining() {
   joiner_.reset();
 }

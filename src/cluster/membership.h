@@ -62,6 +62,7 @@ class Membership {
 
   // Who is about to leave looks for nobody any more.
   void stop_joining();
+  bool has_joined() const;               // See Joiner.
   std::vector<model::Member> members();  // By name; refused ones behind the others.
   std::vector<model::Member> refused() const;
   std::vector<raft::Server> refused_servers() const;  // Those with an RPC address.

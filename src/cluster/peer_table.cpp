@@ -106,6 +106,7 @@ void PeerTable::apply(const gossip::Member& member) {
   }
   Peer peer = to_peer(member, std::move(tags));
   const Peer* before = find(member.name);
+  peer.first_seen = before != nullptr ? before->first_seen : clock_.steady();
   if (before != nullptr && before->told_address == peer.told_address)
     peer.rpc_address = before->rpc_address;
   if (!peer.is_alive()) {
@@ -169,12 +170,24 @@ std::vector<const Peer*> PeerTable::alive_servers() const {
   return servers;
 }
 
+std::optional<Duration> PeerTable::dkron4_cluster_since() const {
+  std::optional<Duration> since;
+  for (const Peer* peer : alive_servers()) {
+    if (peer->is_dkron4_server())
+      since = std::min(since.value_or(peer->first_seen), peer->first_seen);
+  }
+  return since;
+}
+
 PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
   if (const auto kept = matches_.find(tags); kept != matches_.end()) return kept->second;
   if (matches_.size() == kKeptMatches) matches_.clear();
   const Wish wish = read_wish(tags);
   Match& match = matches_[tags];
+  const std::optional<Duration> merged_at = dkron4_cluster_since();
   for (const auto& [name, peer] : peers_) {
+    // A Dkron 4 node that appeared with Dkron 4 servers belongs to their cluster.
+    if (merged_at && !peer.has_journal() && peer.first_seen + kMergeWindow >= *merged_at) continue;
     const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
     if (takes_runs && matches(peer, wish)) match.peers.push_back(&peer);
   }

@@ -61,6 +61,9 @@ struct Peer {
   state::ClusterVersion max_version = state::kFirstClusterVersion;
   Duration gone_since{0};  // Steady time; only while it is not alive.
 
+  Duration first_seen{0};  // Steady time.
+
+  bool is_dkron4_server() const { return is_server && !has_journal(); }
   bool has_journal() const { return journal != 0; }
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
@@ -111,7 +114,12 @@ class PeerTable {
     std::size_t count = 0;  // How many of them a run takes.
   };
 
+  // The members of one pool that is merged into ours all appear within this time.
+  static constexpr Duration kMergeWindow = seconds(2);
+
   void on_change();
+  // When the first of the live Dkron 4 servers appeared; nullopt if there is none.
+  std::optional<Duration> dkron4_cluster_since() const;
   Match& match_of(const model::StringMap& tags) const;
 
   const Clock& clock_;

@@ -140,5 +140,22 @@ TEST_F(PeerTableTest, remembers_since_when_a_node_is_gone) {
   EXPECT_EQ(table_.find("a"), nullptr);
 }
 
+TEST(PeerTable, selects_no_dkron4_node_that_appeared_with_dkron4_servers) {
+  ManualClock clock;
+  PeerTable table(clock, "global");
+  const auto selected = [&table] {
+    const auto names = table.select(std::nullopt, system_random());
+    return std::set<std::string>(names.begin(), names.end());
+  };
+  table.apply(without_tag(member("moved"), kLedgerTag));
+  clock.steady_now += minutes(1);
+  table.apply(without_tag(member("unmoved"), kLedgerTag));
+  table.apply(without_tag(server("old"), kLedgerTag));
+  table.apply(member("ours"));
+  EXPECT_EQ(selected(), (std::set<std::string>{"moved", "ours"}));
+  table.apply(failed(without_tag(server("old"), kLedgerTag)));
+  EXPECT_EQ(selected(), (std::set<std::string>{"moved", "ours", "unmoved"}));
+}
+
 }  // namespace
 }  // namespace dkron::cluster

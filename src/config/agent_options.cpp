@@ -95,7 +95,7 @@ constexpr std::array kOptions = {
            "0 means no limit."},
     Option{"node-name", Type::String, "",
            "Name of this node, which must be unique in the cluster.\n"
-           "Defaults to the host name."},
+           "Defaults to the name in a server's data directory, or else the host name."},
     Option{"otel-endpoint", Type::String, "",
            "OTLP/gRPC endpoint to send traces to.\n"
            "Use host:port for TLS, or http://host:port for an unencrypted connection."},

@@ -341,6 +341,9 @@ Result<Loaded> load(const Sources& sources) {
   config.ui = flag("ui");
   config.enable_prometheus = flag("enable-prometheus");
   config.node_name = text("node-name");
+  const auto name =
+      find_setting(sources, file, *std::ranges::find(agent_options(), "node-name", &Option::name));
+  loaded.has_explicit_name = name && name->has_value();
   config.data_dir = text("data-dir");
   config.snapshots.directory =
       text("snapshot-dir").empty() ? config.data_dir / "snapshots" : Path(text("snapshot-dir"));

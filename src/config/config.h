@@ -144,6 +144,7 @@ struct Sources {
 struct Loaded {
   Config config;
   std::optional<Path> file;           // The file in use.
+  bool has_explicit_name = false;     // Otherwise node-name is the host name.
   std::vector<std::string> warnings;  // Unknown keys, a log level that is none.
   // Every option as it was given or by default, to find what a reload changes. Holds secrets.
   std::map<std::string, std::string> values;

@@ -189,9 +189,16 @@ class Agents(ClusterTest):
     def dkron_keys(node, *arguments):
         return run_dkron("keys", *arguments, f"--api-addr={node.address}", deadline_s=30)
 
+    def two_clusters(self):
+        """Two stopped servers that have each bootstrapped a cluster. With retry-join they would have formed one."""
+        servers = [self.server(name).start() for name in ("node1", "node2")]
+        for server in servers:
+            server.stop()
+        return servers
+
     @takes(12)
     def test_nodes_of_two_clusters_refuse_each_other(self):
-        one, two = self.server("node1"), self.server("node2")
+        one, two = self.two_clusters()
         for server, other in ((one, two), (two, one)):
             server.arguments += [f"--retry-join={other.gossip}", "--retry-interval=1s"]
             server.start()
@@ -210,7 +217,9 @@ class Agents(ClusterTest):
     @takes(12)
     def test_who_refuses_nobody_makes_nobody_a_member_of_two_clusters(self):
         s1 = self.serf("s1")
-        servers = [self.server(name, f"--retry-join={s1.address}", "--retry-interval=1s") for name in ("node1", "node2")]
+        servers = self.two_clusters()
+        for server in servers:
+            server.arguments += [f"--retry-join={s1.address}", "--retry-interval=1s"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(lambda server: server.start(), servers))
         s1.wait_members(alive("s1", "node1", "node2"))
