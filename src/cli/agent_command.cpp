@@ -1,6 +1,7 @@
 #include <cstdio>
 
 #include "agent/agent.h"
+#include "base/go_text.h"
 #include "cli/commands.h"
 #include "cli/settings.h"
 
@@ -49,8 +50,16 @@ Command agent_command(std::vector<std::string> command_line) {
       "cluster state, serves the HTTP API and the web UI, and schedules jobs when it is the\n"
       "leader.";
   command.options = config::agent_options();
+  // Refusing a stray argument would keep an installed service from starting after an upgrade.
+  command.takes = Command::Arguments::Any;
   command.run = [command_line =
                      std::move(command_line)](const config::Flags& flags) -> Result<int> {
+    for (const std::string& argument : flags.positional) {
+      std::fprintf(stderr,
+                   "warning: ignoring argument %s: `dkron agent` takes no arguments. To give a "
+                   "Boolean flag a value, write --flag=false\n",
+                   go::quote(argument).c_str());
+    }
     auto sources = process_settings();
     if (!sources) return fail(sources.error());
     sources->flags = flags;

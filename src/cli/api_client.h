@@ -26,6 +26,8 @@ class ApiClient {
   // Appended to the error when a request gets no response: how the user can change the address.
   void set_advice(std::string advice) { advice_ = std::move(advice); }
 
+  const std::string& base_url() const { return base_url_; }
+
   // The answer, whatever its status; an Error when there is none.
   Result<net::FetchResult> ask(const std::string& method, const std::string& path,
                                std::string body = {}, Duration timeout = seconds(30),

@@ -30,7 +30,6 @@ std::string calendar_table(const json::array& calendars) {
 }
 
 Result<int> list_calendars(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   return print_list(flags, kCalendarListOptions, "/v1/calendars", calendar_table);
 }
 

@@ -49,6 +49,35 @@ Result<config::Flags> read_flags(const Found& found, std::vector<std::string> ar
   return flags;
 }
 
+Result<void> check_argument_count(const Found& found, const config::Flags& flags) {
+  const Command& command = *found.command;
+  const std::string& names = command.arguments;
+  if (command.takes != Command::Arguments::Declared || names.find("...") != names.npos) return {};
+  const std::size_t limit =
+      names.empty() ? 0 : static_cast<std::size_t>(std::ranges::count(names, ' ')) + 1;
+  if (flags.positional.size() <= limit) return {};
+  return usage_error("unexpected argument " + go::quote(flags.positional[limit]) + ": `" +
+                     found.path + "` takes " + (names.empty() ? "no arguments" : "only " + names) +
+                     (command.argument_advice.empty() ? "" : ". " + command.argument_advice));
+}
+
+Result<void> check_flag_rules(const Found& found, const config::Flags& flags) {
+  const std::vector<config::Option> options = found.options();
+  const auto is_set = [&](const std::string& name) {
+    const auto option = std::ranges::find_if(
+        options, [&name](const config::Option& candidate) { return candidate.name == name; });
+    if (option == options.end() || !flags.has(name)) return false;
+    return option->type != config::Type::Bool || config::read_bool(flags.get(name, options));
+  };
+  for (const FlagRule& rule : found.command->rules) {
+    const bool is_required = rule.kind == FlagRule::Kind::Requires;
+    if (!is_set(rule.flag) || is_set(rule.other) == is_required) continue;
+    return usage_error("--" + rule.flag +
+                       (is_required ? " requires --" : " cannot be used with --") + rule.other);
+  }
+  return {};
+}
+
 int run_command(const Found& found, std::vector<std::string> arguments) {
   const auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report(found, flags.error(), true);
@@ -56,6 +85,9 @@ int run_command(const Found& found, std::vector<std::string> arguments) {
     print_to(stdout, help_text(found));
     return 0;
   }
+  auto checked = check_argument_count(found, *flags);
+  if (checked) checked = check_flag_rules(found, *flags);
+  if (!checked) return report(found, checked.error(), false);
   const auto status = found.command->run(*flags);
   return status ? *status : report(found, status.error(), false);
 }
@@ -124,9 +156,7 @@ int dispatch(const Command& root, std::vector<std::string> arguments) {
   const Found found = find_command(root, &arguments);
   if (found.command->commands.empty()) return run_command(found, std::move(arguments));
   const std::size_t unknown = find_word(arguments, found.options());
-  // The reference shows its groups' help for an unknown word, and ends with 0.
-  const bool is_error = found.command == &root || found.is_ours;
-  if (unknown < arguments.size() && is_error) return report_unknown(found, arguments[unknown]);
+  if (unknown < arguments.size()) return report_unknown(found, arguments[unknown]);
   return run_command(found, std::move(arguments));
 }
 

@@ -16,6 +16,15 @@
 
 namespace dkron::cli {
 
+// A flag that has an effect only with, or only without, another one. A Boolean flag that is set to
+// false counts as absent.
+struct FlagRule {
+  enum class Kind { Requires, Excludes };
+  std::string flag;
+  Kind kind = Kind::Requires;
+  std::string other;
+};
+
 struct Command {
   std::string name;
   std::string summary;      // One line for the list of commands.
@@ -29,8 +38,15 @@ struct Command {
   std::span<const config::Option> shared{};  // Flags of this command and of all below it.
   bool is_ours = false;    // The reference has no such command; counts for those below, too.
   bool is_hidden = false;  // Not in lists.
-  enum class Arguments { Any, None, Raw };  // Raw: flags, too, are only words for it.
-  Arguments takes = Arguments::Any;
+  enum class Arguments {
+    Declared,  // At most those that `arguments` names. The command reports missing ones itself.
+    Any,       // The command handles any number.
+    None,      // An argument is reported as an unknown command.
+    Raw        // Flags are passed as arguments too.
+  };
+  Arguments takes = Arguments::Declared;
+  std::vector<FlagRule> rules{};  // dispatch() refuses a command line that breaks one.
+  std::string argument_advice{};  // Added to the error about an unexpected argument.
 };
 
 // A command and what leads to it.

@@ -11,6 +11,7 @@ Command help_command(const Command& root) {
   command.summary = "Show help for a command";
   command.description = "Shows the usage and flags of a command.";
   command.arguments = "[command]";
+  command.takes = Command::Arguments::Any;
   command.run = [&root](const config::Flags& flags) -> Result<int> {
     std::vector<std::string> words = flags.positional;
     const Found found = find_command(root, &words);

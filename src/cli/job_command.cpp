@@ -128,6 +128,16 @@ Command job_command() {
   group.name = "job";
   group.summary = "Manage and run jobs";
   group.is_ours = true;
+  Command cancel;
+  cancel.name = "cancel";
+  cancel.summary = "Cancel runs";
+  cancel.description =
+      "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
+      "NAME, cancels the runs that --all, --node or --where selects.";
+  cancel.arguments = "[NAME [EXECUTION]]";
+  cancel.options = cancel_options();
+  cancel.run = cancel_runs;
+  cancel.rules = {{"all", FlagRule::Kind::Excludes, "where"}};
   group.commands = {
       {"apply",
        "Create or replace jobs from JSON files",
@@ -137,14 +147,7 @@ Command job_command() {
        kPlainOptions,
        apply_jobs,
        {}},
-      {"cancel",
-       "Cancel runs",
-       "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
-       "NAME, cancels the runs that --all, --node or --where selects.",
-       "[NAME [EXECUTION]]",
-       cancel_options(),
-       cancel_runs,
-       {}},
+      std::move(cancel),
       {"delete", "Delete jobs", "", "NAME...", kPlainOptions, delete_jobs, {}},
       {"disable", "Disable scheduled runs", "", "NAME...", kPlainOptions, disable_jobs, {}},
       {"enable", "Enable scheduled runs", "", "NAME...", kPlainOptions, enable_jobs, {}},

@@ -48,15 +48,13 @@ void print_messages(const json::object& report) {
 }
 
 // Prints what the members said; status 1 when one of them did not follow.
-Result<int> show_report(const Flags& flags, const std::string& body, bool is_list) {
-  const auto as_json = wants_json(flags, kKeysOptions);
-  if (!as_json) return fail(as_json.error());
+Result<int> show_report(const std::string& body, bool as_json, bool is_list) {
   const auto value = parse(body);
   if (!value) return fail(value.error());
   if (!value->is_object())
     return fail(ErrorCode::Corrupt, "the server's response is not a keyring report");
   const json::object& report = value->as_object();
-  if (*as_json) {
+  if (as_json) {
     print_line(body);
   } else {
     if (is_list) print(key_table(report));
@@ -73,16 +71,17 @@ Result<int> show_report(const Flags& flags, const std::string& body, bool is_lis
 
 Result<int> ask_keyring(const Flags& flags, const std::string& method, std::string body,
                         bool is_list) {
+  const auto as_json = wants_json(flags, kKeysOptions);
+  if (!as_json) return fail(as_json.error());
   const auto answer = client_of(flags).ask(method, kKeysPath, std::move(body), kTimeout);
   if (!answer) return fail(answer.error());
   const bool is_report =
       answer->status == 200 || (answer->status == 500 && answer->body.starts_with("{\"members\""));
   if (!is_report) return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
-  return show_report(flags, answer->body, is_list);
+  return show_report(answer->body, *as_json, is_list);
 }
 
 Result<int> list_keys(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   return ask_keyring(flags, "GET", {}, true);
 }
 

@@ -1,5 +1,6 @@
 // `dkron leave` and `dkron raft ...`: what operators do to the group of servers, over gRPC
 // (spec cli 10, recovery 2).
+#include <algorithm>
 #include <array>
 #include <cstdio>
 
@@ -29,8 +30,12 @@ constexpr std::array kRemoveOptions{kPeerId, kForceRemoval};
 constexpr std::array kTransferOptions{kTo};
 
 // With a leader: "Unreachable: s4, s5 (3 of 5 voters reachable, 3 required for quorum)". Empty when
-// all voters are reachable.
+// all voters are reachable, or if no server has a member status: Dkron 4 does not send one.
 std::string tell_gone(const std::vector<rpc::RaftServer>& servers) {
+  const auto lacks_status = [](const rpc::RaftServer& server) {
+    return server.member_status.empty();
+  };
+  if (std::ranges::all_of(servers, lacks_status)) return "";
   std::string names;
   std::size_t voters = 0, gone = 0;
   for (const rpc::RaftServer& server : servers) {
@@ -88,10 +93,11 @@ Result<int> remove_peer(const Flags& flags) {
   const bool force = flags.get("force", kRemoveOptions) == "true";
   auto removed = call_node<void>(flags, "RaftRemovePeerByID",
                                  [&](rpc::Client& client, const std::string& to, auto done) {
+                                   log::info("Removing peer", {{"peer", id}, {"server_addr", to}});
                                    client.remove_peer(to, id, force, std::move(done));
                                  });
   if (!removed) return fail(removed.error());
-  log::info("Peer removed");
+  log::info("Peer removed", {{"peer", id}});
   return 0;
 }
 
@@ -110,16 +116,24 @@ Result<int> leave(const Flags& flags) {
   const std::string node = flags.get("node", kLeaveOptions);
   const bool force = flags.get("force", kLeaveOptions) == "true";
   const char* method = node.empty() ? "Leave" : kPlainErrors;
+  std::string address;
   auto left =
       call_node<void>(flags, method, [&](rpc::Client& client, const std::string& to, auto done) {
         if (node.empty()) {
+          address = to;
+          log::info("Asking the node to leave the cluster", {{"server_addr", to}});
           client.leave(to, force, std::move(done));
         } else {
+          log::info("Removing failed node " + node, {{"server_addr", to}});
           client.force_leave(to, node, force, std::move(done));
         }
       });
   if (!left) return fail(left.error());
-  log::info(node.empty() ? "Left the cluster successfully" : "Removed failed node " + node);
+  if (node.empty()) {
+    log::info("Left the cluster successfully", {{"server_addr", address}});
+  } else {
+    log::info("Removed failed node " + node);
+  }
   return 0;
 }
 
@@ -144,6 +158,9 @@ Command leave_command() {
       "The command returns immediately; the node has left when its process exits. A server\n"
       "refuses to leave if the remaining servers would not have a quorum. Remove one server at\n"
       "a time.";
+  command.argument_advice =
+      "To remove a failed node, use --node NAME. To make a running node leave, set --rpc-addr to "
+      "its address";
   return command;
 }
 
@@ -158,6 +175,8 @@ Command raft_command() {
                                     kRemoveOptions, remove_peer),
                     raft_subcommand("transfer-leadership", "Transfer leadership to another server",
                                     kTransferOptions, transfer_leadership)};
+  group.commands[1].argument_advice = "Name the server with --peer-id";
+  group.commands.back().argument_advice = "Name the new leader with --to";
   group.commands.back().is_ours = true;
   return group;
 }

@@ -29,8 +29,6 @@ Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& t
 Result<int> show_entries(const Flags& flags) {
   auto range = parse_range(flags.get("entries", kInspectOptions));
   if (!range) return fail(range.error());
-  if (flags.has("api-addr"))
-    return usage_error("--entries reads the data directory and cannot be used with --api-addr");
   auto as_json = wants_json(flags, kInspectOptions);
   if (!as_json) return fail(as_json.error());
   const auto data = data_directory(flags);
@@ -74,6 +72,8 @@ Command recover_command() {
       "that `dkron recover plan` reads.";
   look.options = kInspectOptions;
   look.run = inspect;
+  look.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"},
+                {"entries", FlagRule::Kind::Excludes, "api-addr"}};
   Command plan;
   plan.name = "plan";
   plan.summary = "Check whether quorum is lost, and make a recovery plan";

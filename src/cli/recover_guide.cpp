@@ -59,11 +59,12 @@ std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& f
 }
 
 Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
-                             const std::string& file, const Flags& flags) {
+                             const std::string& file, const recover::DataDirectories& directories,
+                             const Flags& flags) {
   recover::PlanOptions options;
   auto plan = recover::make_plan(reports, options, system_clock().wall());
   if (!plan) return plan;
-  print_line("\n" + describe(*plan, file));
+  print_line("\n" + describe(*plan, file, directories));
   if (auto lost = check_lost(*plan, flags); !lost) return fail(lost.error());
   if (plan->forced.empty() ||
       !says_yes("Discard the entries that are not known to be committed?")) {
@@ -71,7 +72,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   }
   options.drop_uncertain = true;
   plan = recover::make_plan(reports, options, system_clock().wall());
-  if (plan) print_line("\n" + describe(*plan, file));
+  if (plan) print_line("\n" + describe(*plan, file, directories));
   return plan;
 }
 
@@ -109,7 +110,10 @@ Result<int> guide_recovery(const Flags& flags) {
     return failed({lock.error().code, "stop the server first: " + lock.error().message});
   const std::string by = recover::operator_name();
   const std::string file = (data / kPlanFile).string();
-  const auto plan = choose(collect(*own, flags), file, flags);
+  std::error_code ignored;
+  const recover::DataDirectories directories{
+      {own->node_name, std::filesystem::absolute(data, ignored).string()}};
+  const auto plan = choose(collect(*own, flags), file, directories, flags);
   if (!plan) return failed(plan.error());
   if (auto owned = become_owner(data); !owned) return fail(owned.error());
   if (auto written = write_file_durably(file, recover::to_json(*plan) + "\n"); !written) {

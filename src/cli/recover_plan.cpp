@@ -54,9 +54,13 @@ Result<int> plan_recovery(const Flags& flags) {
   auto options = read_plan_options(flags);
   if (!options) return fail(options.error());
   std::vector<recover::Inspection> reports;
+  recover::DataDirectories directories;
   for (const std::string& where : flags.positional) {
     auto report = read_report(where, flags);
     if (!report) return failed(report.error());
+    std::error_code error;
+    if (std::filesystem::is_directory(where, error))
+      directories[report->node_name] = std::filesystem::absolute(where, error).string();
     reports.push_back(std::move(*report));
   }
   const std::string histories = *as_json ? "" : recover::describe_histories(reports);
@@ -67,7 +71,7 @@ Result<int> plan_recovery(const Flags& flags) {
   if (!plan) return failed(plan.error());
   const std::string file = flags.get("out", kPlanOptions);
   const std::string text = recover::to_json(*plan);
-  print_line(*as_json ? text : describe(*plan, file));
+  print_line(*as_json ? text : describe(*plan, file, directories));
   if (auto written = write_file_durably(file, text + "\n"); !written) return fail(written.error());
   return 0;
 }

@@ -242,12 +242,26 @@ Command snapshot_command() {
       "apply` accepts. Needs no running server.",
       {}, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
-  group.commands = {
+  Command saving =
       snapshot_subcommand("save", "Save a snapshot of the cluster state to a file",
                           "Saves a point-in-time snapshot of the jobs, calendars, executions and "
                           "ledgers to a file,\n"
                           "and verifies the file.",
-                          kSaveOptions, save),
+                          kSaveOptions, save);
+  saving.rules = {{"api-addr", FlagRule::Kind::Excludes, "data-dir"},
+                  {"stale", FlagRule::Kind::Excludes, "data-dir"}};
+  Command restoring = snapshot_subcommand(
+      "restore", "Restore the cluster state from a snapshot",
+      "Atomically replaces the jobs, calendars, executions and ledgers of a running cluster\n"
+      "with those in a snapshot. The set of servers does not change. The command first saves\n"
+      "the current state next to FILE, shows what will change, and asks for confirmation.",
+      restore_options(), restore_snapshot);
+  restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"disable-jobs", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"node-name", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"api-addr", FlagRule::Kind::Excludes, "as-new-cluster"}};
+  group.commands = {
+      std::move(saving),
       snapshot_subcommand(
           "inspect", "Show the contents of a snapshot",
           "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",
@@ -260,12 +274,7 @@ Command snapshot_command() {
                           "Needs no running\n"
                           "server.",
                           {}, verify),
-      snapshot_subcommand(
-          "restore", "Restore the cluster state from a snapshot",
-          "Atomically replaces the jobs, calendars, executions and ledgers of a running cluster\n"
-          "with those in a snapshot. The set of servers does not change. The command first saves\n"
-          "the current state next to FILE, shows what will change, and asks for confirmation.",
-          restore_options(), restore_snapshot)};
+      std::move(restoring)};
   group.is_ours = true;
   return group;
 }

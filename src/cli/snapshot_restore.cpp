@@ -1,9 +1,11 @@
 // `dkron snapshot restore`: the state of a snapshot becomes that of a running cluster, or of a new
 // one.
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <iostream>
 
@@ -109,10 +111,20 @@ Result<bool> is_confirmed(const Flags& flags) {
   return std::getline(std::cin, answer) && answer == "yes";
 }
 
-Path name_of_safety_file(const Path& file) {
+// Creates an empty file under an unused name, so that no other restore can take that name.
+Result<Path> reserve_safety_file(const Path& file) {
   std::string time = to_seconds_text(system_clock().wall());
   std::erase_if(time, [](char c) { return c == ':' || c == '-'; });
-  return file.string() + ".before-" + time;
+  const std::string stem = file.string() + ".before-" + time;
+  for (int number = 1;; ++number) {
+    const std::string name = number == 1 ? stem : stem + "-" + std::to_string(number);
+    const int fd = ::open(name.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+      ::close(fd);
+      return Path(name);
+    }
+    if (errno != EEXIST) return fail_errno(name, errno);
+  }
 }
 
 Result<void> check(const Path& file) {
@@ -142,12 +154,14 @@ Result<void> show_difference(const Path& before, const Path& after,
   return {};
 }
 
-// Also when an attempt like this one was cut off in it.
+// A directory counts as empty if it holds only the remains of an interrupted restore, or the
+// lost+found directory of a new file system.
 bool is_free(const Path& data) {
   std::error_code error;
   const std::filesystem::directory_iterator entries(data, error);
   return error || std::all_of(begin(entries), end(entries), [&data](const auto& entry) {
-           return entry.path() == recover::preparation(data);
+           return entry.path() == recover::preparation(data) ||
+                  entry.path().filename() == "lost+found";
          });
 }
 
@@ -205,13 +219,21 @@ Result<int> restore_snapshot(const Flags& flags) {
     return make_new_cluster(file, flags);
   if (auto checked = check(file); !checked) return fail(checked.error());
   const ApiClient client = client_of(flags);
-  const Path safety = name_of_safety_file(file);
+  const auto reserved = reserve_safety_file(file);
+  if (!reserved) return fail(reserved.error());
+  const Path& safety = *reserved;
+  std::error_code ignored;
   const auto present = save_snapshot(client, safety, false);
-  if (!present) return fail(present.error());
+  if (!present) {
+    std::filesystem::remove(safety, ignored);
+    return fail(present.error());
+  }
+  const std::string target =
+      "cluster " + std::to_string(present->meta.cluster_id) + " at " + client.base_url();
+  std::fprintf(stderr, "Target: %s\n", target.c_str());
   if (auto shown = show_difference(safety, file, *present); !shown) return fail(shown.error());
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
-    std::error_code ignored;
     std::filesystem::remove(safety, ignored);
     if (!confirmed) return fail(confirmed.error());
     print_line("nothing was changed");
@@ -223,6 +245,8 @@ Result<int> restore_snapshot(const Flags& flags) {
   std::fflush(stdout);  // What follows takes its time.
   if (auto sent = Upload(client).run(file); !sent) return fail(sent.error());
   print_line("restored " + file.string());
+  std::fflush(stdout);
+  std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());
   return 0;
 }
 

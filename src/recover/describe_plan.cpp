@@ -60,14 +60,19 @@ std::string losses_of(const Plan& plan) {
   return text.ends_with("lost:\n") ? text + "  nothing\n" : text;
 }
 
-std::string steps_of(const Plan& plan, const std::string& file) {
-  const std::string apply = "dkron recover apply --plan " + file + " --data-dir DIRECTORY";
+std::string steps_of(const Plan& plan, const std::string& file,
+                     const DataDirectories& directories) {
+  const auto apply_on = [&](const std::string& node) {
+    const auto known = directories.find(node);
+    return "dkron recover apply --plan " + file + " --data-dir " +
+           (known == directories.end() ? "DIRECTORY" : known->second);
+  };
   std::string text = "Stop all servers, then follow these steps:\n  1. On " + plan.chosen.node +
-                     ":  " + apply +
+                     ":  " + apply_on(plan.chosen.node) +
                      "\n     Then start it. It becomes the leader within seconds.\n";
   int step = 2;
   for (const Plan::Other& other : plan.others) {
-    text += "  " + std::to_string(step++) + ". On " + other.node + ":  " + apply +
+    text += "  " + std::to_string(step++) + ". On " + other.node + ":  " + apply_on(other.node) +
             "\n     Then start it. It resyncs from " + plan.chosen.node + ".\n";
   }
   return text + "  " + std::to_string(step) +
@@ -76,7 +81,8 @@ std::string steps_of(const Plan& plan, const std::string& file) {
 
 }  // namespace
 
-std::string describe(const Plan& plan, const std::string& plan_file) {
+std::string describe(const Plan& plan, const std::string& plan_file,
+                     const DataDirectories& directories) {
   const Plan::Chosen& chosen = plan.chosen;
   std::string text =
       "Plan " + plan.id + ": Recover as a single-server cluster from " + chosen.node + ".\n\n";
@@ -104,7 +110,7 @@ std::string describe(const Plan& plan, const std::string& plan_file) {
         "it):\n" +
         lines_of(plan.forced);
   }
-  return text + losses_of(plan) + "\n" + steps_of(plan, plan_file);
+  return text + losses_of(plan) + "\n" + steps_of(plan, plan_file, directories);
 }
 
 }  // namespace dkron::recover

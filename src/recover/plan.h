@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -76,7 +77,9 @@ std::string to_json(const Plan& plan);
 Result<Plan> parse_plan(std::string_view text);
 
 // For the operator: what is safe, what takes effect, what is lost, and the commands that follow.
-// `plan_file` is how these name the plan.
-std::string describe(const Plan& plan, const std::string& plan_file);
+// `plan_file` is how these name the plan. `directories` holds the known data directories by node.
+using DataDirectories = std::map<std::string, std::string>;
+std::string describe(const Plan& plan, const std::string& plan_file,
+                     const DataDirectories& directories = {});
 
 }  // namespace dkron::recover

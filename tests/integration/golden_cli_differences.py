@@ -104,8 +104,16 @@ DIFFERENCES = [
                lambda e: e.update(stdout="")),
     # Commands.
     Difference("the key is all that is printed, for \"$(dkron keygen)\" (cli 10.4)",
-               named("keygen", "keygen 0", "keygen 1", "keygen extra argument"),
+               named("keygen", "keygen 0", "keygen 1"),
                lambda e: e.update(stdout="<base64-key>\n", stderr="")),
+    Difference("no command ignores an argument: keygen", named("keygen", "keygen extra argument"),
+               with_error('unexpected argument "x": `dkron keygen` takes no arguments'), True),
+    Difference("no command ignores an argument: version", named("version", "version extra argument"),
+               with_error('unexpected argument "x": `dkron version` takes no arguments'), True),
+    Difference("an unknown subcommand is an error", named("unknown", "args: raft nope"),
+               with_error('unknown command "nope" for "dkron raft"'), True),
+    Difference("an unknown subcommand is an error, with a suggestion", named("unknown", "args: raft list"),
+               with_error('unknown command "list" for "dkron raft"\nDid you mean this?\n\tlist-peers'), True),
     Difference("we have a code name of our own (cli 10.5)", named("version"), replaced("Apat", "C++", "stdout")),
     Difference("--config is a flag of all commands (cli 2)", named("unknown", "args: --config x version"),
                lambda e: e.update(exit_code=0, stderr="", stdout="Name: Dkron\nVersion: <version>\nCodename: C++\n"
