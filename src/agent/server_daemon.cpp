@@ -173,7 +173,8 @@ class ServerDaemon final : public Daemon {
                       replica_->index(), replica_->store(), core_.executors(), *backend_, *backend_,
                       *backend_, *backend_, config().enable_prometheus ? &*metrics_ : nullptr,
                       std::bind_front(&HttpWatch::on_answered, &*http_watch_), config().node_name,
-                      std::string(version()), config().ui, config().data_dir});
+                      std::string(version()), config().ui, config().data_dir,
+                      metrics_->automatic_snapshots(config().snapshots)});
     auto http = listen_for_api(core_, *api_);
     if (!http) return fail(http.error());
     http_ = std::move(*http);

@@ -1,5 +1,6 @@
 dkron_library(api
-  SOURCES api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_version.cpp event_data.cpp
+  SOURCES api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_health.cpp
+          cluster_health_route.cpp cluster_version.cpp event_data.cpp
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp
           expected_load.cpp gossip_key.cpp graph.cpp health.cpp history.cpp job_cache.cpp
           job_list.cpp job_query.cpp job_trees.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
@@ -12,7 +13,7 @@ add_dependencies(dkron_api ui)
 set_source_files_properties(openapi_file.S PROPERTIES
   COMPILE_OPTIONS "-I${CMAKE_CURRENT_SOURCE_DIR}" OBJECT_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/openapi.json")
 dkron_test(api
-  SOURCES exchange_test.cpp executions_test.cpp job_list_test.cpp job_trees_test.cpp
+  SOURCES cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp job_trees_test.cpp
           live_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
           write_options_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

@@ -5,6 +5,14 @@
 #include "state/views.h"
 
 namespace dkron::api {
+namespace {
+
+bool reads_replicated_state(std::string_view route) {
+  return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
+         route == "/v1/stats" || route == "/v1/backup";
+}
+
+}  // namespace
 
 Api::Api(Services services)
     : services_(std::move(services)),
@@ -12,6 +20,13 @@ Api::Api(Services services)
           services_.node_name, [this](auto done) { services_.status.catch_up(std::move(done)); },
           services_.on_answered),
       events_(output_sources(services_)) {
+  // An empty store must not be mistaken for a cluster without jobs.
+  router_.set_read_check([this](std::string_view route) -> Result<void> {
+    if (!reads_replicated_state(route)) return {};
+    const Health health = services_.status.health();
+    if (health.has_state) return {};
+    return fail(ErrorCode::Unavailable, health.why_not_ready);
+  });
   add_job_list_route();
   add_restore_route();
   add_job_routes();
@@ -25,6 +40,7 @@ Api::Api(Services services)
   add_preview_routes();
   add_graph_routes();
   add_cluster_routes();
+  add_cluster_health_route();
   add_cluster_version_route();
   add_peer_routes();
   add_health_routes();

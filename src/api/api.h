@@ -56,6 +56,7 @@ class Api {
   void add_preview_routes();         // preview.cpp
   void add_graph_routes();           // graph.cpp
   void add_cluster_routes();         // cluster.cpp
+  void add_cluster_health_route();   // cluster_health_route.cpp
   void add_cluster_version_route();  // cluster_version.cpp
   void add_peer_routes();            // peers.cpp
   void add_health_routes();          // health.cpp

@@ -27,6 +27,7 @@ struct Health {
   bool is_ready = false;
   bool is_stopping = false;  // The server is draining and accepts no new commands.
   bool is_leader = false;
+  bool has_state = true;  // False until a new server is a voter or has applied an entry.
   std::string leader;
   std::string raft_state;
   std::string why_not_ready;        // A sentence for people; may be empty.

@@ -185,6 +185,10 @@ void Router::handle(net::Request request, net::Responder responder) const {
   }
   const bool is_read = found.route->method == net::Method::Get;
   if (!is_read || !catch_up_ || !exchange->flag("consistent")) {
+    if (is_read && read_check_) {
+      if (const auto allowed_now = read_check_(found.route->pattern); !allowed_now)
+        return exchange->error(allowed_now.error());
+    }
     found.route->handler(std::move(exchange));
     return;
   }

@@ -51,6 +51,11 @@ class Router {
   // Everything below `prefix` ("/ui/"); the rest of the path is parameter 0.
   void add_tree(std::string prefix, RouteHandler handler, RouteOptions options = {});
 
+  // Called with the pattern of each GET route that is about to read locally. An error becomes the
+  // response.
+  using ReadCheck = std::function<Result<void>(std::string_view route)>;
+  void set_read_check(ReadCheck check) { read_check_ = std::move(check); }
+
   void handle(net::Request request, net::Responder responder) const;
   // Methods and patterns, in the order of their coming.
   std::vector<std::pair<net::Method, std::string>> routes() const;
@@ -81,6 +86,7 @@ class Router {
   std::string node_name_;
   CatchUp catch_up_;
   OnAnswered on_answered_;
+  ReadCheck read_check_;
   std::vector<Route> routes_;
 };
 

@@ -3,6 +3,7 @@
 // The store, the index and the executors' descriptors may be read from any thread.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "api/backend.h"
@@ -18,6 +19,12 @@
 #include "store/store.h"
 
 namespace dkron::api {
+
+struct AutomaticSnapshots {
+  Duration interval{0};  // Zero: they are turned off.
+  Path directory{};
+  std::function<bool()> has_failed{};  // At least once since the server started.
+};
 
 struct Services {
   net::Loop& loop;
@@ -37,6 +44,7 @@ struct Services {
   std::string version{};
   bool ui_enabled = true;
   Path data_directory{};  // Snapshots are also staged there.
+  AutomaticSnapshots snapshots{};
 };
 
 }  // namespace dkron::api

@@ -22,10 +22,12 @@ Command job_command();
 Command keygen_command();
 Command keys_command();
 Command leave_command();
+Command members_command();
 Command raft_command();
 Command recover_command();
 Command shell_command();
 Command snapshot_command();
+Command status_command();
 Command version_command();
 
 }  // namespace dkron::cli

@@ -101,6 +101,7 @@ api::Health ApiBackend::health() const {
       [this](const raft::Server& s) { return s.is_voter && s.node_name == services_.node_name; });
   api::Health health;
   health.is_leader = services_.locator.is_leader();
+  health.has_state = is_voter || status.applied_index > 0;
   health.is_stopping = services_.is_stopping();
   health.is_ready = status.has_leader && is_voter && !is_establishing && !health.is_stopping;
   health.leader = status.has_leader && !services_.locator.is_stalled() ? status.leader_name : "";

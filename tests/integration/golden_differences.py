@@ -23,6 +23,7 @@ TEXT = "an error always says why"
 OURS = "a member of ours, behind those of the original or as a further tag"
 METHOD = "a known path answers HEAD and OPTIONS, and others with 405"
 LEADER = "without leader: 503, and who is missing"
+NO_STATE = "a server that has no state yet responds with an error, not with an empty result"
 NEUTRAL = "parse errors name the member or the byte, not types of Go"
 TOLERANT = "what forms and templates send is understood"
 PAGE = "an impossible page is an empty one"
@@ -61,6 +62,7 @@ TABLE = [Line(*line) for line in [
     ("*", "*", "*ags/cluster_id", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/run_journal", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/dkron_cv", ABSENT, '"*"', OURS),
+    ("*", "*", "*ags/bootstrap", ABSENT, '"1"', OURS),
     ("three.leader_leaves", "*", "*ags/draining", ABSENT, '"true"', OURS),
     ("three.leader_leaves", "*", "*ags/leaving", ABSENT, '"true"', OURS),
     ("leader.pretty", "*", "/id", ABSENT, '"*"', "the leader is shown as members are"),
@@ -134,6 +136,8 @@ TABLE = [Line(*line) for line in [
     ("three.leader_leaves leave.single", "*", "status", "*", "no answer", GONE),
     ("noleader.* unbootstrapped.*", "*", "status", "*", "503", LEADER),
     ("noleader.* unbootstrapped.*", "*", "body", "*", "no leader*", LEADER),
+    ("unbootstrapped.jobs unbootstrapped.stats", "GET *", "header Content-Type", JSON, PLAIN, NO_STATE),
+    ("unbootstrapped.jobs", "GET *", "header X-Total-Count", "0", ABSENT, NO_STATE),
     ("noleader.leave", "GET /v1/members", "/*/Status", "4", "1", VARIES + "how soon a dead member is noticed"),
     ("noleader.leave", "GET /v1/members", "/*/statusText", '"failed"', '"alive"', VARIES + "the same"),
     ("noleader.leave", "POST /v1/leave", "*", "*", "*", "a server that a quorum needs does not leave"),

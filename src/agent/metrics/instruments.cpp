@@ -72,7 +72,12 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       held_back_(metrics.gauge(
           "dkron.jobs_held_back",
           "Number of due jobs that are held back because too many runs are waiting.")),
-      cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")) {
+      cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")),
+      has_leader_(metrics.gauge("dkron.cluster_has_leader",
+                                "1 if this server knows a leader, otherwise 0.")),
+      failure_tolerance_(
+          metrics.gauge("dkron.cluster_failure_tolerance",
+                        "Number of additional voters that can fail before quorum is lost.")) {
   metrics
       .gauge("dkron.build_info", "Always 1. The version label holds the dkron version.",
              {{"version", version}})
@@ -150,6 +155,8 @@ void Instruments::show(const Moment& moment) const {
   set(term_, moment.raft.term);
   set(log_bytes_, moment.raft.log_bytes);
   set(cluster_version_, moment.cluster_version);
+  set(has_leader_, moment.raft.has_leader ? 1 : 0);
+  set(failure_tolerance_, moment.failure_tolerance);
   set(jobs_, moment.jobs);
   set(running_, moment.running);
   set(waiting_, moment.waiting);

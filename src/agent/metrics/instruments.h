@@ -45,6 +45,7 @@ class Instruments {
     std::size_t waiting = 0;
     std::size_t held_back = 0;
     std::uint64_t cluster_version = 0;
+    std::size_t failure_tolerance = 0;
   };
   void show(const Moment& moment) const;
 
@@ -78,6 +79,8 @@ class Instruments {
   telemetry::Gauge waiting_;
   telemetry::Gauge held_back_;
   telemetry::Gauge cluster_version_;
+  telemetry::Gauge has_leader_;
+  telemetry::Gauge failure_tolerance_;
 };
 
 }  // namespace dkron::agent

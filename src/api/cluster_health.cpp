@@ -1,0 +1,102 @@
+#include "api/cluster_health.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace dkron::api {
+namespace {
+
+constexpr int kAliveMemberStatus = 1;
+// How long a snapshot that is due may take before it counts as missing.
+constexpr Duration kSnapshotGrace = minutes(5);
+
+std::string comma_separated(const std::set<std::string>& words) {
+  std::string text;
+  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
+  return text;
+}
+
+ServerHealth assess_server(const model::RaftServer& peer, const model::ClusterVersions& versions) {
+  ServerHealth server{peer.id, peer.member_status, peer.is_voter, peer.lag_entries};
+  if (server.status.empty()) server.status = "unknown";
+  if (server.status == "alive" && peer.silent_for && *peer.silent_for > kServerSilenceLimit)
+    server.status = "unreachable";
+  if (peer.is_leader) server.lag_entries = 0;
+  for (const model::NodeVersion& node : versions.nodes) {
+    if (node.name == server.name) server.version = node.version;
+  }
+  return server;
+}
+
+// Only the leader saves snapshots. A failure counts until a newer snapshot exists.
+bool are_snapshots_failing(const ClusterFacts& facts) {
+  const SnapshotFacts& snapshots = facts.snapshots;
+  if (!facts.is_leader || !snapshots.has_failed) return false;
+  return !snapshots.newest || facts.now - *snapshots.newest >
+                                  snapshots.interval + std::min(snapshots.interval, kSnapshotGrace);
+}
+
+std::set<std::string> live_dkron4_servers(const std::vector<model::Member>& members) {
+  std::set<std::string> names;
+  for (const model::Member& member : members) {
+    const auto server = member.tags.find("server");
+    if (member.status == kAliveMemberStatus && server != member.tags.end() &&
+        server->second == "true" && !member.tags.contains("run_journal"))
+      names.insert(member.name);
+  }
+  return names;
+}
+
+}  // namespace
+
+std::size_t failure_tolerance(std::size_t voters, std::size_t reachable_voters) {
+  const std::size_t quorum = voters / 2 + 1;
+  return reachable_voters > quorum ? reachable_voters - quorum : 0;
+}
+
+ClusterHealth assess_cluster(const ClusterFacts& facts) {
+  ClusterHealth health;
+  std::size_t voters = 0;
+  std::size_t reachable = 0;
+  std::set<std::string> versions;
+  for (const model::RaftServer& peer : facts.peers.servers) {
+    ServerHealth server = assess_server(peer, facts.versions);
+    const bool is_up = server.status == "alive";
+    if (peer.is_leader) health.leader = server.name;
+    if (is_up && !server.version.empty()) versions.insert(server.version);
+    if (server.is_voter) {
+      ++voters;
+      if (is_up) {
+        ++reachable;
+      } else {
+        health.issues.push_back("voter " + server.name + " is down (" + server.status + ")");
+      }
+    }
+    health.servers.push_back(std::move(server));
+  }
+  if (are_snapshots_failing(facts))
+    health.issues.emplace_back("automatic snapshots are failing; see the leader's log");
+
+  if (health.leader.empty()) {
+    health.status = ClusterHealth::Status::NoLeader;
+    const std::string& why = facts.peers.why_no_leader;
+    health.issues.insert(health.issues.begin(), why.empty() ? "no leader" : why);
+  } else {
+    health.failure_tolerance = failure_tolerance(voters, reachable);
+    if (!health.issues.empty()) health.status = ClusterHealth::Status::Degraded;
+  }
+
+  if (voters > 0 && voters % 2 == 0) {
+    health.warnings.push_back("the cluster has " + std::to_string(voters) +
+                              " voters, which tolerate no more failures than " +
+                              std::to_string(voters - 1) + "; use an odd number");
+  }
+  if (versions.size() > 1)
+    health.warnings.push_back("the servers run different versions: " + comma_separated(versions));
+  if (const auto old = live_dkron4_servers(facts.members); !old.empty())
+    health.warnings.push_back("Dkron 4 servers are in the gossip pool: " + comma_separated(old));
+  return health;
+}
+
+}  // namespace dkron::api

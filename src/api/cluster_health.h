@@ -1,0 +1,59 @@
+// The assessment behind GET /v1/cluster/health and `dkron status`. Pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "model/cluster_version.h"
+#include "model/member.h"
+#include "model/raft_servers.h"
+
+namespace dkron::api {
+
+// A server that the leader has not heard from for this long is down, whatever gossip reports.
+inline constexpr Duration kServerSilenceLimit = seconds(5);
+
+// The automatic snapshots of the server that responds.
+struct SnapshotFacts {
+  Duration interval{0};             // Zero: they are turned off.
+  std::optional<Instant> newest{};  // In its snapshot directory.
+  bool has_failed = false;          // At least once since the server started.
+};
+
+struct ClusterFacts {
+  model::RaftConfiguration peers{};
+  std::vector<model::Member> members{};
+  model::ClusterVersions versions{};
+  SnapshotFacts snapshots{};
+  bool is_leader = false;  // Whether the server that responds is the leader.
+  Instant now{};
+};
+
+struct ServerHealth {
+  std::string name;
+  std::string status;  // The gossip status, "unreachable" or "unknown".
+  bool is_voter = false;
+  std::optional<std::uint64_t> lag_entries{};
+  std::string version{};
+};
+
+struct ClusterHealth {
+  enum class Status : std::uint8_t { Healthy, Degraded, NoLeader };
+  Status status = Status::Healthy;
+  std::string leader;
+  std::size_t failure_tolerance = 0;
+  std::vector<ServerHealth> servers;
+  std::vector<std::string> issues;    // Why the status is not Healthy.
+  std::vector<std::string> warnings;  // Advice that does not affect the status.
+};
+
+// How many more voters can fail before quorum is lost.
+std::size_t failure_tolerance(std::size_t voters, std::size_t reachable_voters);
+
+ClusterHealth assess_cluster(const ClusterFacts& facts);
+
+}  // namespace dkron::api

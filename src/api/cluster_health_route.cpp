@@ -1,0 +1,62 @@
+// GET /v1/cluster/health. The status code is 200 whatever the state of the cluster is.
+#include <boost/json.hpp>
+#include <string>
+#include <utility>
+
+#include "api/api.h"
+#include "api/cluster_health.h"
+#include "archive/snapshot_files.h"
+
+namespace dkron::api {
+namespace {
+
+const char* cluster_status_name(ClusterHealth::Status status) {
+  if (status == ClusterHealth::Status::Healthy) return "healthy";
+  return status == ClusterHealth::Status::Degraded ? "degraded" : "no_leader";
+}
+
+std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name) {
+  const ClusterHealth health = assess_cluster(facts);
+  boost::json::array servers;
+  for (const ServerHealth& server : health.servers) {
+    boost::json::object row{{"name", server.name},
+                            {"status", server.status},
+                            {"voter", server.is_voter},
+                            {"version", server.version}};
+    if (server.lag_entries) row["lag_entries"] = *server.lag_entries;
+    servers.push_back(std::move(row));
+  }
+  boost::json::object body{{"status", cluster_status_name(health.status)},
+                           {"answered_by", node_name},
+                           {"leader", health.leader},
+                           {"failure_tolerance", health.failure_tolerance},
+                           {"servers", std::move(servers)},
+                           {"issues", boost::json::value_from(health.issues)},
+                           {"warnings", boost::json::value_from(health.warnings)}};
+  if (facts.snapshots.newest) body["last_snapshot_at"] = format_rfc3339(*facts.snapshots.newest);
+  return boost::json::serialize(body);
+}
+
+}  // namespace
+
+void Api::add_cluster_health_route() {
+  router_.add(net::Method::Get, "/v1/cluster/health", [this](const ExchangePtr& exchange) {
+    services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
+      const AutomaticSnapshots& snapshots = services_.snapshots;
+      ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
+      facts.is_leader = services_.status.health().is_leader;
+      facts.now = services_.clock.wall();
+      if (snapshots.interval <= Duration(0))
+        return exchange->json(200, cluster_health_json(facts, services_.node_name));
+      facts.snapshots.interval = snapshots.interval;
+      facts.snapshots.has_failed = snapshots.has_failed && snapshots.has_failed();
+      on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
+        if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
+          facts.snapshots.newest = newest->written_at;
+        e->json(200, cluster_health_json(facts, services_.node_name));
+      });
+    });
+  });
+}
+
+}  // namespace dkron::api

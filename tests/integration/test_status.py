@@ -1,0 +1,64 @@
+"""`dkron status`, `dkron members`, the cluster gauges, and reads on a server that has no state yet."""
+
+import json
+
+import cases
+from cluster import ClusterTest
+from harness import eventually, run_dkron
+
+
+def status(server, *arguments):
+    return run_dkron("status", "--api-addr", server.address, *arguments)
+
+
+def health(server):
+    return server.get("/v1/cluster/health")
+
+
+class Status(ClusterTest):
+    def assert_gauges(self, server, has_leader, tolerance):
+        text = server.call("GET", "/metrics").body.decode()
+        self.assertRegex(text, rf"(?m)^dkron_cluster_has_leader(\{{.*\}})? {has_leader}$")
+        self.assertRegex(text, rf"(?m)^dkron_cluster_failure_tolerance(\{{.*\}})? {tolerance}$")
+
+    def test_the_exit_status_follows_the_loss_of_servers(self):
+        cluster = self.cluster(servers=3, arguments=["--enable-prometheus"]).start()
+        leader, first = cluster.wait_leader(), cluster.followers()[0]
+        eventually(lambda: health(first)["status"] == "healthy", "the cluster is healthy")
+        result = status(first, "--format=json")
+        report = json.loads(result.stdout)
+        self.assertEqual((result.returncode, report["leader"], report["failure_tolerance"], report["warnings"]),
+                         (0, leader.name, 1, []))
+        self.assert_gauges(leader, 1, 1)
+        self.assertRegex(run_dkron("members", "--api-addr", leader.address).stdout,
+                         rf"(?m)^{first.name} +\S+ +alive +server ")
+
+        first.kill()
+        eventually(lambda: health(leader)["status"] == "degraded", "the voter is reported as down")
+        result = status(leader)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(f"Issue: voter {first.name} is down", result.stdout)
+        self.assert_gauges(leader, 1, 0)
+        result = status(first)
+        self.assertEqual((result.returncode, result.stdout), (2, ""))
+        self.assertIn("Error: ", result.stderr)
+
+    def test_a_server_without_state_refuses_reads(self):
+        server = self.cluster(servers=1, expect=3, arguments=["--enable-prometheus"])["server1"].start()
+        for path in ("/v1/jobs", "/v1/jobs/x", "/v1/jobs/x/executions", "/v1/calendars", "/v1/stats", "/v1/backup"):
+            response = server.call("GET", path)
+            self.assertEqual(response.status, 503, path)
+            self.assertIn(b"no leader", response.body)
+        result = status(server)
+        self.assertEqual(result.returncode, 2)
+        self.assertIn("Issue: no leader", result.stdout)
+        self.assert_gauges(server, 0, 0)
+
+    def test_the_last_automatic_snapshot_is_reported(self):
+        server = self.cluster(servers=1, arguments=["--snapshot-interval=1h"]).start()["server1"]
+        eventually(lambda: "last_snapshot_at" in health(server), "a snapshot is saved")
+        self.assertEqual(status(server).returncode, 0)
+
+
+if __name__ == "__main__":
+    cases.main()
