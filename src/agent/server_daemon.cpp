@@ -168,13 +168,25 @@ class ServerDaemon final : public Daemon {
         [this] { return shutdown_->is_stopping(); },
         std::bind_front(&ServerShutdown::leave, &*shutdown_, false)});
     http_watch_.emplace(core_.metrics(), core_.traces());
-    api_.emplace(
-        api::Services{core_.loop(), core_.request_workers(), system_clock(), writes_->for_clients(),
-                      replica_->index(), replica_->store(), core_.executors(), *backend_, *backend_,
-                      *backend_, *backend_, config().enable_prometheus ? &*metrics_ : nullptr,
-                      std::bind_front(&HttpWatch::on_answered, &*http_watch_), config().node_name,
-                      std::string(version()), config().ui, config().data_dir,
-                      metrics_->automatic_snapshots(config().snapshots)});
+    api_.emplace(api::Services{
+        core_.loop(),
+        core_.request_workers(),
+        system_clock(),
+        writes_->for_clients(),
+        replica_->index(),
+        replica_->store(),
+        core_.executors(),
+        *backend_,
+        *backend_,
+        *backend_,
+        *backend_,
+        config().enable_prometheus ? &*metrics_ : nullptr,
+        std::bind_front(&HttpWatch::on_answered, &*http_watch_),
+        config().node_name,
+        std::string(version()),
+        config().ui,
+        config().data_dir,
+        {config().snapshots.directory, [this] { return parts_->snapshots.is_failing(); }}});
     auto http = listen_for_api(core_, *api_);
     if (!http) return fail(http.error());
     http_ = std::move(*http);

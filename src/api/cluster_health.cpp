@@ -1,6 +1,5 @@
 #include "api/cluster_health.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -8,8 +7,6 @@ namespace dkron::api {
 namespace {
 
 constexpr int kAliveMemberStatus = 1;
-// How long a snapshot that is due may take before it counts as missing.
-constexpr Duration kSnapshotGrace = minutes(5);
 
 std::string comma_separated(const std::set<std::string>& words) {
   std::string text;
@@ -27,14 +24,6 @@ ServerHealth assess_server(const model::RaftServer& peer, const model::ClusterVe
     if (node.name == server.name) server.version = node.version;
   }
   return server;
-}
-
-// Only the leader saves snapshots. A failure counts until a newer snapshot exists.
-bool are_snapshots_failing(const ClusterFacts& facts) {
-  const SnapshotFacts& snapshots = facts.snapshots;
-  if (!facts.is_leader || !snapshots.has_failed) return false;
-  return !snapshots.newest || facts.now - *snapshots.newest >
-                                  snapshots.interval + std::min(snapshots.interval, kSnapshotGrace);
 }
 
 std::set<std::string> live_dkron4_servers(const std::vector<model::Member>& members) {
@@ -75,7 +64,7 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
     }
     health.servers.push_back(std::move(server));
   }
-  if (are_snapshots_failing(facts))
+  if (facts.are_snapshots_failing)
     health.issues.emplace_back("automatic snapshots are failing; see the leader's log");
 
   if (health.leader.empty()) {

@@ -17,20 +17,13 @@ namespace dkron::api {
 // A server that the leader has not heard from for this long is down, whatever gossip reports.
 inline constexpr Duration kServerSilenceLimit = seconds(5);
 
-// The automatic snapshots of the server that responds.
-struct SnapshotFacts {
-  Duration interval{0};             // Zero: they are turned off.
-  std::optional<Instant> newest{};  // In its snapshot directory.
-  bool has_failed = false;          // At least once since the server started.
-};
-
 struct ClusterFacts {
   model::RaftConfiguration peers{};
   std::vector<model::Member> members{};
   model::ClusterVersions versions{};
-  SnapshotFacts snapshots{};
-  bool is_leader = false;  // Whether the server that responds is the leader.
-  Instant now{};
+  // The automatic snapshots of the server that responds.
+  std::optional<Instant> last_snapshot{};
+  bool are_snapshots_failing = false;
 };
 
 struct ServerHealth {

@@ -33,7 +33,7 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
                            {"servers", std::move(servers)},
                            {"issues", boost::json::value_from(health.issues)},
                            {"warnings", boost::json::value_from(health.warnings)}};
-  if (facts.snapshots.newest) body["last_snapshot_at"] = format_rfc3339(*facts.snapshots.newest);
+  if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   return boost::json::serialize(body);
 }
 
@@ -42,17 +42,11 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
 void Api::add_cluster_health_route() {
   router_.add(net::Method::Get, "/v1/cluster/health", [this](const ExchangePtr& exchange) {
     services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
-      const AutomaticSnapshots& snapshots = services_.snapshots;
       ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
-      facts.is_leader = services_.status.health().is_leader;
-      facts.now = services_.clock.wall();
-      if (snapshots.interval <= Duration(0))
-        return exchange->json(200, cluster_health_json(facts, services_.node_name));
-      facts.snapshots.interval = snapshots.interval;
-      facts.snapshots.has_failed = snapshots.has_failed && snapshots.has_failed();
+      facts.are_snapshots_failing = services_.snapshots.are_failing();
       on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
         if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
-          facts.snapshots.newest = newest->written_at;
+          facts.last_snapshot = newest->written_at;
         e->json(200, cluster_health_json(facts, services_.node_name));
       });
     });

@@ -12,7 +12,6 @@ using ClusterStatus = ClusterHealth::Status;
 // Live voters s1, s2 ..., of which s1 is the leader and responds.
 ClusterFacts facts_of_voters(int count) {
   ClusterFacts facts;
-  facts.is_leader = true;
   for (int i = 1; i <= count; ++i) {
     model::RaftServer server;
     server.id = "s" + std::to_string(i);
@@ -73,18 +72,11 @@ TEST(AssessCluster, advice_does_not_change_the_status) {
   EXPECT_EQ(health.warnings[2], "Dkron 4 servers are in the gossip pool: old");
 }
 
-TEST(AssessCluster, a_snapshot_failure_counts_on_the_leader_until_one_is_saved) {
+TEST(AssessCluster, failing_snapshots_degrade_the_cluster) {
   ClusterFacts facts = facts_of_voters(1);
-  facts.snapshots.interval = minutes(60);
   EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Healthy);
-  facts.snapshots.has_failed = true;
+  facts.are_snapshots_failing = true;
   EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Degraded);
-  facts.snapshots.newest = facts.now;
-  EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Healthy);
-  facts.now = facts.now + minutes(66);
-  EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Degraded);
-  facts.is_leader = false;
-  EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Healthy);
 }
 
 }  // namespace

@@ -21,9 +21,8 @@
 namespace dkron::api {
 
 struct AutomaticSnapshots {
-  Duration interval{0};  // Zero: they are turned off.
-  Path directory{};
-  std::function<bool()> has_failed{};  // At least once since the server started.
+  Path directory{};  // Empty if this server saves none.
+  std::function<bool()> are_failing = [] { return false; };
 };
 
 struct Services {

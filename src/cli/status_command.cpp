@@ -71,7 +71,6 @@ Result<int> print_cluster_status(const Flags& flags, bool as_json) {
 }
 
 Result<int> run_status(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   const auto as_json = wants_json(flags, kStatusOptions);
   if (!as_json) return fail(as_json.error());
   const auto exit_status = print_cluster_status(flags, *as_json);
@@ -100,7 +99,6 @@ std::string members_table(const json::array& members) {
 }
 
 Result<int> run_members(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   return print_list(flags, kStatusOptions, "/v1/members", members_table);
 }
 

@@ -35,7 +35,7 @@ constexpr std::array kOptions = {
     Option{"bootstrap-expect", Type::Int, "",
            "Number of servers to wait for before bootstrapping a new cluster.\n"
            "With 1, a server with an empty data directory bootstraps a single-server\n"
-           "cluster."},
+           "cluster, unless retry-join finds an existing one within 5 seconds."},
     Option{"cert-file", Type::String, "",
            "Certificate (PEM) that this node presents to other nodes and API clients.\n"
            "Set it together with key-file and trusted-ca-file to enable TLS."},

@@ -46,6 +46,7 @@ void SnapshotSchedule::start() {
 
 void SnapshotSchedule::stop() {
   ++term_;
+  is_failing_ = false;
   timer_->cancel();
 }
 
@@ -79,6 +80,7 @@ void SnapshotSchedule::save() {
           archive::remove_old_snapshots(settings.directory, settings.keep, file->path);
           const auto handed = hand_over(settings.command, file->path, kCommandLimit);
           if (!handed) {
+            saved->has_command_failed = true;
             log::warning("agent: snapshot-command failed",
                          {{"file", file->path.string()}, {"error", handed.error()}});
           }
@@ -92,6 +94,7 @@ void SnapshotSchedule::save() {
 
 void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
   is_good_.set(saved ? 1 : 0);
+  is_failing_ = !saved || saved->has_command_failed;
   if (!saved) {
     failures_.add();
     log::warning("agent: Could not save the automatic snapshot", {{"error", saved.error()}});

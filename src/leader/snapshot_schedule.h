@@ -39,11 +39,14 @@ class SnapshotSchedule {
   void start();
   void stop();
   void refresh_metrics() const;
+  // Whether this server leads and its last snapshot, or the command for it, has failed.
+  bool is_failing() const { return is_failing_; }
 
  private:
   struct Saved {
     Instant at;
     std::uint64_t size_bytes = 0;
+    bool has_command_failed = false;
   };
   void look_at_files();
   void save_in(Duration pause);
@@ -55,6 +58,7 @@ class SnapshotSchedule {
   std::unique_ptr<Timer> timer_;
   std::uint64_t term_ = 0;  // Tells callbacks of an earlier leadership.
   Instant newest_at_;       // Zero: none is known here.
+  bool is_failing_ = false;
   telemetry::Gauge age_;
   telemetry::Gauge size_;
   telemetry::Gauge is_good_;

@@ -59,6 +59,14 @@ class Status(ClusterTest):
         eventually(lambda: "last_snapshot_at" in health(server), "a snapshot is saved")
         self.assertEqual(status(server).returncode, 0)
 
+    def test_a_failing_snapshot_command_degrades_the_cluster(self):
+        cluster = self.cluster(servers=1, arguments=["--snapshot-interval=1m", "--snapshot-command=false"]).start()
+        server = cluster["server1"]
+        health = eventually(lambda: (found := server.get("/v1/cluster/health"))["status"] == "degraded" and found,
+                            "the failure is reported")
+        self.assertIn("automatic snapshots are failing", health["issues"][0])
+        self.assertIn("last_snapshot_at", health)
+
 
 if __name__ == "__main__":
     cases.main()

@@ -31,13 +31,6 @@ std::size_t local_failure_tolerance(const raft::Status& status, const cluster::P
 
 }  // namespace
 
-api::AutomaticSnapshots ServerMetrics::automatic_snapshots(
-    const config::Snapshots& settings) const {
-  const telemetry::Counter failures = services_.core.metrics().counter(
-      "dkron.snapshot_failures_total", "Automatic snapshots that failed.");
-  return {settings.interval, settings.directory, [failures] { return failures.value() > 0; }};
-}
-
 void ServerMetrics::on_change(const state::JobChanged& change) {
   if (!change.definition_changed || !services_.leader.is_established()) return;
   state::JobSummary before;

@@ -9,7 +9,6 @@
 #include "agent/core.h"
 #include "agent/metrics/instruments.h"
 #include "api/backend.h"
-#include "api/services.h"
 #include "leader/leader.h"
 #include "leader/snapshot_schedule.h"
 #include "server/replica.h"
@@ -35,9 +34,6 @@ class ServerMetrics final : public api::MetricsBackend {
 
   // The gauges that only servers have.
   void refresh_server_gauges();
-
-  // What the cluster health route needs to know about this server's automatic snapshots.
-  api::AutomaticSnapshots automatic_snapshots(const config::Snapshots& settings) const;
 
   void refresh() override { services_.core.refresh_metrics(); }
   std::string text() const override { return services_.core.metrics().text(); }
