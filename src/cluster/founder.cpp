@@ -24,8 +24,12 @@ void Founder::stop() {
 
 // A Dkron 4 leader would make this server a voter that never votes, and could lose its quorum.
 void Founder::check_for_dkron4() {
-  if (has_met_dkron4_ || !services_.is_outside()) return;
-  for (const Peer* peer : services_.peers.alive_servers()) {
+  if (has_met_dkron4_ || services_.joins_only || !services_.is_outside()) return;
+  const std::vector<const Peer*> servers = services_.peers.alive_servers();
+  // One of our clusters is about to add this server, and its servers carry the same tags.
+  if (std::ranges::any_of(servers, [](const Peer* peer) { return !peer->cluster_id.empty(); }))
+    return;
+  for (const Peer* peer : servers) {
     if (!peer->is_dkron4_server()) continue;
     has_met_dkron4_ = true;
     return services_.on_dkron4_cluster(
@@ -40,7 +44,9 @@ void Founder::check_for_dkron4() {
 // After a join, one more poll lets the events about the other members arrive.
 bool Founder::has_tried_to_join() {
   const Duration now = services_.clock.steady();
-  if (services_.has_joined()) joining_until_ = std::min(joining_until_, now + kLookEvery);
+  const std::optional<bool> has_joined = services_.has_joined();
+  if (!has_joined.has_value()) return false;
+  if (*has_joined) joining_until_ = std::min(joining_until_, now + kLookEvery);
   return now >= joining_until_;
 }
 

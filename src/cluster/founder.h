@@ -42,9 +42,9 @@ class Founder {
     bool joins_only = false;  // Belongs to a cluster that will take it in, so it promises nothing.
     std::function<bool()> is_outside;  // This server is part of no cluster.
     std::function<void(rpc::OnDone)> found;
-    // Whether retry-join has succeeded. Until then, or until kJoinTimeout, a server that expects
-    // only itself does not bootstrap.
-    std::function<bool()> has_joined = [] { return true; };
+    // See Joiner::has_joined(). A server that expects only itself bootstraps after a join, or after
+    // kJoinTimeout and at least one attempt.
+    std::function<std::optional<bool>()> has_joined = [] { return true; };
     // Called once if this server has no cluster and meets a Dkron 4 server.
     std::function<void(Error)> on_dkron4_cluster = [](const Error&) {};
   };

@@ -53,14 +53,19 @@ TEST_F(FounderTest, a_single_server_bootstraps_only_after_it_has_tried_to_join) 
   PeerTable peers(clock_, "global");
   FakeClient client;
   int founded = 0;
+  std::optional<bool> has_joined = false;
   Founder founder({loop_, clock_, peers, client, "a", 1, false, [&] { return founded == 0; },
-                   [&](const rpc::OnDone&) { ++founded; }, [] { return false; }});
+                   [&](const rpc::OnDone&) { ++founded; }, [&] { return has_joined; }});
   peers.apply(server("a", {}, 1));
   peers.apply(server("b", {}, 3));
   founder.start();
   loop_.pass(Founder::kJoinTimeout - seconds(1));
   EXPECT_EQ(founded, 0);
+  has_joined.reset();
   loop_.pass(seconds(2));
+  EXPECT_EQ(founded, 0) << "the first attempt has not ended";
+  has_joined = false;
+  loop_.pass(seconds(1));
   EXPECT_EQ(founded, 1);
 }
 

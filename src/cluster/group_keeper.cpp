@@ -40,8 +40,9 @@ std::string why_dead(const GroupView& view, const raft::Server& server, Duration
   for (const Peer* peer : view.peers.alive_servers()) {
     if (takes_address_of(view, *peer, server)) return peer->name + " has taken its address";
   }
+  if (view.dead_server_limit == Duration(0)) return "";
   if (view.replaced.contains(server.node_name)) return "a new server has replaced it";
-  if (view.dead_server_limit == Duration(0) || view.now - since < view.dead_server_limit) return "";
+  if (view.now - since < view.dead_server_limit) return "";
   return "it has been unreachable for " + format_duration(view.now - since);
 }
 
@@ -130,6 +131,8 @@ void GroupKeeper::look() {
   auto replaced = replacements_.update(count_voters(status, services_.peers, services_.own_name),
                                        status.configuration_index, now);
   if (!running_) return;
+  // A pending removal is not in the counts yet, and one new server must replace only one voter.
+  if (!under_way_.empty()) replaced.clear();
   report_strangers();
   const raft::Identity identity = services_.raft.identity();
   const GroupView view{status,

@@ -173,8 +173,8 @@ void Joiner::leave_out_ourselves(std::vector<gossip::Endpoint>& endpoints) {
 }
 
 void Joiner::on_attempt(const Result<std::size_t>& joined) {
+  has_joined_ = joined && !is_alone();
   if (joined) {
-    has_joined_ = true;
     log::info("agent: Join LAN completed. Synced with " + std::to_string(*joined) +
               " initial agents");
     return stay_joined();

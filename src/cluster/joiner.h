@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,8 +23,8 @@ class Joiner {
          Membership::JoinOptions options, std::function<void(Error)> on_given_up);
   ~Joiner();
   void start();
-  // Whether retry-join has reached a member.
-  bool has_joined() const { return has_joined_; }
+  // Whether retry-join has reached another member; nullopt until its first attempt has ended.
+  std::optional<bool> has_joined() const { return has_joined_; }
 
  private:
   // Expires with this: joining goes on for a while when the node leaves.
@@ -55,7 +56,7 @@ class Joiner {
   std::function<void(Error)> on_given_up_;
   std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Timer> rejoin_timer_;
-  bool has_joined_ = false;
+  std::optional<bool> has_joined_;
   bool has_rejoined_ = false;  // Or tried to.
   int attempts_ = 0;           // Behind the early ones.
   Duration pause_{0};

@@ -283,8 +283,8 @@ model::GossipStatus Membership::status() {
   return status;
 }
 
-bool Membership::has_joined() const {
-  return joiner_ != nullptr && joiner_->has_joined();
+std::optional<bool> Membership::has_joined() const {
+  return joiner_ != nullptr ? joiner_->has_joined() : std::nullopt;
 }
 
 void Membership::stop_joining() {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -62,8 +63,8 @@ class Membership {
 
   // Who is about to leave looks for nobody any more.
   void stop_joining();
-  bool has_joined() const;               // See Joiner.
-  std::vector<model::Member> members();  // By name; refused ones behind the others.
+  std::optional<bool> has_joined() const;  // See Joiner.
+  std::vector<model::Member> members();    // By name; refused ones behind the others.
   std::vector<model::Member> refused() const;
   std::vector<raft::Server> refused_servers() const;  // Those with an RPC address.
   model::GossipStatus status();

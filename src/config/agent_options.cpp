@@ -50,7 +50,7 @@ constexpr std::array kOptions = {
     Option{"datacenter", Type::String, "dc1", "Datacenter of this node, published as the tag dc"},
     Option{"dead-server-timeout", Type::Duration, "24h",
            "How long an unreachable server stays in the Raft configuration.\n"
-           "0 disables automatic removal."},
+           "With 0, it is removed only when a new server takes its address."},
     Option{"disable-http-tls", Type::Bool, "", "Serve the API and the web UI without TLS"},
     Option{"disable-usage-stats", Type::Bool, "",
            "Has no effect, because dkron sends no usage statistics"},
