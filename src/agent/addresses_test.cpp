@@ -61,8 +61,17 @@ TEST(Addresses, tags_leave_room_for_those_of_the_node_itself) {
   for (const auto key : {cluster::kClusterIdTag, cluster::kRecoveryEpochTag, cluster::kLedgerTag}) {
     tags[std::string(key)] = std::to_string(~std::uint64_t{0});
   }
-  for (const auto key : {cluster::kDrainingTag, cluster::kStalledTag, cluster::kLeavingTag})
-    tags[std::string(key)] = "true";
+  // A server whose tags are this large advertises one of these states at a time.
+  const auto states = {cluster::kDrainingTag, cluster::kStalledTag, cluster::kLeavingTag};
+  for (const auto key : states) {
+    auto advertised = tags;
+    advertised[std::string(key)] = "true";
+    advertised[std::string(cluster::kMaxVersionTag)] = std::to_string(state::kMaxClusterVersion);
+    EXPECT_LE(gossip::encode_tags(advertised).size(), gossip::kMaxMetaBytes) << key;
+  }
+  // The limit is the same as in the first release.
+  tags.erase("bootstrap");
+  for (const auto key : states) tags[std::string(key)] = "true";
   EXPECT_EQ(gossip::encode_tags(tags).size(), gossip::kMaxMetaBytes);
 }
 
