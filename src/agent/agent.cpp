@@ -205,7 +205,8 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   };
   auto daemon = Daemon::start(
       *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
-               [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); }});
+               [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
+               [this] { return values_; }});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
   log::info("agent: Listen for events");

@@ -33,7 +33,8 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
   if (!config.server) return open<AgentDaemon>(loop, std::move(options), std::move(*addresses));
-  if (const auto order = recover::find_common_order(config.data_dir, config.node_name)) {
+  if (const auto order =
+          recover::find_common_order(config.data_dir, config.node_name, addresses->rpc())) {
     return open<SurvivorDaemon>(loop, std::move(options), std::move(*addresses), *order);
   }
   return start_server(loop, std::move(options), std::move(*addresses));

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -31,6 +32,7 @@ struct DaemonOptions {
   std::function<void()> on_leave;
   // A signal has come while it leaves.
   std::function<bool()> is_urged;
+  std::function<std::map<std::string, std::string>()> settings;  // See config::Loaded::values.
 };
 
 class Daemon {

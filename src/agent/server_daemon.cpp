@@ -166,7 +166,7 @@ class ServerDaemon final : public Daemon {
         *locator_, parts_->leader, *rpc_, core_.client(), core_.own_runs(), core_.membership(),
         core_.peers(), *leaderless_, *version_gate_, core_.timings(),
         [this] { return shutdown_->is_stopping(); },
-        std::bind_front(&ServerShutdown::leave, &*shutdown_, false)});
+        std::bind_front(&ServerShutdown::leave, &*shutdown_), core_.options().settings});
     http_watch_.emplace(core_.metrics(), core_.traces());
     api_.emplace(api::Services{
         core_.loop(),

@@ -32,7 +32,10 @@ class SurvivorBackend final : public api::ClusterBackend,
   }
   void peers(OnPeers done) override { done(calls_.raft_configuration()); }
   model::ClusterVersions versions() const override { return {0, state::kMaxClusterVersion}; }
-  void leave(rpc::OnDone done) override { done(no_leader()); }
+  void leave(bool, OnDone done) override { done(no_leader()); }
+  void remove_peer(const std::string&, bool, OnDone done) override { done(no_leader()); }
+  void remove_failed_node(const std::string&, bool, OnDone done) override { done(no_leader()); }
+  void transfer_leadership(const std::string&, OnDone done) override { done(no_leader()); }
 
   // No job is accepted here, so the refusal of the write is the only error.
   Result<void> validate(const model::Job&) const override { return {}; }
@@ -69,6 +72,10 @@ class SurvivorBackend final : public api::ClusterBackend,
   }
   std::function<std::string()> variables() const override {
     return [] { return std::string("{}"); };
+  }
+  Result<Settings> settings() const override {
+    return fail(ErrorCode::Unavailable,
+                "the settings are not shown until the recovery has finished");
   }
 
  private:

@@ -15,5 +15,5 @@ set_source_files_properties(openapi_file.S PROPERTIES
 dkron_test(api
   SOURCES cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp job_trees_test.cpp
           live_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
-          write_options_test.cpp
+          peers_test.cpp write_options_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

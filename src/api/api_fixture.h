@@ -90,7 +90,16 @@ class FakeBackend : public ClusterBackend,
   void manage_keys(gossip::KeyAction, const std::string&, OnKeyReport done) override { done({}); }
   void peers(OnPeers done) override { done({}); }
   model::ClusterVersions versions() const override { return {}; }
-  void leave(state::OnDone done) override { done({}); }
+  void leave(bool force, OnDone done) override { record("leave", force, done); }
+  void remove_peer(const std::string& id, bool force, OnDone done) override {
+    record("remove peer " + id, force, done);
+  }
+  void remove_failed_node(const std::string& name, bool force, OnDone done) override {
+    record("remove node " + name, force, done);
+  }
+  void transfer_leadership(const std::string& to, OnDone done) override {
+    record("transfer to " + to, false, done);
+  }
   Result<void> validate(const model::Job&) const override { return {}; }
   std::vector<std::string> warnings(const model::Job&) const override { return {}; }
   bool is_paused() const override { return false; }
@@ -112,12 +121,20 @@ class FakeBackend : public ClusterBackend,
   std::function<std::string()> variables() const override {
     return [] { return "{}"; };
   }
+  Result<Settings> settings() const override { return {}; }
   void refresh() override {}
   std::string text() const override { return {}; }
 
  protected:
   std::function<void()> on_catch_up_;  // What this server hears of then.
   std::function<model::OutputPart(std::uint64_t offset)> read_output_;  // Of any run.
+  std::vector<std::string> cluster_changes_;
+
+ private:
+  void record(const std::string& change, bool force, const OnDone& done) {
+    cluster_changes_.push_back(force ? change + " by force" : change);
+    done({});
+  }
 };
 
 class ApiTest : public testing::Test, public FakeBackend {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -52,8 +53,15 @@ class ClusterBackend {
   using OnPeers = std::function<void(const model::RaftConfiguration&)>;
   virtual void peers(OnPeers done) = 0;
   virtual model::ClusterVersions versions() const = 0;
-  // Responds first, and then takes this server out of the cluster.
-  virtual void leave(std::function<void(Result<void>)> done) = 0;
+  using OnDone = std::function<void(Result<void>)>;
+  // Responds first, and then takes this server out of the cluster. Here and below, `force` skips
+  // the check that the remaining servers have a quorum.
+  virtual void leave(bool force, OnDone done) = 0;
+  // The leader carries these out. With `force`, remove_peer() also removes a server that is alive.
+  virtual void remove_peer(const std::string& id, bool force, OnDone done) = 0;
+  virtual void remove_failed_node(const std::string& name, bool force, OnDone done) = 0;
+  // If `to` is empty, the leader picks its successor.
+  virtual void transfer_leadership(const std::string& to, OnDone done) = 0;
 };
 
 class JobBackend {
@@ -91,6 +99,9 @@ class StatusBackend {
   virtual archive::Meta describe_state() const = 0;
   // Returns a function that renders /debug/vars on a worker thread.
   virtual std::function<std::string()> variables() const = 0;
+  // The items of each setting as last loaded, with secrets masked.
+  using Settings = std::map<std::string, std::vector<std::string>>;
+  virtual Result<Settings> settings() const = 0;
 };
 
 class MetricsBackend {

@@ -87,6 +87,21 @@ StringMap status_map(const GossipStatus& status) {
           {"query_time", std::to_string(status.query_time)}};
 }
 
+std::string settings_json(const StatusBackend::Settings& settings) {
+  std::string body = "{";
+  for (const auto& [name, items] : settings) {
+    if (body.size() > 1) body += ',';
+    model::append_json_string(&body, name);
+    body += ":[";
+    for (const std::string& item : items) {
+      if (body.back() != '[') body += ',';
+      model::append_json_string(&body, item);
+    }
+    body += ']';
+  }
+  return body + "}";
+}
+
 int read_days(std::string_view text) {
   int days = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
@@ -160,14 +175,10 @@ void Api::add_cluster_routes() {
     }
   });
 
-  router_.add(net::Method::Post, "/v1/leave", [this](const ExchangePtr& exchange) {
-    services_.cluster.leave([exchange](const Result<void>& allowed) {
-      if (allowed) {
-        exchange->json(200, "{}");
-      } else {
-        exchange->error(allowed.error());
-      }
-    });
+  router_.add(net::Method::Get, "/v1/agent/config", [this](const ExchangePtr& exchange) {
+    const auto settings = services_.status.settings();
+    if (!settings) return exchange->error(settings.error());
+    exchange->json(200, settings_json(*settings));
   });
 
   const auto answer_pause = [](const ExchangePtr& exchange, bool paused) {

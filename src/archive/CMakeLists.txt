@@ -1,6 +1,6 @@
 dkron_library(archive
   SOURCES compare.cpp meta.cpp new_cluster.cpp pages.cpp read.cpp sha256.cpp snapshot_files.cpp
-          verify.cpp write.cpp
+          tar.cpp verify.cpp write.cpp
   DEPS dkron_raft dkron_state dkron_store Boost::json PkgConfig::LIBARCHIVE PkgConfig::OPENSSL_)
 dkron_test(archive
   SOURCES archive_test.cpp

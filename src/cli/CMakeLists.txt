@@ -3,6 +3,7 @@ add_executable(dkron
   completion_scripts.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
   job_run.cpp job_support.cpp job_upload.cpp keygen_command.cpp keys_command.cpp main.cpp raft_command.cpp
   recover_command.cpp recover_guide.cpp recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
+  api_addresses.cpp debug_collector.cpp debug_command.cpp raft_calls.cpp
   snapshot_command.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
@@ -14,3 +15,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
 endif()
 dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
+dkron_test(cli
+  SOURCES api_addresses.cpp api_client.cpp api_client_test.cpp debug_collector.cpp debug_collector_test.cpp
+  DEPS dkron_config dkron_model dkron_net Boost::json)

@@ -1,10 +1,19 @@
-// ApiClient: the command line's side of the REST API. Blocking.
+// ApiClient: the command line's side of the REST API. Blocking; one thread.
+//
+// With several addresses it picks a server by these rules:
+//  1. It keeps using the server that handled the previous request.
+//  2. Otherwise it tries the servers that are ready, in the order of the list, and then those that
+//     only respond. A server without a leader may serve stale reads.
+//  3. It sends a request other than GET to another server only if the request had no effect.
 #pragma once
 
+#include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/error.h"
 #include "base/time.h"
@@ -14,21 +23,31 @@ namespace dkron::cli {
 
 class ApiClient {
  public:
+  // How long one of several servers may take to accept a connection or report its readiness.
+  static constexpr Duration kProbeTimeout = seconds(2);
+
   // For https, as in net::FetchOptions; empty texts: the system's authorities, no certificate.
   struct TlsFiles {
     std::string trusted;
     std::string certificate;
     std::string key;
   };
-  // `address`: "http://host:port", "host:port" or ":port"; what is missing is http and 127.0.0.1.
-  explicit ApiClient(const std::string& address, TlsFiles tls = {});
+  using Fetch = std::function<Result<net::FetchResult>(const net::FetchOptions&)>;
+  // See api_addresses.h for `addresses`. If the list is invalid, every request fails and says why.
+  explicit ApiClient(const std::string& addresses, TlsFiles tls = {},
+                     Fetch fetch = net::http_fetch);
 
   // Appended to the error when a request gets no response: how the user can change the address.
   void set_advice(std::string advice) { advice_ = std::move(advice); }
 
-  const std::string& base_url() const { return base_url_; }
+  // The server in use. Before the first request, that is the first one. May hold credentials.
+  const std::string& base_url() const { return base_urls_[current_.value_or(0)]; }
+  std::vector<std::string> base_urls() const { return base_urls_; }
+  // A client with the same settings that never uses another server than this one.
+  ApiClient pinned_to(const std::string& base_url) const;
 
-  // The answer, whatever its status; an Error when there is none.
+  // The answer, whatever its status; an Error when there is none. If several servers were tried and
+  // one of them responded with 503, the answer is a 503 that gives the reason of each.
   Result<net::FetchResult> ask(const std::string& method, const std::string& path,
                                std::string body = {}, Duration timeout = seconds(30),
                                const net::Headers& headers = {}) const;
@@ -47,12 +66,17 @@ class ApiClient {
   static std::string error_text(const net::FetchResult& answer);  // Of one that is no success.
 
  private:
-  net::FetchOptions options(const std::string& path) const;
-  tl::unexpected<Error> request_failed(const Error& cause) const;
+  class Failover;
 
-  std::string base_url_;
+  // The `url` of a request is its path.
+  Result<net::FetchResult> send(net::FetchOptions request) const;
+  Result<net::FetchResult> send_to(std::size_t server, net::FetchOptions request) const;
+
+  std::vector<std::string> base_urls_;
+  mutable std::optional<std::size_t> current_;  // An index into base_urls_.
   std::string advice_ = "Check the address, and that the server is running";
   TlsFiles tls_;
+  Fetch fetch_;
 };
 
 }  // namespace dkron::cli

@@ -30,8 +30,10 @@ ApiClient client_of(const Flags& flags) {
 }
 
 ApiClient client_for(const std::string& address, const Flags& flags) {
+  const bool uses_tls = address.find("https://") != std::string::npos;
   auto sources = process_settings();
-  if (!sources || !address.starts_with("https://")) return ApiClient(address);
+  // A file that the user named is read in any case, so that a wrong name is reported.
+  if (!sources || (!uses_tls && !flags.has("config"))) return ApiClient(address);
   sources->flags = flags;
   const auto values = config::load_values(*sources, kTlsOptions);
   if (!values) {
@@ -39,6 +41,7 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
                  values.error().message.c_str());
     return ApiClient(address);
   }
+  if (!uses_tls) return ApiClient(address);
   return ApiClient(
       address, {values->at("trusted-ca-file"), values->at("cert-file"), values->at("key-file")});
 }

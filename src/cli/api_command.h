@@ -23,7 +23,8 @@ using config::Option;
 using config::Type;
 
 inline constexpr Option kApiAddr{"api-addr", Type::String, "http://127.0.0.1:8080",
-                                 "Address of a server's HTTP API (environment: DKRON_API_ADDR)"};
+                                 "Address of a server's HTTP API, or up to 16 separated by commas\n"
+                                 "(environment: DKRON_API_ADDR)"};
 inline constexpr Option kFormat{"format", Type::String, "table", "Output format: table or json"};
 inline constexpr std::array kPlainOptions{kApiAddr};
 

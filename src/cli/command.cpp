@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/go_text.h"
+#include "cli/api_addresses.h"
 #include "cli/usage.h"
 
 namespace dkron::cli {
@@ -78,6 +79,23 @@ Result<void> check_flag_rules(const Found& found, const config::Flags& flags) {
   return {};
 }
 
+// For other flags the last value wins, as it does in Dkron 4.
+Result<void> check_targets(const Found& found, const config::Flags& flags) {
+  for (const auto& [name, values] : flags.given) {
+    const bool is_address_list = name == "api-addr";
+    if (!is_address_list && std::ranges::count(found.command->target_flags, name) == 0) continue;
+    if (std::ranges::count(values, values.front()) != std::ssize(values)) {
+      return usage_error("--" + name + " is given more than once: " +
+                         (is_address_list ? "separate several addresses with commas"
+                                          : "the command takes only one value"));
+    }
+    if (!is_address_list) continue;
+    if (auto checked = check_api_addresses(split_api_addresses(values.front())); !checked)
+      return checked;
+  }
+  return {};
+}
+
 int run_command(const Found& found, std::vector<std::string> arguments) {
   const auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report(found, flags.error(), true);
@@ -87,7 +105,11 @@ int run_command(const Found& found, std::vector<std::string> arguments) {
   }
   auto checked = check_argument_count(found, *flags);
   if (checked) checked = check_flag_rules(found, *flags);
+  if (checked) checked = check_targets(found, *flags);
   if (!checked) return report(found, checked.error(), false);
+  // Refusing it would break wrappers that pass --config to every command.
+  if (flags->has("config") && !found.command->reads_config)
+    print_to(stderr, "warning: ignoring --config: `" + found.path + "` reads no settings\n");
   const auto status = found.command->run(*flags);
   return status ? *status : report(found, status.error(), false);
 }

@@ -47,6 +47,9 @@ struct Command {
   Arguments takes = Arguments::Declared;
   std::vector<FlagRule> rules{};  // dispatch() refuses a command line that breaks one.
   std::string argument_advice{};  // Added to the error about an unexpected argument.
+  // Flags that name the command's target. Repeating one is refused, as it is for --api-addr.
+  std::vector<std::string> target_flags{};
+  bool reads_config = true;  // If false, --config is accepted with a warning.
 };
 
 // A command and what leads to it.

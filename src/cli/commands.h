@@ -14,6 +14,7 @@ Command agent_command(std::vector<std::string> command_line);
 Command calendar_command();
 Command complete_command(const Command& root, bool with_texts);
 Command completion_command();
+Command debug_command();
 Command doc_command(const Command& root);
 Command help_command(const Command& root);
 Command http_command();

@@ -64,6 +64,7 @@ Command script_command(const ShellScript& script) {
       "Generates the completion script for " + command.name + ".\n" + script.how_to_load;
   command.options = kCompletionOptions;
   command.takes = Command::Arguments::None;
+  command.reads_config = false;
   command.run = [&script](const config::Flags& flags) -> Result<int> {
     const bool is_short = config::read_bool(flags.get("no-descriptions", kCompletionOptions));
     const std::string mark = "%ask%";

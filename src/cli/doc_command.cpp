@@ -81,6 +81,7 @@ Command doc_command(const Command& root) {
       "Generates a Markdown page for each command, with front matter for static site\n"
       "generators.";
   command.options = kDocOptions;
+  command.reads_config = false;
   command.run = [&root](const config::Flags& flags) -> Result<int> {
     const std::string directory = flags.get("dir", kDocOptions);
     std::error_code error;

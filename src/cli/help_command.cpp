@@ -1,5 +1,6 @@
 #include <cstdio>
 
+#include "base/go_text.h"
 #include "cli/commands.h"
 #include "cli/usage.h"
 
@@ -12,15 +13,19 @@ Command help_command(const Command& root) {
   command.description = "Shows the usage and flags of a command.";
   command.arguments = "[command]";
   command.takes = Command::Arguments::Any;
+  command.reads_config = false;
   command.run = [&root](const config::Flags& flags) -> Result<int> {
     std::vector<std::string> words = flags.positional;
     const Found found = find_command(root, &words);
-    const bool is_unknown = found.command == &root && !words.empty();
+    if (!words.empty() && found.command != &root)
+      return usage_error("unknown command " + go::quote(words.front()) + " for " +
+                         go::quote(found.path));
+    const bool is_unknown = !words.empty();
     const std::string text =
         is_unknown ? "Unknown help topic [`" + words.front() + "`]\n" + usage_text(found)
                    : help_text(found);
     std::fwrite(text.data(), 1, text.size(), is_unknown ? stderr : stdout);
-    return 0;
+    return is_unknown ? 1 : 0;
   };
   return command;
 }

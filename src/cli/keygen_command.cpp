@@ -19,6 +19,7 @@ Command keygen_command() {
   command.description =
       "Generates a random gossip encryption key and prints it in Base64, for use with\n"
       "--encrypt.";
+  command.reads_config = false;
   command.run = [](const config::Flags&) -> Result<int> {
     std::printf("%s\n", encode_base64(random_bytes(kKeyBytes)).c_str());
     return 0;

@@ -14,6 +14,7 @@ int main(int argc, char** argv) {
                    dkron::cli::agent_command(arguments),
                    dkron::cli::calendar_command(),
                    dkron::cli::completion_command(),
+                   dkron::cli::debug_command(),
                    dkron::cli::doc_command(root),
                    dkron::cli::help_command(root),
                    dkron::cli::import_command(),

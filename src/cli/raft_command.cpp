@@ -1,5 +1,4 @@
-// `dkron leave` and `dkron raft ...`: what operators do to the group of servers, over gRPC
-// (spec cli 10, recovery 2).
+// `dkron leave` and `dkron raft ...`: their flags and output. raft_calls.h sends the requests.
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -7,6 +6,7 @@
 #include "base/log.h"
 #include "cli/api_command.h"
 #include "cli/commands.h"
+#include "cli/raft_calls.h"
 #include "cli/rpc_call.h"
 #include "cli/table.h"
 #include "model/job_json.h"
@@ -21,10 +21,16 @@ constexpr Option kForceRemoval{"force", Type::Bool, "",
 constexpr Option kTo{"to", Type::String, "",
                      "Name of the new leader. Defaults to any server that is up to date."};
 constexpr Option kNode{"node", Type::String, "",
-                       "Name of a failed node to remove instead of the node at --rpc-addr"};
+                       "Name of a failed node to remove instead of the node at the address"};
+constexpr Option kRaftApiAddr{kApiAddr.name, Type::String, "",
+                              "Address of a server's HTTP API, to use instead of --rpc-addr.\n"
+                              "Accepts up to 16, separated by commas."};
 
+constexpr std::array kRaftOptions{kCallOptions[0], kCallOptions[1], kCallOptions[2],
+                                  kCallOptions[3], kRaftApiAddr};
 constexpr std::array kLeaveOptions{kCallOptions[0], kCallOptions[1], kCallOptions[2],
-                                   kCallOptions[3], kNode,           kForceRemoval};
+                                   kCallOptions[3], kRaftApiAddr,    kNode,
+                                   kForceRemoval};
 constexpr std::array kPeerListOptions{kFormat};
 constexpr std::array kRemoveOptions{kPeerId, kForceRemoval};
 constexpr std::array kTransferOptions{kTo};
@@ -73,10 +79,7 @@ void print_peers(const rpc::RaftConfiguration& configuration) {
 Result<int> list_peers(const Flags& flags) {
   auto as_json = wants_json(flags, kPeerListOptions);
   if (!as_json) return fail(as_json.error());
-  auto configuration = call_node<rpc::RaftConfiguration>(
-      flags, "RaftGetConfiguration", [](rpc::Client& client, const std::string& to, auto done) {
-        client.raft_configuration(to, std::move(done));
-      });
+  const auto configuration = fetch_raft_configuration(flags);
   if (!configuration) return fail(configuration.error());
   if (*as_json) {
     print_line(to_json(*configuration));
@@ -90,50 +93,33 @@ Result<int> remove_peer(const Flags& flags) {
   const std::string id = flags.get("peer-id", kRemoveOptions);
   if (id.empty())
     return usage_error("--peer-id is required: set it to the name of the server to remove");
-  const bool force = flags.get("force", kRemoveOptions) == "true";
-  auto removed = call_node<void>(flags, "RaftRemovePeerByID",
-                                 [&](rpc::Client& client, const std::string& to, auto done) {
-                                   log::info("Removing peer", {{"peer", id}, {"server_addr", to}});
-                                   client.remove_peer(to, id, force, std::move(done));
-                                 });
-  if (!removed) return fail(removed.error());
+  const bool force = config::read_bool(flags.get("force", kRemoveOptions));
+  if (auto removed = request_peer_removal(flags, id, force); !removed) return fail(removed.error());
   log::info("Peer removed", {{"peer", id}});
   return 0;
 }
 
 Result<int> transfer_leadership(const Flags& flags) {
-  const std::string to_server = flags.get("to", kTransferOptions);
-  auto done = call_node<void>(flags, kPlainErrors,
-                              [&](rpc::Client& client, const std::string& to, auto answer) {
-                                client.transfer_leadership(to, to_server, std::move(answer));
-                              });
+  const auto done = request_leadership_transfer(flags, flags.get("to", kTransferOptions));
   if (!done) return fail(done.error());
   log::info("Leadership transferred");
   return 0;
 }
 
 Result<int> leave(const Flags& flags) {
-  const std::string node = flags.get("node", kLeaveOptions);
-  const bool force = flags.get("force", kLeaveOptions) == "true";
-  const char* method = node.empty() ? "Leave" : kPlainErrors;
-  std::string address;
-  auto left =
-      call_node<void>(flags, method, [&](rpc::Client& client, const std::string& to, auto done) {
-        if (node.empty()) {
-          address = to;
-          log::info("Asking the node to leave the cluster", {{"server_addr", to}});
-          client.leave(to, force, std::move(done));
-        } else {
-          log::info("Removing failed node " + node, {{"server_addr", to}});
-          client.force_leave(to, node, force, std::move(done));
-        }
-      });
-  if (!left) return fail(left.error());
-  if (node.empty()) {
-    log::info("Left the cluster successfully", {{"server_addr", address}});
-  } else {
-    log::info("Removed failed node " + node);
+  const bool force = config::read_bool(flags.get("force", kLeaveOptions));
+  if (!flags.has("node")) {
+    const auto address = request_leave(flags, force);
+    if (!address) return fail(address.error());
+    log::info("Left the cluster successfully", {{"server_addr", *address}});
+    return 0;
   }
+  const std::string node = flags.get("node", kLeaveOptions);
+  if (node.empty())
+    return usage_error("--node is empty: set it to the name of the failed node to remove");
+  if (auto removed = request_node_removal(flags, node, force); !removed)
+    return fail(removed.error());
+  log::info("Removed failed node " + node);
   return 0;
 }
 
@@ -144,6 +130,8 @@ Command raft_subcommand(std::string name, std::string summary, std::span<const O
   command.summary = std::move(summary);
   command.options = options;
   command.run = std::move(run);
+  command.rules = {{"api-addr", FlagRule::Kind::Excludes, "rpc-addr"}};
+  command.target_flags = {"peer-id", "to", "node"};
   return command;
 }
 
@@ -153,11 +141,13 @@ Command leave_command() {
   Command command =
       raft_subcommand("leave", "Remove a node from the cluster permanently", kLeaveOptions, leave);
   command.description =
-      "Removes the node at --rpc-addr from the cluster permanently. The node drains, leaves the\n"
-      "Raft configuration if it is a server, and exits. To remove a failed node, use --node.\n\n"
+      "Removes the node at --rpc-addr, or the server at --api-addr, from the cluster permanently.\n"
+      "The node drains, leaves the Raft configuration if it is a server, and exits. To remove a\n"
+      "failed node, use --node. Only then may --api-addr list several servers.\n\n"
       "The command returns immediately; the node has left when its process exits. A server\n"
       "refuses to leave if the remaining servers would not have a quorum. Remove one server at\n"
       "a time.";
+  command.target_flags.emplace_back("rpc-addr");
   command.argument_advice =
       "To remove a failed node, use --node NAME. To make a running node leave, set --rpc-addr to "
       "its address";
@@ -168,7 +158,7 @@ Command raft_command() {
   Command group;
   group.name = "raft";
   group.summary = "Manage the Raft configuration and leadership";
-  group.shared = kCallOptions;
+  group.shared = kRaftOptions;
   group.commands = {raft_subcommand("list-peers", "List the servers in the Raft configuration",
                                     kPeerListOptions, list_peers),
                     raft_subcommand("remove-peer", "Remove a server from the Raft configuration",

@@ -1,7 +1,10 @@
 // `dkron recover ...`: from what is left behind an outage to a cluster that leads again
 // (spec recovery 9).
+#include <cstdio>
+
 #include "cli/commands.h"
 #include "cli/recover_support.h"
+#include "recover/ingest.h"
 #include "recover/report.h"
 
 namespace dkron::cli {
@@ -48,12 +51,20 @@ Result<int> show_entries(const Flags& flags) {
   return 0;
 }
 
+Result<recover::Inspection> inspect_directory(const Path& data) {
+  for (const Path& file : recover::find_misplaced_peers_files(data)) {
+    std::fprintf(stderr, "warning: the server ignores %s; to recover with it, move it into %s\n",
+                 file.c_str(), (data / "raft").c_str());
+  }
+  return recover::inspect(data);
+}
+
 Result<int> inspect(const Flags& flags) {
   if (flags.has("entries")) return show_entries(flags);
   auto as_json = wants_json(flags, kInspectOptions);
   if (!as_json) return fail(as_json.error());
   auto found = flags.has("api-addr") ? read_report(flags.get("api-addr", kInspectOptions), flags)
-                                     : data_directory(flags).and_then(recover::inspect);
+                                     : data_directory(flags).and_then(inspect_directory);
   if (!found) return failed(found.error());
   print_line(*as_json ? recover::to_json(*found) : describe(*found));
   return found->damage.empty() && found->state_problem.empty() ? 0 : 1;

@@ -104,7 +104,10 @@ Result<recover::Inspection> read_report(const std::string& where, const Flags& f
   } else if (where.find('/') == 0 || where.find('.') == 0) {
     return fail(ErrorCode::NotFound, where + ": no such file or directory");
   } else {
-    text = client_for(where, flags).call("GET", "/v1/recovery/report", {}, minutes(2));
+    const ApiClient client = client_for(where, flags);
+    if (client.base_urls().size() > 1)
+      return usage_error("a report describes one server: give a single address, not a list");
+    text = client.call("GET", "/v1/recovery/report", {}, minutes(2));
   }
   if (!text) return fail(text.error().code, where + ": " + text.error().message);
   auto report = recover::parse_report(*text);

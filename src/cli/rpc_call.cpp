@@ -63,10 +63,8 @@ std::string plain_failure(const Error& error, const std::string& address) {
 
 // Advice for an error that Dkron 4 also reports. Empty for any other error.
 std::string_view dkron4_hint(std::string_view message) {
-  if (message.ends_with("was not found in the Raft configuration"))
-    return "use an ID that `dkron raft list-peers` shows";
   if (message == rpc::kNotTheLeader) return "set --rpc-addr to the address of the leader";
-  return "";
+  return unknown_peer_hint(message);
 }
 
 // Logs the line that Dkron 4 logs and returns the text of the error. The log line repeats that
@@ -92,6 +90,11 @@ std::string log_dkron4_failure(const Error& error, const char* method, const std
 }
 
 }  // namespace
+
+std::string_view unknown_peer_hint(std::string_view message) {
+  const bool is_unknown = message.ends_with("was not found in the Raft configuration");
+  return is_unknown ? "use an ID that `dkron raft list-peers` shows" : "";
+}
 
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
   auto sources = process_settings();

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "cli/command.h"
@@ -28,6 +29,9 @@ inline constexpr std::array kCallOptions{
 // The certificates that the node of this machine has for its calls, as flags, environment and
 // configuration file name them.
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags);
+
+// Advice for the error about a peer ID that does not exist. Empty for any other error.
+std::string_view unknown_peer_hint(std::string_view message);
 
 using StartCall = std::function<void(rpc::Client&, const std::string& address,
                                      std::function<void(const Error*)> done)>;

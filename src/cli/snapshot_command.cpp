@@ -1,4 +1,5 @@
 // `dkron snapshot ...`: the state of a cluster as a file (docs/operations/backup.md).
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <set>
@@ -63,9 +64,10 @@ Result<int> save(const Flags& flags) {
   if (!file) return fail(file.error());
   if (flags.has("data-dir")) return save_stopped(flags.get("data-dir", kSaveOptions), *file);
   const bool is_stale = config::read_bool(flags.get("stale", kSaveOptions));
+  const ApiClient client = client_of(flags);
   // Asked for first: whatever a leader commits meanwhile is in the snapshot then.
-  const auto uncertain = is_stale ? find_uncertain(client_of(flags)) : std::vector<ToldEntry>();
-  const auto contents = save_snapshot(client_of(flags), *file, is_stale);
+  const auto uncertain = is_stale ? find_uncertain(client) : std::vector<ToldEntry>();
+  const auto contents = save_snapshot(client, *file, is_stale);
   if (!contents) return fail(contents.error());
   print_line("saved and verified " + *file + ": " + summary_of(*contents));
   if (!uncertain) {
@@ -216,6 +218,7 @@ Command snapshot_subcommand(std::string name, std::string summary, std::string d
   command.description = std::move(description);
   command.arguments = "FILE";
   command.options = options;
+  command.reads_config = std::ranges::count(options, kApiAddr.name, &Option::name) > 0;
   command.run = std::move(run);
   return command;
 }

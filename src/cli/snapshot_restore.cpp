@@ -14,6 +14,7 @@
 #include "archive/pages.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "cli/api_addresses.h"
 #include "cli/snapshot_support.h"
 #include "recover/recovery.h"
 
@@ -218,18 +219,20 @@ Result<int> restore_snapshot(const Flags& flags) {
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
   if (auto checked = check(file); !checked) return fail(checked.error());
-  const ApiClient client = client_of(flags);
+  const ApiClient servers = client_of(flags);
   const auto reserved = reserve_safety_file(file);
   if (!reserved) return fail(reserved.error());
   const Path& safety = *reserved;
   std::error_code ignored;
-  const auto present = save_snapshot(client, safety, false);
+  const auto present = save_snapshot(servers, safety, false);
   if (!present) {
     std::filesystem::remove(safety, ignored);
     return fail(present.error());
   }
-  const std::string target =
-      "cluster " + std::to_string(present->meta.cluster_id) + " at " + client.base_url();
+  // The user confirms this target, so no later request may go to another address.
+  const ApiClient client = servers.pinned_to(servers.base_url());
+  const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
+                             without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
   if (auto shown = show_difference(safety, file, *present); !shown) return fail(shown.error());
   const auto confirmed = is_confirmed(flags);

@@ -9,6 +9,7 @@ Command version_command() {
   Command command;
   command.name = "version";
   command.summary = "Show the version";
+  command.reads_config = false;
   command.run = [](const config::Flags&) -> Result<int> {
     // Labels and the protocol line are the reference's; scripts read them.
     std::printf(

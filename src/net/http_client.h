@@ -43,6 +43,9 @@ struct FetchOptions {
   std::function<bool(std::string_view)> on_body;
   // Sees the body of the last answer as it comes, which FetchResult has all the same. Not to block.
   std::function<void(std::string_view)> on_part;
+  Duration connect_timeout{0};  // Includes the name lookup and TLS. 0 = only `timeout` applies.
+  // Called right before a request is sent. If it never was, the server has received nothing.
+  std::function<void()> on_connected;
 };
 
 struct FetchResult {

@@ -1,10 +1,14 @@
 #include "net/http_client.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <cstdlib>
 #include <mutex>
 
+#include "base/file.h"
 #include "net/http_server.h"
 #include "net/test_support.h"
 
@@ -373,6 +377,32 @@ TEST_F(HttpClientTest, fetches_from_many_threads) {
   }
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(answered, 40);
+}
+
+TEST_F(HttpClientTest, reports_whether_the_request_was_sent) {
+  bool was_sent = false;
+  FetchOptions options;
+  options.url = base_ + "/hold";
+  options.timeout = milliseconds(500);
+  options.on_connected = [&was_sent] { was_sent = true; };
+  EXPECT_FALSE(http_fetch(options));
+  EXPECT_TRUE(was_sent);
+
+  // A listener that never accepts leaves the TLS handshake unfinished.
+  const UniqueFd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  ASSERT_EQ(::bind(listener.get(), reinterpret_cast<sockaddr*>(&address), size), 0);
+  ASSERT_EQ(::listen(listener.get(), 1), 0);
+  ASSERT_EQ(::getsockname(listener.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
+  was_sent = false;
+  options.url = "https://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+  options.timeout = minutes(10);
+  options.connect_timeout = milliseconds(50);
+  EXPECT_TRUE(http_fetch(options).error().message.ends_with("i/o timeout"));
+  EXPECT_FALSE(was_sent);
 }
 
 }  // namespace

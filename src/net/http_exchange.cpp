@@ -98,6 +98,7 @@ class Exchange::Impl {
                                void* self) noexcept;
   static std::size_t on_body(char* data, std::size_t size, std::size_t count, void* self) noexcept;
   static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) noexcept;
+  static int on_connected(void* self, char*, char*, int, int) noexcept;
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address) noexcept;
 
   const FetchOptions& options_;
@@ -114,6 +115,7 @@ class Exchange::Impl {
   std::size_t header_bytes_ = 0;
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
+  bool is_connected_ = false;
   bool has_final_head_ = false;  // The headers of the answer are complete.
   std::string first_peer_;       // "127.0.0.1:80", the first address that was tried.
 };
@@ -150,7 +152,7 @@ CURL* Exchange::Impl::next_transfer() {
   answer_ = FetchResult();
   body_.clear();
   header_bytes_ = 0;
-  has_enough_ = has_final_head_ = false;
+  has_enough_ = is_connected_ = has_final_head_ = false;
   first_peer_.clear();
   error_text_[0] = '\0';
   set_up(hop_);
@@ -236,6 +238,12 @@ void Exchange::Impl::set_up(const Hop& hop) {
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, limit);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, limit);
   }
+  if (options_.connect_timeout > Duration(0)) {
+    const auto limit = std::chrono::ceil<milliseconds>(options_.connect_timeout);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(limit.count()));
+  }
+  curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, &Exchange::Impl::on_connected);
+  curl_easy_setopt(curl, CURLOPT_PREREQDATA, this);
   if (!options_.verify_peer) {
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
@@ -380,6 +388,13 @@ int Exchange::Impl::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t,
   return static_cast<Impl*>(self)->is_canceled() ? 1 : 0;
 }
 
+int Exchange::Impl::on_connected(void* self, char*, char*, int, int) noexcept {
+  auto& exchange = *static_cast<Impl*>(self);
+  exchange.is_connected_ = true;
+  if (exchange.options_.on_connected) exchange.options_.on_connected();
+  return CURL_PREREQFUNC_OK;
+}
+
 curl_socket_t Exchange::Impl::open_socket(void* self, curlsocktype,
                                           curl_sockaddr* address) noexcept {
   auto& exchange = *static_cast<Impl*>(self);
@@ -444,7 +459,8 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
   switch (code) {
     case CURLE_ABORTED_BY_CALLBACK: return failed(hop, ErrorCode::Canceled, "context canceled");
     case CURLE_OPERATION_TIMEDOUT:
-      if (deadline_ == Duration::max()) {
+      if (deadline_ == Duration::max() ||
+          (!is_connected_ && options_.connect_timeout > Duration(0))) {
         return failed(hop, ErrorCode::Timeout, "dial tcp " + first_peer_ + ": i/o timeout");
       }
       if (has_final_head_) {

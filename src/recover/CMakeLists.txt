@@ -7,7 +7,7 @@ dkron_library(recover
           online/waiting_calls.cpp
   DEPS dkron_raft dkron_rpc dkron_state dkron_store Boost::json)
 dkron_test(recover
-  SOURCES formats_test.cpp peers_file_test.cpp plan_test.cpp recovery_test.cpp
+  SOURCES formats_test.cpp ingest_test.cpp peers_file_test.cpp plan_test.cpp recovery_test.cpp
           online/led_periods_test.cpp online/left_behind_watch_test.cpp online/meeting_test.cpp
           online/outdated_test.cpp online/survivors_test.cpp ../raft/test_support.cpp
   DEPS dkron_recover dkron_memory_store dkron_runner)

@@ -135,12 +135,13 @@ void tell_done(const Order& order, const Report* report, const Path& backup) {
   log::info("deleted peers.json file after successful recovery", {{"kept_in", backup.string()}});
 }
 
-std::optional<Order> find_common_order(const Path& data_directory, const std::string& node_name) {
+std::optional<Order> find_common_order(const Path& data_directory, const std::string& node_name,
+                                       const std::string& advertised_address) {
   if (is_decided(data_directory) || !has_peers_file(data_directory)) return std::nullopt;
   auto peers = read_peers(peers_path(data_directory));
   if (!peers || !lists_others(*peers, node_name)) return std::nullopt;
   std::vector<std::string> warnings;
-  if (!check_peers(*peers, node_name, "", &warnings)) return std::nullopt;
+  if (!check_peers(*peers, node_name, advertised_address, &warnings)) return std::nullopt;
   if (meaning_of(data_directory, *peers) != Meaning::Order) return std::nullopt;
   Order order;
   order.data_directory = data_directory;
@@ -152,6 +153,18 @@ std::optional<Order> find_common_order(const Path& data_directory, const std::st
   }
   for (const std::string& warning : warnings) log::warning("recovery: " + warning);
   return order;
+}
+
+std::vector<Path> find_misplaced_peers_files(const Path& data_directory) {
+  if (has_peers_file(data_directory)) return {};
+  std::error_code error;
+  const Path parent = (std::filesystem::absolute(data_directory, error) / "..").lexically_normal();
+  std::vector<Path> files;
+  for (const Path& directory : {data_directory, data_directory / "store", parent}) {
+    if (std::filesystem::exists(directory / "peers.json", error))
+      files.push_back(directory / "peers.json");
+  }
+  return files;
 }
 
 std::vector<raft::Server> find_left_out(const Path& data_directory, const std::string& node_name) {
@@ -179,9 +192,7 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
   if (auto removed = give_up(data_directory); !removed) return failed(removed.error(), "");
   const Path file = peers_path(data_directory);
   if (!has_peers_file(data_directory)) {
-    const Path misplaced = data_directory / "peers.json";
-    std::error_code error;
-    if (std::filesystem::exists(misplaced, error)) {
+    for (const Path& misplaced : find_misplaced_peers_files(data_directory)) {
       log::warning("recovery: Ignoring peers.json outside raft/; to recover, move it into raft/",
                    {{"file", misplaced.string()}, {"expected", file.string()}});
     }

@@ -28,7 +28,13 @@ std::vector<raft::Server> find_left_out(const Path& data_directory, const std::s
 
 // What a valid peers.json with several voters orders; nullopt: there is none, so that
 // recover_at_start() has the word. The address is the one that the file gives this server.
-std::optional<Order> find_common_order(const Path& data_directory, const std::string& node_name);
+// Logs a warning if that is not `advertised_address`.
+std::optional<Order> find_common_order(const Path& data_directory, const std::string& node_name,
+                                       const std::string& advertised_address);
+
+// Files named peers.json in the places where operators put them by mistake. Empty if there is one
+// in the right place.
+std::vector<Path> find_misplaced_peers_files(const Path& data_directory);
 
 // The group that it orders is there; the start goes on without it.
 void put_away_peers_file(const Path& data_directory);

@@ -159,8 +159,12 @@ Result<void> check_peers(const std::vector<raft::Server>& peers, const std::stri
               "it with an empty data directory instead");
   }
   if (!own_address.empty() && own->address != own_address) {
+    const char* consequence =
+        voters == 1 ? "using the advertised address"
+                    : "the other servers look for it at the listed address. If the recovery does "
+                      "not finish, correct peers.json on every server and restart them";
     warnings->push_back("This server is listed in peers.json at " + own->address +
-                        " but advertises " + own_address + "; using the advertised address");
+                        " but advertises " + own_address + "; " + consequence);
   }
   if (voters % 2 == 0) {
     warnings->push_back("The " + std::to_string(voters) +

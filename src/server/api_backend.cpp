@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/secrets.h"
 #include "server/process_variables.h"
 
 namespace dkron::server {
@@ -41,8 +42,20 @@ void ApiBackend::peers(OnPeers done) {
       });
 }
 
-void ApiBackend::leave(rpc::OnDone done) {
-  services_.leave(std::move(done));
+void ApiBackend::leave(bool force, OnDone done) {
+  services_.leave(force, std::move(done));
+}
+
+void ApiBackend::remove_peer(const std::string& id, bool force, OnDone done) {
+  services_.rpc.remove_peer(id, force, false, std::move(done));
+}
+
+void ApiBackend::remove_failed_node(const std::string& name, bool force, OnDone done) {
+  services_.rpc.force_leave(name, force, false, std::move(done));
+}
+
+void ApiBackend::transfer_leadership(const std::string& to, OnDone done) {
+  services_.rpc.transfer_leadership(to, false, std::move(done));
 }
 
 Result<void> ApiBackend::validate(const model::Job& job) const {
@@ -130,6 +143,10 @@ std::function<std::string()> ApiBackend::variables() const {
                                        services_.leader.is_established()}] {
     return variables_text(variables, store.reader());
   };
+}
+
+Result<api::StatusBackend::Settings> ApiBackend::settings() const {
+  return config::mask_settings(services_.settings());
 }
 
 }  // namespace dkron::server

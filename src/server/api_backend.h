@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,7 +44,8 @@ class ApiBackend final : public api::ClusterBackend,
     const cluster::VersionGate& versions;
     const telemetry::Timings& timings;
     std::function<bool()> is_stopping;
-    std::function<void(rpc::OnDone)> leave;
+    std::function<void(bool force, rpc::OnDone)> leave;
+    std::function<std::map<std::string, std::string>()> settings;  // See config::Loaded::values.
   };
   explicit ApiBackend(Services services);
 
@@ -52,7 +54,10 @@ class ApiBackend final : public api::ClusterBackend,
   void manage_keys(gossip::KeyAction action, const std::string& key, OnKeyReport done) override;
   void peers(OnPeers done) override;
   model::ClusterVersions versions() const override { return services_.versions.describe(); }
-  void leave(rpc::OnDone done) override;
+  void leave(bool force, OnDone done) override;
+  void remove_peer(const std::string& id, bool force, OnDone done) override;
+  void remove_failed_node(const std::string& name, bool force, OnDone done) override;
+  void transfer_leadership(const std::string& to, OnDone done) override;
 
   Result<void> validate(const model::Job& job) const override;
   std::vector<std::string> warnings(const model::Job& job) const override;
@@ -68,6 +73,7 @@ class ApiBackend final : public api::ClusterBackend,
   void catch_up(rpc::OnDone done) override;
   archive::Meta describe_state() const override;
   std::function<std::string()> variables() const override;
+  Result<Settings> settings() const override;
 
  private:
   Services services_;

@@ -4,6 +4,7 @@
 
 #include "base/heap.h"
 #include "base/log.h"
+#include "config/secrets.h"
 #include "model/job_json.h"
 #include "state/views.h"
 
@@ -11,26 +12,12 @@ namespace dkron::server {
 namespace {
 
 constexpr std::size_t kMostEntries = 10'000;
-// The endpoints of most services that take notifications are as good as a password.
-constexpr std::string_view kSecrets[] = {
-    "--encrypt",          "--mail-password",        "--password",
-    "--webhook-secret",   "--webhook-headers",      "--pre-webhook-headers",
-    "--webhook-endpoint", "--pre-webhook-endpoint", "--cronitor-endpoint"};
-
-bool is_secret(std::string_view flag) {
-  return std::find(std::begin(kSecrets), std::end(kSecrets), flag) != std::end(kSecrets);
-}
 
 std::string masked(const std::vector<std::string>& arguments) {
   std::string json = "[\"dkron\"";
-  bool hide_next = false;
-  for (const std::string& argument : arguments) {
-    const std::string flag = argument.substr(0, argument.find('='));
+  for (const std::string& argument : config::mask_command_line(arguments)) {
     json += ',';
-    model::append_json_string(&json, hide_next                             ? "***"
-                                     : is_secret(flag) && flag != argument ? flag + "=***"
-                                                                           : argument);
-    hide_next = !hide_next && is_secret(flag) && flag == argument;
+    model::append_json_string(&json, argument);
   }
   return json + "]";
 }

@@ -114,9 +114,14 @@ DIFFERENCES = [
                with_error('unknown command "nope" for "dkron raft"'), True),
     Difference("an unknown subcommand is an error, with a suggestion", named("unknown", "args: raft list"),
                with_error('unknown command "list" for "dkron raft"\nDid you mean this?\n\tlist-peers'), True),
+    Difference("help for an unknown subcommand is an error", named("unknown", "args: help raft nope"),
+               with_error('unknown command "nope" for "dkron raft"'), True),
+    Difference("help for an unknown command is an error", named("help", "help unknown"),
+               lambda e: e.update(exit_code=1)),
     Difference("we have a code name of our own (cli 10.5)", named("version"), replaced("Apat", "C++", "stdout")),
     Difference("--config is a flag of all commands (cli 2)", named("unknown", "args: --config x version"),
-               lambda e: e.update(exit_code=0, stderr="", stdout="Name: Dkron\nVersion: <version>\nCodename: C++\n"
+               lambda e: e.update(exit_code=0, stderr="warning: ignoring --config: `dkron version` reads no settings",
+                                  stdout="Name: Dkron\nVersion: <version>\nCodename: C++\n"
                                   "Agent Protocol: 5 (Understands back to: 2)\n"), True),
     Difference("who is not reached is told at once, with the reason (cli 10.1)", is_unreached,
                replaced("context deadline exceeded", "<reason>")),

@@ -40,6 +40,17 @@ class Arguments(ClusterTest):
         self.assert_refused(server.dkron("leave", "s5"), "use --node NAME")
         self.assertEqual(server.get("/v1/jobs/kept")["name"], "kept")
 
+    def test_help_topics_and_config_are_not_ignored(self):
+        self.assert_refused(run_dkron("help", "raft", "nope"), 'unknown command "nope" for "dkron raft"')
+        self.assert_refused(run_dkron("help", "nope"), "Unknown help topic")
+        result = run_dkron("keygen", "--config", "dkron.yml")
+        self.assertEqual(result.returncode, 0)
+        self.assertIn("ignoring --config", result.stderr)
+        server = self.cluster(servers=1).start()["server1"]
+        result = run_dkron("job", "list", "--api-addr", server.address, "--config", str(server.directory / "typo.yml"))
+        self.assertEqual(result.returncode, 0)
+        self.assertIn("typo.yml", result.stderr)
+
     def test_a_restore_names_its_target_and_keeps_earlier_safety_copies(self):
         server, file = self.start_and_save()
         now = time.time()
