@@ -78,6 +78,8 @@ class EventFeed {
   void tell(std::uint64_t index, const state::InstantsSkipped& change);
   void tell(std::uint64_t index, const state::RunTooLong& change);
   void tell(std::uint64_t index, const state::PauseChanged& change);
+  void tell(std::uint64_t, const state::SchedulerChanged&) {}
+  void tell(std::uint64_t, const state::DrainChanged&) {}
   void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
   void tell(std::uint64_t index, const state::StateReplaced& change);
 

@@ -24,6 +24,7 @@ store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
     case scheduler::MissReason::PolicySkip: return store::LedgerRow::POLICY_SKIP;
     case scheduler::MissReason::Overload: return store::LedgerRow::OVERLOAD;
     case scheduler::MissReason::Restored: return store::LedgerRow::RESTORED;
+    case scheduler::MissReason::Paused: return store::LedgerRow::PAUSED;
   }
   return store::LedgerRow::NONE;
 }

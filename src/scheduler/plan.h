@@ -13,8 +13,8 @@
 
 namespace dkron::scheduler {
 
-// plan() gives all but Restored.
-enum class MissReason { OutsideWindow, Superseded, PolicySkip, Overload, Restored };
+// plan() gives all but Restored and Paused.
+enum class MissReason { OutsideWindow, Superseded, PolicySkip, Overload, Restored, Paused };
 
 struct Step {
   bool is_launch = false;

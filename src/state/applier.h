@@ -53,6 +53,23 @@ class Applier {
   // apply_version.cpp
   Result<Outcome> set_cluster_version(const store::SetClusterVersionCommand& command);
 
+  // apply_scheduler.cpp
+  static Result<void> prepare_pause_scheduler(const PrepareContext& context,
+                                              store::PauseSchedulerCommand* command);
+  static Result<void> prepare_resume_scheduler(const PrepareContext& context,
+                                               store::ResumeSchedulerCommand* command);
+  Result<Outcome> pause_scheduler(const store::PauseSchedulerCommand& command);
+  Result<Outcome> resume_scheduler(const store::ResumeSchedulerCommand& command);
+  void put_scheduler(store::SchedulerState state);
+
+  // apply_nodes.cpp
+  static Result<void> prepare_set_node_drain(const PrepareContext& context,
+                                             store::SetNodeDrainCommand* command);
+  static Result<void> prepare_set_fenced_server(const PrepareContext& context,
+                                                store::SetFencedServerCommand* command);
+  Result<Outcome> set_node_drain(const store::SetNodeDrainCommand& command);
+  Result<Outcome> set_fenced_server(const store::SetFencedServerCommand& command);
+
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);
   Result<void> move_to_parents(const std::string& child, const std::vector<std::string>& before,

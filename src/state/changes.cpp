@@ -59,6 +59,8 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::EDITED: return "edited";
     case store::LedgerRow::QUEUED: return "queued";
     case store::LedgerRow::RESTORED: return "restored";
+    case store::LedgerRow::PAUSED: return "paused";
+    case store::LedgerRow::DRAINED: return "drained";
     default: return "";
   }
 }

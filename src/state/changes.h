@@ -147,6 +147,16 @@ struct PauseChanged {
   bool paused = false;
 };
 
+// The scheduler was paused or resumed.
+struct SchedulerChanged {
+  store::SchedulerState state;
+};
+
+// A node was drained or undrained.
+struct DrainChanged {
+  store::DrainedNodes nodes;  // All that are drained now.
+};
+
 struct ClusterVersionRaised {
   std::uint64_t version = 0;
 };
@@ -157,7 +167,7 @@ struct StateReplaced {};
 using Change =
     std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
                  RunTooLong, RetryScheduled, AttemptFinished, FollowUpOpened, InstantsSkipped,
-                 PauseChanged, ClusterVersionRaised, StateReplaced>;
+                 PauseChanged, SchedulerChanged, DrainChanged, ClusterVersionRaised, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

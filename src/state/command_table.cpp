@@ -90,6 +90,14 @@ struct CommandTable {
       command<&Applier::transaction>(Kind::Transaction, "Transaction", 1),
       // The leader proposes it only when every member supports the version that it carries.
       command<&Applier::set_cluster_version>(Kind::SetClusterVersion, "SetClusterVersion", 1),
+      client_write<&Applier::pause_scheduler, &Applier::prepare_pause_scheduler>(
+          Kind::PauseScheduler, "PauseScheduler", 3),
+      client_write<&Applier::resume_scheduler, &Applier::prepare_resume_scheduler>(
+          Kind::ResumeScheduler, "ResumeScheduler", 3),
+      client_write<&Applier::set_node_drain, &Applier::prepare_set_node_drain>(Kind::SetNodeDrain,
+                                                                               "SetNodeDrain", 3),
+      client_write<&Applier::set_fenced_server, &Applier::prepare_set_fenced_server>(
+          Kind::SetFencedServer, "SetFencedServer", 3),
   };
 };
 

@@ -57,6 +57,7 @@ bool CommandTeller::is_by_people(const raft::CommandView& command) {
     case Kind::CancelRuns:
     case Kind::FinishRestore:
     case Kind::Transaction: return true;
+    case Kind::SetFencedServer: return false;
     default: break;
   }
   const CommandInfo* info = find_command(static_cast<Kind>(command.kind));
@@ -135,6 +136,20 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     case Kind::SetClusterVersion:
       return "cluster version raised to " +
              std::to_string(parse_command<store::SetClusterVersionCommand>(command).version());
+    case Kind::PauseScheduler: return "scheduler paused";
+    case Kind::ResumeScheduler:
+      return parse_command<store::ResumeSchedulerCommand>(command).skips_missed()
+                 ? "scheduler resumed, skipping missed runs"
+                 : "scheduler resumed";
+    case Kind::SetNodeDrain: {
+      const auto drain = parse_command<store::SetNodeDrainCommand>(command);
+      return "node " + drain.node().name() + (drain.drained() ? " drained" : " undrained");
+    }
+    case Kind::SetFencedServer: {
+      const auto fenced = parse_command<store::SetFencedServerCommand>(command);
+      return "server " + fenced.server().name() +
+             (fenced.forget() ? " no longer listed as fenced" : " listed as fenced");
+    }
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;
   }

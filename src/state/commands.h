@@ -46,6 +46,10 @@ enum class Kind : std::uint16_t {
   DeleteCalendar = 26,
   Transaction = 30,
   SetClusterVersion = 31,
+  PauseScheduler = 32,
+  ResumeScheduler = 33,
+  SetNodeDrain = 34,
+  SetFencedServer = 35,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

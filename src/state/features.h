@@ -11,6 +11,7 @@
 //   version  adds
 //   1        everything in release 0.1.0, which advertises no version
 //   2        the cluster version itself, and the Submit RPC
+//   3        the scheduler pause, drained nodes and fenced servers
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -32,7 +33,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 2;
+inline constexpr ClusterVersion kMaxClusterVersion = 3;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

@@ -373,6 +373,9 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   auto restore = read_restore(reader);
   if (!restore) return fail(restore.error());
   work.decided_until = get_time(restore->decided_until());
+  auto scheduler = read_scheduler(reader);
+  if (!scheduler) return fail(scheduler.error());
+  work.scheduler = std::move(*scheduler);
   return work;
 }
 
@@ -420,6 +423,45 @@ Result<store::RestoreState> read_restore(const store::Reader& reader) {
   auto row = find<store::RestoreState>(reader, std::string(keys::kRestore));
   if (!row) return fail(row.error());
   return row->value_or(store::RestoreState());
+}
+
+Result<store::SchedulerState> read_scheduler(const store::Reader& reader) {
+  auto row = find<store::SchedulerState>(reader, std::string(keys::kScheduler));
+  if (!row) return fail(row.error());
+  return row->value_or(store::SchedulerState());
+}
+
+Result<std::optional<store::SchedulerPause>> read_scheduler_pause(const store::Reader& reader) {
+  const auto state = read_scheduler(reader);
+  if (!state) return fail(state.error());
+  if (!state->has_pause()) return std::nullopt;
+  return std::optional(state->pause());
+}
+
+Result<store::DrainedNodes> read_drained_nodes(const store::Reader& reader) {
+  auto row = find<store::DrainedNodes>(reader, std::string(keys::kDrained));
+  if (!row) return fail(row.error());
+  return row->value_or(store::DrainedNodes());
+}
+
+Result<std::vector<store::FencedServer>> read_fenced_servers(const store::Reader& reader) {
+  const auto row = find<store::FencedServers>(reader, std::string(keys::kFenced));
+  if (!row) return fail(row.error());
+  if (!*row) return std::vector<store::FencedServer>();
+  return std::vector<store::FencedServer>((*row)->list().begin(), (*row)->list().end());
+}
+
+Result<std::uint32_t> count_active_runs(const store::Reader& reader, std::string_view node) {
+  std::uint32_t count = 0;
+  auto scanned = scan_prefix<store::OpenGroup>(
+      reader, "g/", [&](std::string_view, const store::OpenGroup& group) {
+        for (const store::Target& target : group.targets()) {
+          if (target.node() == node && target.phase() != store::Target::FINAL) ++count;
+        }
+        return true;
+      });
+  if (!scanned) return fail(scanned.error());
+  return count;
 }
 
 }  // namespace dkron::state

@@ -79,6 +79,7 @@ struct OpenWork {
   std::vector<store::FollowUp> follow_ups;
   // Instants up to here are not launched, since the state is that of a snapshot; zero: none.
   Instant decided_until;
+  store::SchedulerState scheduler;
 };
 Result<OpenWork> list_open_work(const store::Reader& reader);
 
@@ -88,5 +89,16 @@ Result<store::Recoveries> read_recoveries(const store::Reader& reader);
 // A sentence about one, for the log and for operators.
 std::string describe(const store::Recovery& recovery);
 Result<store::RestoreState> read_restore(const store::Reader& reader);
+
+// Each of these is one point read of a small row. They describe the live cluster, so a snapshot
+// restore does not change them.
+Result<store::SchedulerState> read_scheduler(const store::Reader& reader);
+// The current pause; nullopt while the scheduler is running.
+Result<std::optional<store::SchedulerPause>> read_scheduler_pause(const store::Reader& reader);
+Result<store::DrainedNodes> read_drained_nodes(const store::Reader& reader);
+Result<std::vector<store::FencedServer>> read_fenced_servers(const store::Reader& reader);
+
+// Runs in progress on the node, including those that wait for a retry there.
+Result<std::uint32_t> count_active_runs(const store::Reader& reader, std::string_view node);
 
 }  // namespace dkron::state

@@ -2,8 +2,11 @@
 //
 //   m/applied                          applied index (8)
 //   m/cluster                          ClusterState
+//   m/drained                          DrainedNodes
+//   m/fenced                           FencedServers
 //   m/recoveries                       Recoveries
 //   m/restore                          RestoreState
+//   m/scheduler                        SchedulerState
 //   j/<name>                           JobDefinition
 //   u/<uid 8>                          name of the job with that uid
 //   s/<uid 8>                          JobState
@@ -35,8 +38,11 @@ namespace dkron::store::keys {
 // Two numbers: the index, and the history up to there (raft::StateMachine).
 inline constexpr std::string_view kApplied = "m/applied";
 inline constexpr std::string_view kCluster = "m/cluster";
+inline constexpr std::string_view kDrained = "m/drained";
+inline constexpr std::string_view kFenced = "m/fenced";
 inline constexpr std::string_view kRecoveries = "m/recoveries";
 inline constexpr std::string_view kRestore = "m/restore";
+inline constexpr std::string_view kScheduler = "m/scheduler";
 inline constexpr std::string_view kRequests = "q/";
 
 void append_u64(std::string* key, std::uint64_t value);
