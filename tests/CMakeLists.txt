@@ -72,6 +72,7 @@ dkron_integration_test(tls TIMEOUT 120 CORES 0.4 SECONDS 20)
 dkron_integration_test(damage TIMEOUT 300 CORES 0.5 SECONDS 40)
 dkron_integration_test(dkron4_data TIMEOUT 120 CORES 0.3 SECONDS 10)
 dkron_integration_test(recovery TIMEOUT 600 CORES 0.5 SECONDS 80)
+dkron_integration_test(online_recovery TIMEOUT 400 CORES 0.6 SECONDS 30)
 dkron_integration_test(recovery_kill TIMEOUT 400 CORES 0.8 SECONDS 40)
 dkron_integration_test(lost_runs TIMEOUT 120 CORES 0.3 SECONDS 20)
 dkron_integration_test(drills TIMEOUT 400 CORES 0.4 SECONDS 60)
@@ -86,9 +87,6 @@ dkron_integration_test(life_kill TIMEOUT 600 CORES 0.5 SECONDS 90 ARGUMENTS --ro
 dkron_integration_test(outage TIMEOUT 900 CORES 0.3 SECONDS 80 ARGUMENTS --rounds 5)
 dkron_integration_test(kill TIMEOUT 600 CORES 0.6 SECONDS 60 ARGUMENTS --rounds 50)
 set_tests_properties(integration.disk integration.partition integration.meeting PROPERTIES SKIP_RETURN_CODE 77)
-dkron_integration_test(meeting_interrupted FILE meeting TIMEOUT 600 CORES 0.2 SECONDS 30
-                       ARGUMENTS Meetings.test_one_history_goes_on ENVIRONMENT SEED=4126178655)
-set_tests_properties(integration.meeting_interrupted PROPERTIES SKIP_RETURN_CODE 77)
 dkron_integration_test(serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16)
 dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70
                        ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16)

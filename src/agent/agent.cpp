@@ -9,6 +9,7 @@
 #include <csignal>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
@@ -130,6 +131,8 @@ class Agent {
   std::optional<process::Reaper> reaper_;      // Runs of one daemon may go on under the next.
   std::optional<net::Loop> loop_;              // Of daemon_, so that nothing reaches the next one.
   std::unique_ptr<Daemon> daemon_;
+  std::optional<config::Config> reloaded_;  // The last one, which a replacing daemon needs too.
+  recover::Transition transition_;          // For the next daemon.
   bool is_replaced_ = false;
   bool begins_anew_ = false;
   bool is_stopping_ = false;
@@ -195,7 +198,8 @@ Result<void> Agent::run_daemon(const config::Config& config) {
     exit_status_ = 1;
     loop_->stop();
   };
-  const auto on_replaced = [this] {
+  const auto on_replaced = [this](recover::Transition transition) {
+    transition_ = std::move(transition);
     is_replaced_ = true;
     loop_->stop();
   };
@@ -206,9 +210,11 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   auto daemon = Daemon::start(
       *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
                [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
-               [this] { return values_; }});
+               [this] { return values_; }, std::exchange(transition_, {})});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
+  if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)
+    log::error("agent: Could not apply the reloaded configuration", {{"error", applied.error()}});
   log::info("agent: Listen for events");
   loop_->run();
   daemon_.reset();
@@ -246,6 +252,7 @@ void Agent::reload() {
   }
   log::set_level(loaded->config.log_level);
   tell_changes(loaded->values);
+  reloaded_ = std::move(loaded->config);
 }
 
 void Agent::tell_changes(std::map<std::string, std::string> values) {

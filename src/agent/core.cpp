@@ -4,6 +4,7 @@
 
 #include "agent/executors.h"
 #include "base/log.h"
+#include "recover/online/survey.h"
 
 namespace dkron::agent {
 namespace {
@@ -161,7 +162,14 @@ Result<void> Core::open_port() {
 
 Result<void> Core::open_calls(NetworkHooks hooks) {
   network_ = std::move(hooks);
-  auto rpc = rpc::Server::start(loop_, {*network_.node, network_.server, config().node_name});
+  const auto survey = [this](rpc::OnStandings done) {
+    std::vector<std::string> addresses;
+    for (const cluster::Peer* server : peers_.alive_servers())
+      addresses.push_back(server->rpc_address);
+    recover::probe_servers(client_->recovery(), addresses, std::move(done));
+  };
+  auto rpc = rpc::Server::start(
+      loop_, {*network_.node, network_.server, config().node_name, network_.recovery, survey});
   if (!rpc) return fail(rpc.error());
   rpc_ = std::move(*rpc);
   return {};

@@ -60,10 +60,11 @@ class Core {
     std::function<void(const std::string& member)> on_peer_change;
     std::function<void()> refresh_metrics{};  // Those of this kind of node; may be null.
     // Servers only; see cluster::Membership::Handlers.
-    std::function<void(const recover::OutdatedCheck::Hint&)> on_later_recovery = [](const auto&) {};
+    std::function<void(const std::string& rpc_address)> on_later_recovery = [](const auto&) {};
     std::function<state::ClusterVersion()> cluster_version = [] {
       return state::kFirstClusterVersion;
     };
+    rpc::RecoveryService* recovery = nullptr;
   };
   Result<void> open_calls(NetworkHooks hooks);
   Result<void> join();

@@ -1,11 +1,13 @@
 #include "agent/daemon.h"
 
 #include "agent/agent_daemon.h"
+#include "agent/fenced_daemon.h"
 #include "agent/server_daemon.h"
 #include "agent/survivor_daemon.h"
 #include "base/log.h"
 #include "recover/formats.h"
 #include "recover/ingest.h"
+#include "recover/recovery.h"
 
 namespace dkron::agent {
 namespace {
@@ -16,6 +18,36 @@ Result<std::unique_ptr<Daemon>> open(net::Loop& loop, DaemonOptions options, Add
   auto daemon = std::make_unique<Kind>(loop, std::move(options), std::move(addresses), more...);
   if (auto opened = daemon->open(); !opened) return fail(opened.error());
   return std::unique_ptr<Daemon>(std::move(daemon));
+}
+
+Result<void> carry_out_transition(const DaemonOptions& options, const Addresses& addresses) {
+  if (std::holds_alternative<std::monostate>(options.transition)) return {};
+  const Path& data = options.config.data_dir;
+  const auto lock = lock_file(data / "LOCK", 2 * process::Reaper::kGuardLimit);
+  if (!lock) return fail(lock.error());
+  return recover::carry_out(options.transition, data, addresses.rpc());
+}
+
+Result<std::unique_ptr<Daemon>> open_server(net::Loop& loop, DaemonOptions options,
+                                            Addresses addresses) {
+  const Path data = options.config.data_dir;
+  if (auto done = carry_out_transition(options, addresses); !done) {
+    log::error("recovery: The change failed; continuing with the existing data",
+               {{"error", done.error()}});
+    options.transition_error = done.error().message;
+  }
+  // Known without the mark, which a full disk may have prevented.
+  if (const auto* fence = std::get_if<recover::Fence>(&options.transition))
+    return open<FencedDaemon>(loop, options, std::move(addresses), *fence);
+  if (const auto order = recover::find_common_order(data, options.config.node_name, addresses.rpc()))
+    return open<SurvivorDaemon>(loop, std::move(options), std::move(addresses), *order);
+  if (std::string address = recover::address_to_join(data); !address.empty())
+    options.config.retry_join.push_back(std::move(address));
+  auto server = start_server(loop, options, addresses);
+  if (!server) return fail(server.error());
+  if (auto* running = std::get_if<std::unique_ptr<Daemon>>(&*server)) return std::move(*running);
+  return open<FencedDaemon>(loop, std::move(options), std::move(addresses),
+                            std::get<recover::Fence>(*server));
 }
 
 }  // namespace
@@ -33,11 +65,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
   if (!config.server) return open<AgentDaemon>(loop, std::move(options), std::move(*addresses));
-  if (const auto order =
-          recover::find_common_order(config.data_dir, config.node_name, addresses->rpc())) {
-    return open<SurvivorDaemon>(loop, std::move(options), std::move(*addresses), *order);
-  }
-  return start_server(loop, std::move(options), std::move(*addresses));
+  return open_server(loop, std::move(options), std::move(*addresses));
 }
 
 }  // namespace dkron::agent

@@ -16,6 +16,7 @@
 #include "config/config.h"
 #include "net/loop.h"
 #include "process/reaper.h"
+#include "recover/online/transition.h"
 
 namespace dkron::agent {
 
@@ -27,12 +28,14 @@ struct DaemonOptions {
   // The parent of all runs is gone, see process/reaper.h: this program has to begin anew.
   std::function<void()> on_reaper_lost;
   // Its work is done, and another kind of daemon is to be started in its place; see start().
-  std::function<void()> on_replaced;
+  std::function<void(recover::Transition)> on_replaced;
   // The node was asked over the network to leave for good: stop(Stop::Leave) is due.
   std::function<void()> on_leave;
   // A signal has come while it leaves.
   std::function<bool()> is_urged;
   std::function<std::map<std::string, std::string>()> settings;  // See config::Loaded::values.
+  recover::Transition transition{};  // That the previous daemon of this process asked for.
+  std::string transition_error{};    // Set by start(): why that failed.
 };
 
 class Daemon {

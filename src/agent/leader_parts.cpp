@@ -50,6 +50,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .recall_runs = std::bind_front(&leader::RunRecall::start, &parts.recall),
       .has_met_members = [&core] { return core.membership().has_met_others(); },
       .is_stalled = services.is_stalled,
+      .has_checked_epoch = [&guard = services.epoch_guard] { return guard.has_checked(); },
   };
 }
 
@@ -67,7 +68,7 @@ LeaderParts::LeaderParts(const Services& services)
               },
               services.core.peers(),
               services.core.client(),
-              services.last_recovery}),
+              [&guard = services.epoch_guard] { return guard.last_recovery(); }}),
       hand_over({services.core.loop(), system_clock(), services.core.peers(),
                  [this] { return leader.launcher().next_due(); },
                  std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),

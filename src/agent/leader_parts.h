@@ -14,6 +14,7 @@
 #include "leader/run_news.h"
 #include "leader/run_recall.h"
 #include "leader/snapshot_schedule.h"
+#include "recover/online/epoch_guard.h"
 #include "server/replica.h"
 
 namespace dkron::agent {
@@ -26,7 +27,7 @@ struct LeaderParts {
     const cluster::VersionGate& version_gate;
     Core::Deliver deliver_result;
     std::function<bool()> is_stalled;
-    std::function<Instant()> last_recovery;
+    const recover::EpochGuard& epoch_guard;
   };
   explicit LeaderParts(const Services& services);
 

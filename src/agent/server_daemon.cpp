@@ -8,11 +8,11 @@
 #include "agent/metrics/http_watch.h"
 #include "agent/metrics/server_metrics.h"
 #include "agent/server_options.h"
+#include "agent/server_recovery.h"
 #include "agent/server_shutdown.h"
 #include "base/log.h"
 #include "node/node_calls.h"
 #include "raft/identity.h"
-#include "raft/offline_log.h"
 #include "recover/online/live_group.h"
 #include "recover/recovery.h"
 #include "server/api_backend.h"
@@ -31,16 +31,19 @@ class ServerDaemon final : public Daemon {
     core_.stop_workers();
   }
 
+  // Opens nothing more if it finds a fence.
   Result<void> open() {
     // First, because a refused start must leave nothing in the directory.
     auto opened = raft::check_not_of_dkron4(config().data_dir / "raft");
     if (opened) opened = open_runs();
     if (opened) opened = open_replica();
+    if (opened && fence_) return {};
     if (opened) opened = open_cluster();
     if (opened) opened = open_rpc();
     if (opened) opened = open_api();
     if (!opened) return opened;
     subscribe();
+    recovery_->guard.start();
     leaderless_->start();
     founder_->start();
     return {};
@@ -56,6 +59,7 @@ class ServerDaemon final : public Daemon {
     return reloaded;
   }
   void dump_metrics() override { core_.dump_metrics(); }
+  const std::optional<recover::Fence>& fence() const { return fence_; }
 
  private:
   const config::Config& config() const { return core_.config(); }
@@ -75,11 +79,11 @@ class ServerDaemon final : public Daemon {
 
   Result<void> open_replica() {
     const Path& data = config().data_dir;
-    auto opened = recover::recover_before_start(data, config().node_name, core_.addresses().rpc(),
-                                                core_.client_tls());
-    if (opened) {
+    auto opened = recover::recover_before_start(
+        {data, config().node_name, core_.addresses().rpc(), core_.client_tls()});
+    if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
+    if (opened && !fence_) {
       joins_only_ = recover::joins_only(data);
-      led_periods_.open(data / "raft", raft::last_news(data / "raft"));
       opened = server::Replica::open(core_.loop(), data / "store",
                                      raft_options(core_, instruments_.raft(), joins_only_))
                    .map([this](auto replica) { replica_ = std::move(replica); });
@@ -94,11 +98,16 @@ class ServerDaemon final : public Daemon {
     raft::Node& raft = replica_->raft();
     const std::string& name = config().node_name;
     version_gate_.emplace(raft, core_.peers(), [this] { return replica_->cluster_version(); });
+    const auto close_api = [this](Task closed) { http_->stop(std::move(closed)); };
+    recovery_.emplace(ServerRecovery::Services{
+        core_, *replica_,
+        [this](auto write, auto done) { writes_->for_clients().submit(write, std::move(done)); },
+        [this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api});
     parts_.emplace(LeaderParts::Services{
         core_, *replica_, instruments_, *version_gate_, deliver_result(),
-        [this] { return locator_->is_stalled(); }, [this] { return guard_->last_recovery(); }});
+        [this] { return locator_->is_stalled(); }, recovery_->guard});
     leaderless_.emplace(cluster::Leaderless::Services{
-        loop, system_clock(), raft, core_.peers(), name, led_periods_, [this](std::string why) {
+        loop, system_clock(), raft, core_.peers(), name, [this](std::string why) {
           if (core_.peers().is_first_server(config().node_name))
             parts_->notifications.on_no_leader(std::move(why));
         }});
@@ -117,17 +126,16 @@ class ServerDaemon final : public Daemon {
           core_.membership().leave(Stop::Leave, [this, why] { core_.options().on_fatal(why); });
         }});
     shutdown_.emplace(ServerShutdown::Services{
-        core_, *replica_, parts_->leader, *locator_, parts_->hand_over, *leaderless_, led_periods_,
-        [this](Task closed) { http_->stop(std::move(closed)); }});
-    guard_.emplace(recover::EpochGuard::Services{
-        loop, system_clock(), core_.workers(), raft, replica_->store(), core_.client(),
-        led_periods_, config().data_dir, name, core_.addresses().rpc(),
-        [this] { return leaderless_->is_leader_near(); },
-        [this] { return leaderless_->may_lead(); },
-        [this] { return core_.membership().refused_servers(); },
-        [this](Task done) { core_.membership().leave(Stop::Pause, std::move(done)); },
-        core_.options().on_fatal});
-    return guard_->open();
+        core_, *replica_, parts_->leader, *locator_, parts_->hand_over, *leaderless_, close_api});
+    return recovery_->guard.open();
+  }
+
+  void halt() {
+    founder_->stop();
+    parts_->leader.control().refuse_new();
+    parts_->leader.stop_launching();
+    replica_->close();
+    parts_->leader.control().give_up_waiting();
   }
 
   Result<void> open_rpc() {
@@ -142,7 +150,7 @@ class ServerDaemon final : public Daemon {
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,
         writes_->for_forwarded(), writes_->for_clients(), core_.own_runs(), *founder_,
-        parts_->hand_over, *guard_, core_.timings(), [this] { return core_.max_cluster_version(); },
+        parts_->hand_over, recovery_->guard, core_.timings(), [this] { return core_.max_cluster_version(); },
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
     metrics_.emplace(
         ServerMetrics::Services{core_, instruments_, *replica_, parts_->leader, parts_->snapshots});
@@ -155,8 +163,8 @@ class ServerDaemon final : public Daemon {
          },
          [this](const std::string& name) { on_peer_change(name); },
          [this] { metrics_->refresh_server_gauges(); },
-         [this](const auto& hint) { guard_->on_later_epoch(hint); },
-         [this] { return replica_->cluster_version(); }});
+         [this](const auto& address) { recovery_->guard.on_later_epoch(address); },
+         [this] { return replica_->cluster_version(); }, &recovery_->online.service()});
     return opened ? core_.join() : opened;
   }
 
@@ -186,7 +194,8 @@ class ServerDaemon final : public Daemon {
         std::string(version()),
         config().ui,
         config().data_dir,
-        {config().snapshots.directory, [this] { return parts_->snapshots.is_failing(); }}});
+        {config().snapshots.directory, [this] { return parts_->snapshots.is_failing(); }},
+        &recovery_->online.coordinator()});
     auto http = listen_for_api(core_, *api_);
     if (!http) return fail(http.error());
     http_ = std::move(*http);
@@ -201,7 +210,7 @@ class ServerDaemon final : public Daemon {
     leader.add_duty({[this] { shutdown_->on_leadership_established(); }});
     replica_->subscribe(Stage::BeforeIndex, [this](const auto& c) { state::notify(*metrics_, c); });
     replica_->subscribe(Stage::AfterIndex, [this, &leader](const state::Change& change) {
-      state::notify(*guard_, change);
+      state::notify(recovery_->guard, change);
       leader.on_applied(change);
       if (leader.is_established()) state::notify(parts_->notifications, change);
     });
@@ -215,7 +224,7 @@ class ServerDaemon final : public Daemon {
       leader.on_raft_change();
       parts_->group_keeper.look();
       leaderless_->look();
-      guard_->on_raft_change();
+      recovery_->guard.on_raft_change();
       api_->events().on_leader(status.has_leader ? status.leader_name : "");
     });
     advertise_cluster(core_, *replica_);
@@ -235,15 +244,15 @@ class ServerDaemon final : public Daemon {
   Core core_;
   Instruments instruments_;
   bool joins_only_ = false;  // See recover/recovery.h.
-  recover::LedPeriods led_periods_;
+  std::optional<recover::Fence> fence_;
   std::unique_ptr<server::Replica> replica_;
   std::optional<cluster::VersionGate> version_gate_;
+  std::optional<ServerRecovery> recovery_;
   std::optional<LeaderParts> parts_;
   std::optional<cluster::Leaderless> leaderless_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;
   std::optional<ServerShutdown> shutdown_;
-  std::optional<recover::EpochGuard> guard_;
   std::optional<server::AppliedLog> log_;
   std::optional<server::WritePath> writes_;
   std::optional<node::NodeCalls> node_calls_;
@@ -257,10 +266,10 @@ class ServerDaemon final : public Daemon {
 
 }  // namespace
 
-Result<std::unique_ptr<Daemon>> start_server(net::Loop& loop, DaemonOptions options,
-                                             Addresses addresses) {
+Result<StartedServer> start_server(net::Loop& loop, DaemonOptions options, Addresses addresses) {
   auto daemon = std::make_unique<ServerDaemon>(loop, std::move(options), std::move(addresses));
   const auto opened = daemon->open();
+  if (opened && daemon->fence()) return *daemon->fence();
   if (opened) return daemon;
   if (opened.error().code == ErrorCode::Corrupt) {
     log::error(

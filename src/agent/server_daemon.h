@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <variant>
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
@@ -13,7 +14,8 @@
 namespace dkron::agent {
 
 // As Daemon::start().
-Result<std::unique_ptr<Daemon>> start_server(net::Loop& loop, DaemonOptions options,
-                                             Addresses addresses);
+// A server that is fenced is not started; its fence is returned instead.
+using StartedServer = std::variant<std::unique_ptr<Daemon>, recover::Fence>;
+Result<StartedServer> start_server(net::Loop& loop, DaemonOptions options, Addresses addresses);
 
 }  // namespace dkron::agent

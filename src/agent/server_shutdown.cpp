@@ -174,8 +174,6 @@ void ServerShutdown::finish() {
   phase_ = Phase::Stopped;
   phase_timer_->cancel();
   services_.core.stop_network();
-  if (services_.replica.raft().status().has_leader)
-    services_.led_periods.end(system_clock().wall());
   services_.replica.close();
   std::exchange(stopped_, nullptr)(runs_left_);
 }

@@ -37,7 +37,6 @@ class ServerShutdown {
     server::LeaderLocator& locator;
     cluster::HandOver& hand_over;
     const cluster::Leaderless& leaderless;
-    recover::LedPeriods& led_periods;
     std::function<void(Task closed)> close_api;
   };
   explicit ServerShutdown(Services services);

@@ -1,17 +1,17 @@
-// SurvivorBackend: what the HTTP API shows of a server that waits for a recovery to be decided. The
-// server is a member of nothing, so only its prepared state can be read. Main loop's thread.
+// SurvivorBackend: what the HTTP API shows of a server without Raft and gossip: one that waits for
+// a peers.json recovery, or one that is fenced. Only its state can be read. Main loop's thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "agent/daemon.h"
+#include "agent/core.h"
 #include "api/backend.h"
-#include "node/own_runs.h"
+#include "config/secrets.h"
 #include "recover/online/waiting_calls.h"
-#include "recover/recovery.h"
 
 namespace dkron::agent {
 
@@ -20,15 +20,19 @@ class SurvivorBackend final : public api::ClusterBackend,
                               public api::RunBackend,
                               public api::StatusBackend {
  public:
-  SurvivorBackend(const recover::Survivors& survivors, recover::WaitingCalls& calls,
-                  const recover::Report& report, const node::OwnRuns& own)
-      : survivors_(survivors), calls_(calls), report_(report), own_(own) {}
+  // `raft_state` is shown in /health/ready. `meta` has the cluster id, the term and the servers.
+  SurvivorBackend(Core& core, recover::WaitingCalls& calls, std::string raft_state,
+                  archive::Meta meta)
+      : core_(core), calls_(calls), raft_state_(std::move(raft_state)), meta_(std::move(meta)) {}
 
-  std::vector<api::Member> members() override { return {}; }
+  std::vector<api::Member> members() override {
+    const Addresses& addresses = core_.addresses();
+    return {{core_.config().node_name, addresses.gossip.host, addresses.gossip.port,
+             member_tags(core_.config(), addresses)}};
+  }
   api::GossipStatus gossip_status() override { return {}; }
   void manage_keys(gossip::KeyAction, const std::string&, OnKeyReport done) override {
-    done(fail(ErrorCode::Unavailable,
-              "this server does not join the gossip pool until the recovery has finished"));
+    done(no_leader());
   }
   void peers(OnPeers done) override { done(calls_.raft_configuration()); }
   model::ClusterVersions versions() const override { return {0, state::kMaxClusterVersion}; }
@@ -43,7 +47,7 @@ class SurvivorBackend final : public api::ClusterBackend,
   bool is_paused() const override { return false; }
 
   void busy(std::function<void(api::Busy)> done) override {
-    done({own_.runs().running(), "a recovery is in progress"});
+    done({core_.own_runs().runs().running(), no_leader().value().message});
   }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t, std::uint64_t,
                    OnOutput done) override {
@@ -56,17 +60,14 @@ class SurvivorBackend final : public api::ClusterBackend,
 
   api::Health health() const override {
     api::Health health;
-    health.raft_state = "recovering";
+    health.raft_state = raft_state_;
     health.why_not_ready = no_leader().value().message;
     return health;
   }
   void catch_up(rpc::OnDone done) override { done(no_leader()); }
   archive::Meta describe_state() const override {
-    archive::Meta meta;
+    archive::Meta meta = meta_;
     meta.version = version();
-    meta.cluster_id = report_.old_identity.cluster_id;
-    meta.term = report_.last_term;
-    meta.servers = report_.old_configuration;
     meta.time = system_clock().wall();
     return meta;
   }
@@ -74,19 +75,16 @@ class SurvivorBackend final : public api::ClusterBackend,
     return [] { return std::string("{}"); };
   }
   Result<Settings> settings() const override {
-    return fail(ErrorCode::Unavailable,
-                "the settings are not shown until the recovery has finished");
+    return config::mask_settings(core_.options().settings());
   }
 
  private:
-  tl::unexpected<Error> no_leader() const {
-    return fail(ErrorCode::Unavailable, "no leader: " + survivors_.waits_for());
-  }
+  tl::unexpected<Error> no_leader() const { return fail(calls_.refusal().error()); }
 
-  const recover::Survivors& survivors_;
+  Core& core_;
   recover::WaitingCalls& calls_;
-  const recover::Report& report_;
-  const node::OwnRuns& own_;
+  const std::string raft_state_;
+  const archive::Meta meta_;
 };
 
 }  // namespace dkron::agent

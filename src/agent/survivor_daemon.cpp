@@ -40,7 +40,10 @@ Result<void> SurvivorDaemon::open() {
                           report_.old_identity.cluster_id,
                           report_.old_identity.recovery_epoch};
   survivors_.emplace(own, order_.peers);
-  calls_.emplace(*survivors_, order_.peers, report_.old_configuration);
+  calls_.emplace(recover::WaitingCalls::Services{
+      own.node_name, [this] { return survivors_->waits_for(); },
+      [this](const rpc::Standing&) { return survivors_->own(); }, order_.peers,
+      report_.old_configuration});
   opened = core_.open_calls({&*calls_, &*calls_, nullptr, nullptr, nullptr});
   if (!opened) return opened;
   if (opened = open_api(); !opened) return opened;
@@ -49,8 +52,8 @@ Result<void> SurvivorDaemon::open() {
 }
 
 Result<void> SurvivorDaemon::prepare() {
-  const auto checked =
-      recover::check_before_recovery(order_.data_directory, order_.node_name, core_.client_tls());
+  const auto checked = recover::check_before_recovery(
+      {order_.data_directory, order_.node_name, core_.addresses().rpc(), core_.client_tls()});
   if (!checked) return checked;
   log::info("found peers.json file, recovering Raft configuration...",
             {{"file", (order_.data_directory / "raft" / "peers.json").string()}});
@@ -64,7 +67,11 @@ Result<void> SurvivorDaemon::prepare() {
 }
 
 Result<void> SurvivorDaemon::open_api() {
-  backend_.emplace(*survivors_, *calls_, report_, core_.own_runs());
+  archive::Meta meta;
+  meta.cluster_id = report_.old_identity.cluster_id;
+  meta.term = report_.last_term;
+  meta.servers = report_.old_configuration;
+  backend_.emplace(core_, *calls_, "recovering", std::move(meta));
   const config::Config& config = core_.config();
   api_ = std::make_unique<api::Api>(
       api::Services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_, *store_,
@@ -105,7 +112,7 @@ void SurvivorDaemon::act(recover::Survivors::Decision decision) {
   if (decision == recover::Survivors::Decision::Wait) return;
   close([this, decision] {
     if (auto done = carry_out(decision); !done) return core_.options().on_fatal(done.error());
-    core_.options().on_replaced();
+    core_.options().on_replaced({});
   });
 }
 

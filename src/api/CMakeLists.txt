@@ -4,6 +4,7 @@ dkron_library(api
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp
           expected_load.cpp gossip_key.cpp graph.cpp health.cpp history.cpp job_cache.cpp
           job_list.cpp job_query.cpp job_trees.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
+          online_recovery.cpp
           openapi.cpp output_feed.cpp paging.cpp peers.cpp preview.cpp recovery.cpp restore.cpp
           router.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
   DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_recover dkron_state Boost::json)

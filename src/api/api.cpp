@@ -46,6 +46,7 @@ Api::Api(Services services)
   add_health_routes();
   add_keyring_routes();
   add_recovery_routes();
+  add_online_recovery_routes();
   add_snapshot_routes();
   add_openapi_route();
   if (services_.ui_enabled) add_ui_routes();

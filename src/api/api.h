@@ -62,6 +62,7 @@ class Api {
   void add_health_routes();          // health.cpp
   void add_keyring_routes();         // keyring.cpp
   void add_recovery_routes();        // recovery.cpp
+  void add_online_recovery_routes();  // online_recovery.cpp
   void add_snapshot_routes();        // snapshot.cpp
   void add_openapi_route();          // openapi.cpp
   void add_ui_routes();              // ui.cpp

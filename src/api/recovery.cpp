@@ -4,8 +4,8 @@
 #include "api/api.h"
 #include "model/job_json.h"
 #include "model/rows.h"
+#include "recover/full_report.h"
 #include "recover/report.h"
-#include "recover/state_source.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -48,11 +48,9 @@ void Api::add_recovery_routes() {
   router_.add(net::Method::Get, "/v1/recovery/report", [this](const ExchangePtr& exchange) {
     on_worker(exchange,
               [this, has_leader = !services_.status.health().leader.empty()](const ExchangePtr& e) {
-                const auto applied = recover::read_applied_index(services_.store.reader());
-                if (!applied) return e->error(applied.error());
-                auto found = recover::inspect(services_.data_directory);
+                auto found = recover::report_on_server(services_.store, services_.data_directory,
+                                                       services_.clock.wall());
                 if (!found) return e->error(found.error());
-                recover::take_applied(*applied, &*found);
                 found->has_leader = has_leader;
                 e->json(200, recover::to_json(*found));
               });

@@ -18,6 +18,10 @@
 #include "state/job_index.h"
 #include "store/store.h"
 
+namespace dkron::recover {
+class Coordinator;
+}
+
 namespace dkron::api {
 
 struct AutomaticSnapshots {
@@ -44,6 +48,7 @@ struct Services {
   bool ui_enabled = true;
   Path data_directory{};  // Snapshots are also staged there.
   AutomaticSnapshots snapshots{};
+  recover::Coordinator* recovery = nullptr;  // Null while a peers.json recovery is in progress.
 };
 
 }  // namespace dkron::api

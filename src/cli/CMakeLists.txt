@@ -2,7 +2,8 @@ add_executable(dkron
   acl_command.cpp agent_command.cpp api_client.cpp api_command.cpp calendar_command.cpp command.cpp completion_command.cpp
   completion_scripts.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
   job_run.cpp job_support.cpp job_upload.cpp keygen_command.cpp keys_command.cpp main.cpp raft_command.cpp
-  recover_command.cpp recover_guide.cpp recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
+  recover_command.cpp recover_fenced.cpp recover_guide.cpp recover_online.cpp
+  recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
   api_addresses.cpp debug_collector.cpp debug_command.cpp raft_calls.cpp
   snapshot_command.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)

@@ -1,5 +1,6 @@
 // `dkron recover ...`: from what is left behind an outage to a cluster that leads again
 // (spec recovery 9).
+#include <algorithm>
 #include <cstdio>
 
 #include "cli/commands.h"
@@ -13,7 +14,6 @@ namespace {
 constexpr Option kEntries{"entries", Type::String, "",
                           "Describe the log entries in this range, given as FIRST..LAST"};
 constexpr std::array kInspectOptions{kDataDir, kApiAddr, kFormat, kEntries};
-constexpr std::array kGuideOptions{kDataDir};
 
 Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& text) {
   const auto dots = text.find("..");
@@ -56,7 +56,7 @@ Result<recover::Inspection> inspect_directory(const Path& data) {
     std::fprintf(stderr, "warning: the server ignores %s; to recover with it, move it into %s\n",
                  file.c_str(), (data / "raft").c_str());
   }
-  return recover::inspect(data);
+  return report_on(data);
 }
 
 Result<int> inspect(const Flags& flags) {
@@ -108,12 +108,24 @@ Command recover_command() {
   group.name = "recover";
   group.summary = "Recover a cluster that has lost quorum";
   group.description =
-      "Recovers a cluster that has permanently lost quorum. Without a subcommand, runs\n"
-      "interactively. Run it on a surviving server, as root or as the user that runs the\n"
-      "service.";
-  group.commands = {std::move(apply), std::move(look), std::move(plan)};
-  group.options = kGuideOptions;
-  group.run = guide_recovery;
+      "Recovers a cluster that has permanently lost quorum.\n"
+      "\n"
+      "With --api-addr, it recovers the survivors while they run. It shows a plan and asks for\n"
+      "confirmation. The most up-to-date survivor then becomes the leader, and the others follow\n"
+      "it. The recovery is final: lost servers that come back with their old data are fenced.\n"
+      "\n"
+      "Without --api-addr, it recovers a stopped server interactively. Run it on that server, as\n"
+      "root or as the user that runs the service.";
+  group.commands = fenced_server_commands();
+  group.commands.insert(group.commands.end(), {apply, look, plan});
+  std::ranges::sort(group.commands, {}, &Command::name);
+  group.options = recover_options();
+  group.run = [](const Flags& flags) {
+    return flags.has("api-addr") ? recover_online(flags) : guide_recovery(flags);
+  };
+  group.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"},
+                 {"dry-run", FlagRule::Kind::Requires, "api-addr"},
+                 {"yes", FlagRule::Kind::Requires, "api-addr"}};
   group.is_ours = true;
   return group;
 }

@@ -22,16 +22,6 @@ std::string ask(const std::string& question) {
   return answer;
 }
 
-// Asks until the answer is clear. At the end of the input it is no.
-bool says_yes(const std::string& question) {
-  while (std::cin) {
-    const std::string answer = ascii_lower(ask(question + " [yes/no]"));
-    if (answer == "y" || answer == "yes") return true;
-    if (answer == "n" || answer == "no") return false;
-  }
-  return false;
-}
-
 std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& flags) {
   std::vector<recover::Inspection> reports{std::move(own)};
   print_line(
@@ -65,7 +55,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   auto plan = recover::make_plan(reports, options, system_clock().wall());
   if (!plan) return plan;
   print_line("\n" + describe(*plan, file, directories));
-  if (auto lost = check_lost(*plan, flags); !lost) return fail(lost.error());
+  if (auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost) return fail(lost.error());
   if (plan->forced.empty() ||
       !says_yes("Discard the entries that are not known to be committed?")) {
     return plan;
@@ -76,9 +66,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   return plan;
 }
 
-Result<int> carry_out(const recover::Plan& plan, const Path& data, const std::string& by) {
-  recover::ApplyOptions options;
-  options.by = by;
+Result<int> carry_out(const recover::Plan& plan, const Path& data, recover::ApplyOptions options) {
   options.is_trial = true;
   const auto tried = recover::apply(plan, data, options, system_clock());
   if (!tried) return failed(tried.error());
@@ -93,22 +81,35 @@ Result<int> carry_out(const recover::Plan& plan, const Path& data, const std::st
 
 }  // namespace
 
+bool says_yes(const std::string& question) {
+  while (std::cin) {
+    const std::string answer = ascii_lower(ask(question + " [yes/no]"));
+    if (answer == "y" || answer == "yes") return true;
+    if (answer == "n" || answer == "no") return false;
+  }
+  return false;
+}
+
 Result<int> guide_recovery(const Flags& flags) {
   if (!flags.positional.empty()) return usage_error("this command takes no arguments");
   if (::isatty(STDIN_FILENO) == 0) {
     return usage_error(
-        "interactive recovery requires a terminal: use the inspect, plan and apply subcommands");
+        "interactive recovery requires a terminal: use --api-addr with --yes for running servers, "
+        "or the inspect, plan and apply subcommands");
   }
   const auto directory = data_directory(flags);
   if (!directory) return fail(directory.error());
   const Path& data = *directory;
-  auto own = recover::inspect(data);
+  auto own = report_on(data);
   if (!own) return failed({own.error().code, own.error().message + " (see --data-dir)"});
   print_line("Server data in " + data.string() + ":\n\n" + describe(*own));
   if (!is_usable(*own)) return 1;
   if (const auto lock = lock_file(data / "LOCK", Duration(0)); !lock)
-    return failed({lock.error().code, "stop the server first: " + lock.error().message});
-  const std::string by = recover::operator_name();
+    return failed({lock.error().code, "stop the server first: " + lock.error().message +
+                                          ". To recover running servers, use --api-addr"});
+  recover::ApplyOptions options;
+  options.by = recover::operator_name();
+  options.is_paused = config::read_bool(flags.get("paused", recover_options()));
   const std::string file = (data / kPlanFile).string();
   std::error_code ignored;
   const recover::DataDirectories directories{
@@ -123,10 +124,10 @@ Result<int> guide_recovery(const Flags& flags) {
              (plan->others.empty() ? "." : ". Copy it to each of the other survivors."));
   if (plan->chosen.node != own->node_name) {
     print_line("Apply it first on " + plan->chosen.node + ", the server that the plan chose:\n  " +
-               "dkron recover apply --plan FILE");
+               "dkron recover apply --plan FILE" + (options.is_paused ? " --paused" : ""));
     return 0;
   }
-  return carry_out(*plan, data, by);
+  return carry_out(*plan, data, options);
 }
 
 }  // namespace dkron::cli

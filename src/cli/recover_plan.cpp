@@ -2,6 +2,7 @@
 #include "base/file.h"
 #include "cli/recover_support.h"
 #include "recover/apart.h"
+#include "recover/fence.h"
 #include "recover/report.h"
 
 namespace dkron::cli {
@@ -22,7 +23,7 @@ constexpr Option kDryRun{"dry-run", Type::Bool, "",
 constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForcePlan};
 constexpr Option kDespite{"force", Type::Bool, "",
                           "Apply the plan even if a lost server is reachable"};
-constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite};
+constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite, kRecoverPaused};
 
 Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
   recover::PlanOptions options;
@@ -86,12 +87,15 @@ Result<int> apply_recovery(const Flags& flags) {
   options.by = recover::operator_name();
   options.address = flags.get("address", kApplyOptions);
   options.is_trial = config::read_bool(flags.get("dry-run", kApplyOptions));
-  if (!config::read_bool(flags.get("force", kApplyOptions))) {
-    if (auto lost = check_lost(*plan, flags); !lost) return fail(lost.error());
-  }
+  options.is_paused = config::read_bool(flags.get("paused", kApplyOptions));
   const auto directory = data_directory(flags);
   if (!directory) return fail(directory.error());
   const Path& data = *directory;
+  if (!config::read_bool(flags.get("force", kApplyOptions))) {
+    const auto fence = recover::read_fence(data);
+    const std::uint64_t overruled_epoch = fence && *fence ? (*fence)->epoch : 0;
+    if (auto lost = check_lost(*plan, overruled_epoch, flags); !lost) return fail(lost.error());
+  }
   if (auto owned = become_owner(data); !owned) return fail(owned.error());
   const auto applied = recover::apply(*plan, data, options, system_clock());
   if (!applied) return failed(applied.error());

@@ -11,6 +11,7 @@
 #include "net/port.h"
 #include "net/worker_pool.h"
 #include "recover/formats.h"
+#include "recover/full_report.h"
 #include "recover/report.h"
 
 namespace dkron::cli {
@@ -38,18 +39,20 @@ bool answers(const std::string& address) {
 }
 
 // A server that has come back without its data is lost all the same.
-bool is_without_data(const std::string& address, const Flags& flags) {
+bool is_harmless(const std::string& address, std::uint64_t overruled_epoch, const Flags& flags) {
   const auto options = node_call_options(flags);
   if (!options) return false;
   net::Loop loop;
   const auto client = rpc::Client::make(loop, *options);
-  bool is_empty = false;
+  bool is_expected = false;
   client->standing(address, {}, [&](const Result<rpc::Standing>& standing) {
-    is_empty = standing && !standing->is_waiting && standing->cluster_id == 0;
+    is_expected = standing && !standing->is_waiting &&
+               (standing->cluster_id == 0 ||
+                (overruled_epoch != 0 && standing->recovery_epoch == overruled_epoch));
     loop.stop();
   });
   loop.run();
-  return is_empty;
+  return is_expected;
 }
 
 void add_log(const recover::Inspection& found, Rows* rows) {
@@ -94,10 +97,14 @@ Result<Path> data_directory(const Flags& flags) {
   return with_known_formats(loaded->config.data_dir);
 }
 
+Result<recover::Inspection> report_on(const Path& data) {
+  return recover::report_on_directory(data, system_clock().wall());
+}
+
 Result<recover::Inspection> read_report(const std::string& where, const Flags& flags) {
   std::error_code error;
   if (std::filesystem::is_directory(where, error))
-    return with_known_formats(where).and_then(recover::inspect);
+    return with_known_formats(where).and_then(report_on);
   Result<std::string> text;
   if (std::filesystem::exists(where, error)) {
     text = read_file(where, recover::kReportLimitBytes);
@@ -120,9 +127,9 @@ tl::unexpected<Error> failed(Error error) {
   return tl::unexpected<Error>(std::move(error));
 }
 
-Result<void> check_lost(const recover::Plan& plan, const Flags& flags) {
+Result<void> check_lost(const recover::Plan& plan, std::uint64_t overruled_epoch, const Flags& flags) {
   for (const raft::Server& server : plan.lost) {
-    if (!answers(server.address) || is_without_data(server.address, flags)) continue;
+    if (!answers(server.address) || is_harmless(server.address, overruled_epoch, flags)) continue;
     return fail(ErrorCode::Conflict,
                 server.node_name + " is not lost: " + server.address +
                     " is reachable. Recovering now could cause a split brain, in which two "

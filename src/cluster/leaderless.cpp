@@ -73,7 +73,6 @@ void Leaderless::look() {
   if (status.has_leader) {
     if (said_at_)
       log::info("dkron: The cluster has a leader again", {{"leader", status.leader_name}});
-    services_.periods.begin(services_.clock.wall());
     since_.reset();
     said_at_.reset();
     is_told_ = false;
@@ -82,7 +81,6 @@ void Leaderless::look() {
   }
   if (!since_) since_ = now;
   if (now - *since_ <= kElectionLimit) return;
-  services_.periods.end(services_.clock.wall() - (now - *since_));
   // Also behind a start: all servers may have gone down at once. Who was in no cluster yet misses
   // nobody.
   const bool misses_one = had_leader_ || !status.configuration.empty();
@@ -101,11 +99,6 @@ void Leaderless::look() {
 bool Leaderless::is_leader_near() const {
   if (services_.raft.status().has_leader || !since_) return true;
   return had_leader_ && services_.clock.steady() - *since_ <= kElectionLimit;
-}
-
-bool Leaderless::may_lead() const {
-  if (services_.raft.status().has_leader || !since_) return true;
-  return services_.clock.steady() - *since_ <= (had_leader_ ? kRebootLimit : kStartLimit);
 }
 
 std::string Leaderless::why() const {

@@ -16,7 +16,6 @@
 #include "base/task_loop.h"
 #include "cluster/peer_table.h"
 #include "raft/node.h"
-#include "recover/online/led_periods.h"
 
 namespace dkron::cluster {
 
@@ -31,8 +30,6 @@ class Leaderless {
   static constexpr Duration kLookEvery = milliseconds(500);
   // An election takes less; behind it nobody waits for one any more.
   static constexpr Duration kElectionLimit = seconds(5);
-  static constexpr Duration kStartLimit = seconds(15);
-  static constexpr Duration kRebootLimit = minutes(2);
 
   struct Services {
     TaskLoop& loop;
@@ -40,7 +37,6 @@ class Leaderless {
     const raft::Node& raft;
     const PeerTable& peers;
     std::string own_name;
-    recover::LedPeriods& periods;
     // Once in each time without a leader, kTellAfter behind its beginning; may be null.
     std::function<void(std::string why)> on_lasting{};
   };
@@ -50,9 +46,6 @@ class Leaderless {
   void look();
   // There is a leader, or one has been missing for a moment only.
   bool is_leader_near() const;
-  // The same for those who would take this group's place: when it has just started, or has lost its
-  // leader while a machine reboots, it may lead soon.
-  bool may_lead() const;
   std::string why() const;
 
  private:

@@ -11,7 +11,6 @@ using namespace testing_support;
 class LeaderlessTest : public testing::Test {
  protected:
   LeaderlessTest() {
-    periods_.open(directory_.path(), {});
     peers_.apply(server("s1"));
   }
   void know_group() {
@@ -19,14 +18,12 @@ class LeaderlessTest : public testing::Test {
       group_.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});
   }
 
-  dkron::testing_support::TemporaryDirectory directory_;
   ManualClock clock_;
   ManualLoop loop_{clock_};
   PeerTable peers_{clock_, "global"};
   FakeGroup group_;
-  recover::LedPeriods periods_;
   std::vector<std::string> told_;
-  Leaderless leaderless_{{loop_, clock_, group_, peers_, "s1", periods_,
+  Leaderless leaderless_{{loop_, clock_, group_, peers_, "s1",
                           [this](std::string why) { told_.push_back(std::move(why)); }}};
 };
 

@@ -60,21 +60,13 @@ Result<gossip::Standing> check_tags(const std::string& name, const gossip::Tags&
   const std::uint64_t their_epoch = epoch_of(theirs);
   const std::uint64_t our_epoch = epoch_of(ours);
   if (their_epoch == our_epoch) return Standing::Ours;
-  // Both may be at work, and one of them is about to stop (meeting.h).
-  if (recover::is_outdated(our_epoch, their_epoch)) {
+  if (their_epoch > our_epoch) {
     return before_recovery("member \"" + name +
-                           "\" is from a later recovery epoch than this server; one side of this "
-                           "split brain will shut down");
+                           "\" is from a later recovery epoch, which will fence this server");
   }
-  if (recover::is_outdated(their_epoch, our_epoch)) {
-    return before_recovery(
-        "member \"" + name +
-        "\" has data from before the recovery. To check for changes that only it has, run `dkron "
-        "recover plan DIR URL` on it. To let it join, empty its data directory");
-  }
-  return before_recovery(recover::made_apart_text(name) +
-                         "One side will shut down. Compare them with `dkron recover plan DIR URL` "
-                         "before you empty a data directory");
+  return before_recovery("member \"" + name +
+                         "\" has data from before the recovery, and will be fenced or reset. See "
+                         "`dkron status`");
 }
 
 // Servers of Dkron 4 keep no run journal. They never join Raft, so their version does not matter.
@@ -190,12 +182,9 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
                          ? "agent: Rejected member: it belongs to another cluster"
                          : "agent: Rejected member: recovery epoch mismatch");
     // This server might lead others of its time, and launch what the cluster launches as well.
-    const std::uint64_t cluster_id = number_in_tag(own_tags_, kClusterIdTag);
-    const std::uint64_t own_epoch = epoch_of(own_tags_);
-    if (cluster_id == number_in_tag(tags, kClusterIdTag) && own_epoch < epoch_of(tags)) {
-      handlers_.on_later_recovery({name, tag_of(tags, "rpc_addr"), cluster_id, own_epoch,
-                                   recover::why_outdated(name, own_epoch, epoch_of(tags))});
-    }
+    const bool is_ours = tag_of(own_tags_, kClusterIdTag) == tag_of(tags, kClusterIdTag);
+    if (is_ours && epoch_of(own_tags_) < epoch_of(tags))
+      handlers_.on_later_recovery(tag_of(tags, "rpc_addr"));
   }
   return checked;
 }

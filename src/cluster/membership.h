@@ -21,7 +21,6 @@
 #include "model/member.h"
 #include "net/worker_pool.h"
 #include "raft/node.h"
-#include "recover/online/outdated.h"
 
 namespace dkron::cluster {
 
@@ -50,8 +49,8 @@ class Membership {
   struct Handlers {
     std::function<void(const gossip::MemberEvent&)> on_event;
     std::function<void(Error)> on_fatal;  // Cannot go on: the name is taken, joining was given up.
-    // A member's tags say that this server's data is of another time than the cluster's.
-    std::function<void(const recover::OutdatedCheck::Hint&)> on_later_recovery;
+    // The tags of the member at this address claim a later recovery epoch than this server's.
+    std::function<void(const std::string& rpc_address)> on_later_recovery;
     // The committed cluster version. Servers that do not support it are refused.
     std::function<state::ClusterVersion()> cluster_version;
   };

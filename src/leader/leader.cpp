@@ -68,7 +68,8 @@ void Leader::stop_duties() {
 void Leader::on_raft_change() {
   const Duration now = services_.clock.steady();
   if (!wait_for_members_until_) wait_for_members_until_ = now + kMembersTimeout;
-  has_members_ = has_members_ || now >= *wait_for_members_until_ || services_.has_met_members();
+  if (!has_members_ && services_.has_checked_epoch())
+    has_members_ = now >= *wait_for_members_until_ || services_.has_met_members();
   if (has_members_) return office_.on_role_change();
   members_timer_->start(kMembersPoll, [this] { on_raft_change(); });
 }

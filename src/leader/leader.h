@@ -72,6 +72,9 @@ class Leader {
     std::function<bool()> has_met_members = [] { return true; };
     // True while this server cannot tell whether it still leads.
     std::function<bool()> is_stalled = [] { return false; };
+    // False until a server that has just started has tried to reach the servers that it knows. One
+    // of them may have been recovered without it.
+    std::function<bool()> has_checked_epoch = [] { return true; };
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;

@@ -5,7 +5,7 @@
 //                   end; removed once a start has seen a log that is long enough, because from
 //                   then on a new leader may rightly shorten the uncommitted tail
 //   committed       see commit_mark.h
-//   led-periods     see recover/online/led_periods.h
+//   fenced          see recover/fence.h
 //   unclean-<time>/ copies of open segments found at start: libraft cuts what it takes for a torn
 //                   write, and if that was damage instead, the bytes are needed
 //

@@ -1,13 +1,14 @@
 dkron_library(recover
-  SOURCES apart.cpp apply.cpp committed_state.cpp describe_plan.cpp formats.cpp ingest.cpp
-          inspect.cpp json_members.cpp left_behind.cpp outdated_mark.cpp peers_file.cpp plan.cpp
-          recovery.cpp replay.cpp report.cpp state_source.cpp online/epoch_guard.cpp
-          online/group_search.cpp online/led_periods.cpp online/left_behind_watch.cpp
-          online/live_group.cpp online/meeting.cpp online/outdated.cpp online/survivors.cpp
+  SOURCES apart.cpp apply.cpp committed_state.cpp describe_plan.cpp fence.cpp formats.cpp
+          full_report.cpp ingest.cpp inspect.cpp json_members.cpp left_behind.cpp
+          outdated_mark.cpp outlook.cpp peers_file.cpp plan.cpp recovery.cpp replay.cpp report.cpp
+          state_source.cpp online/coordinator.cpp online/epoch_guard.cpp online/epoch_watch.cpp
+          online/group_search.cpp online/job_diff.cpp online/live_group.cpp online/online_plan.cpp
+          online/recovery_service.cpp online/survey.cpp online/survivors.cpp online/transition.cpp
           online/waiting_calls.cpp
-  DEPS dkron_raft dkron_rpc dkron_state dkron_store Boost::json)
+  DEPS dkron_raft dkron_rpc dkron_runner dkron_state dkron_store Boost::json)
 dkron_test(recover
   SOURCES formats_test.cpp ingest_test.cpp peers_file_test.cpp plan_test.cpp recovery_test.cpp
-          online/led_periods_test.cpp online/left_behind_watch_test.cpp online/meeting_test.cpp
-          online/outdated_test.cpp online/survivors_test.cpp ../raft/test_support.cpp
+          online/epoch_watch_test.cpp online/job_diff_test.cpp online/online_plan_test.cpp
+          online/survivors_test.cpp ../raft/test_support.cpp
   DEPS dkron_recover dkron_memory_store dkron_runner)

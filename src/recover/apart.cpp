@@ -73,9 +73,8 @@ std::string describe_apart(const std::vector<Inspection>& reports) {
       std::to_string(common) + " of the old cluster.\n\n";
   for (const Inspection* report : shown) text += history_of(*report, common) + "\n";
   return text +
-         "What to do: Choose the server to keep, and start it. Repeat on it any changes that you "
-         "need from\nthe other server. Then move the other server's data directory aside and start "
-         "that server.\nIt rejoins the cluster.\n";
+         "What to do: Start both. The one with the later recovery epoch continues, and the other is "
+         "fenced.\nThen use `dkron recover diff`, `merge` and `rejoin`.\n";
 }
 
 // `older` has a leader, so `newer` was recovered beside a cluster at work.
@@ -109,9 +108,7 @@ std::string describe_older(const Inspection& older, const Inspection& newer) {
          "What to do: Repeat on " + newer.node_name +
          " any of these changes that you need. Then empty the data directory\nof " +
          older.node_name + " and start that server. To keep the data of " + older.node_name +
-         " instead, permanently stop " + newer.node_name +
-         " and\nits followers, and create a plan from only the report of " + older.node_name +
-         ".\n";
+         " instead, start it, and run `dkron recover --api-addr` on it\nwhen it is fenced.\n";
 }
 
 const Inspection* newest_of(const std::vector<Inspection>& reports) {

@@ -75,6 +75,7 @@ Result<void> prepare_to_lead(const Plan& plan, const Path& data, const ApplyOpti
   order.address = options.address.empty() ? plan.chosen.address : options.address;
   order.way = "plan " + plan.id;
   order.by = options.by;
+  order.is_paused = options.is_paused;
   order.peers = peers_of(plan);
   order.despite_losses = true;  // The plan tells of them, or is not made.
   if (plan.chosen.kept_index < plan.chosen.last_index) order.up_to = plan.chosen.kept_index;
@@ -113,6 +114,10 @@ Result<Applied> apply(const Plan& plan, const Path& data, const ApplyOptions& op
   if (auto checked = check_unchanged(plan, *found); !checked) return fail(checked.error());
   Applied applied;
   applied.leads = found->node_name == plan.chosen.node;
+  if (options.is_paused && !applied.leads) {
+    return fail(ErrorCode::InvalidArgument, "--paused has an effect only on " + plan.chosen.node +
+                                                ", the server that the plan chose");
+  }
   auto prepared =
       applied.leads ? prepare_to_lead(plan, data, options, clock, &applied) : prepare_empty(data);
   if (!prepared || options.is_trial) {

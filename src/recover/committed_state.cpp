@@ -68,15 +68,31 @@ Result<void> copy(const store::Reader& from, store::Store* to) {
   return written ? to->commit() : written;
 }
 
+Result<void> replay_into(store::Store& copy, const raft::LogContents& log, std::uint64_t last) {
+  auto machine = state::Machine::open(copy, [](state::Changes, std::uint64_t) {});
+  if (!machine) return fail(machine.error());
+  if (auto replayed = replay(**machine, log, last); !replayed) return fail(replayed.error());
+  return {};
+}
+
 // The copy of a state, with what the log knows to be committed behind it.
 Result<std::unique_ptr<store::Reader>> catch_up(std::unique_ptr<Scratch> scratch,
                                                 std::unique_ptr<store::Store> copy,
                                                 const raft::LogContents& log) {
-  auto machine = state::Machine::open(*copy, [](state::Changes, std::uint64_t) {});
-  if (!machine) return fail(machine.error());
-  auto replayed = replay(**machine, log, log.certain_index);
-  if (!replayed) return fail(replayed.error());
+  if (auto replayed = replay_into(*copy, log, log.certain_index); !replayed)
+    return fail(replayed.error());
   return std::make_unique<CopyReader>(std::move(scratch), std::move(copy));
+}
+
+Result<std::unique_ptr<store::Store>> open_copy(const Path& data, const raft::LogContents& log,
+                                                const Path& target) {
+  const auto found = find_state(data, log);
+  if (!found) return fail(found.error());
+  if (!found->database.empty()) {
+    auto copied = store::copy_offline(found->database, target / "db");
+    if (!copied) return fail(copied.error());
+  }
+  return store::Store::open(target);
 }
 
 }  // namespace
@@ -111,15 +127,20 @@ Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data, std:
     *problem = log.error().message;
     log = raft::LogContents();
   }
-  const auto found = find_state(data, *log);
-  if (!found) return fail(found.error());
-  if (!found->database.empty()) {
-    auto copied = store::copy_offline(found->database, (*scratch)->path() / "db");
-    if (!copied) return fail(copied.error());
-  }
-  auto store = store::Store::open((*scratch)->path());
+  auto store = open_copy(data, *log, (*scratch)->path());
   if (!store) return fail(store.error());
   return catch_up(std::move(*scratch), std::move(*store), *log);
+}
+
+Result<StateCopy> copy_held_state(const Path& data, const raft::LogContents& log) {
+  if (auto made = make_directories(preparation(data)); !made) return fail(made.error());
+  auto scratch = Scratch::make(preparation(data));
+  if (!scratch) return fail(scratch.error());
+  auto store = open_copy(data, log, (*scratch)->path());
+  if (!store) return fail(store.error());
+  if (auto replayed = replay_into(**store, log, log.last_index()); !replayed)
+    return fail(replayed.error());
+  return StateCopy{std::move(*scratch), std::move(*store)};
 }
 
 }  // namespace dkron::recover

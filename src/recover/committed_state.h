@@ -10,6 +10,8 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "base/scratch.h"
+#include "raft/offline_log.h"
 #include "store/store.h"
 
 namespace dkron::recover {
@@ -24,5 +26,14 @@ Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& 
 // is all there is, and `*problem` says why.
 Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data_directory,
                                                           std::string* problem);
+
+// A store of its own with everything that a server holds, including the entries that are not known
+// to be committed. It is stored in recovery.making/ and removed with this object.
+struct StateCopy {
+  std::unique_ptr<Scratch> directory;
+  std::unique_ptr<store::Store> store;
+};
+// No server may be using the data directory. `log` is its log.
+Result<StateCopy> copy_held_state(const Path& data_directory, const raft::LogContents& log);
 
 }  // namespace dkron::recover

@@ -32,12 +32,6 @@ std::string losses_of(const Plan& plan) {
   if (!plan.lost.empty()) {
     text += "  any changes that were committed on " + names_of(plan.lost) +
             " but did not reach a survivor";
-    if (!plan.chosen.news_at.is_zero()) {
-      text += ".\n  The last change that " + plan.chosen.node + " received was made at " +
-              format_rfc3339(plan.chosen.news_at) +
-              ".\n  If the lost servers kept running after that, check whether your latest backup "
-              "is newer";
-    }
     text += "\n";
   }
   for (const Plan::Other& other : plan.others) {
@@ -58,6 +52,16 @@ std::string losses_of(const Plan& plan) {
             " (discarded as requested):\n" + lines_of(plan.dropped);
   }
   return text.ends_with("lost:\n") ? text + "  nothing\n" : text;
+}
+
+std::string staleness_of(const Plan& plan) {
+  const Instant last = plan.chosen.news_at;
+  if (last.is_zero()) return "Staleness:     unknown\n";
+  const Duration age = std::max(plan.made_at - last, Duration(0));
+  return "Staleness:     up to " + format_duration(age - age % seconds(1) + seconds(1)) + ". " +
+         plan.chosen.node + " received its last change at " + format_rfc3339(last.floor_seconds()) +
+         ".\n               If the lost servers kept running after that, check whether a backup "
+         "is newer.\n";
 }
 
 std::string steps_of(const Plan& plan, const std::string& file,
@@ -81,17 +85,23 @@ std::string steps_of(const Plan& plan, const std::string& file,
 
 }  // namespace
 
-std::string describe(const Plan& plan, const std::string& plan_file,
-                     const DataDirectories& directories) {
+std::string describe_effects(const Plan& plan, bool is_online) {
   const Plan::Chosen& chosen = plan.chosen;
   std::string text =
       "Plan " + plan.id + ": Recover as a single-server cluster from " + chosen.node + ".\n\n";
+  if (plan.overruled_epoch != 0) {
+    text +=
+        "WARNING: The survivors are fenced, because the cluster was already recovered without "
+        "them.\nThis plan undoes that recovery. It fences the servers that continued, and their "
+        "later\nchanges do not take effect. To join them instead, run `dkron recover rejoin`.\n\n";
+  }
   text += "Lost servers:  " +
           (chosen.address.empty() ? "unknown (the snapshot that lists them is damaged)"
                                   : names_of(plan.lost)) +
           "\n";
   text += "Chosen:        " + chosen.node + ", the most up-to-date survivor (term " +
           std::to_string(chosen.last_term) + ", index " + std::to_string(chosen.last_index) + ")\n";
+  text += staleness_of(plan);
   if (!chosen.mends.empty()) text += "Repairs:       " + chosen.mends + "\n";
   for (const Plan::Other& other : plan.others) {
     text += "Will be reset: " + other.node + ", which " +
@@ -105,12 +115,16 @@ std::string describe(const Plan& plan, const std::string& plan_file,
           std::to_string(std::min(chosen.certain_index, chosen.kept_index)) +
           ", which are known to be committed\n";
   if (!plan.forced.empty()) {
-    text +=
-        "What will be applied but is not known to be committed (use --drop-uncertain to discard "
-        "it):\n" +
-        lines_of(plan.forced);
+    text += "What will be applied but is not known to be committed" +
+            std::string(is_online ? "" : " (use --drop-uncertain to discard it)") + ":\n" +
+            lines_of(plan.forced);
   }
-  return text + losses_of(plan) + "\n" + steps_of(plan, plan_file, directories);
+  return text + losses_of(plan) + describe(plan.outlook, plan.lost);
+}
+
+std::string describe(const Plan& plan, const std::string& plan_file,
+                     const DataDirectories& directories) {
+  return describe_effects(plan, false) + "\n" + steps_of(plan, plan_file, directories);
 }
 
 }  // namespace dkron::recover

@@ -9,6 +9,7 @@
 #include "raft/entry.h"
 #include "raft/identity.h"
 #include "raft/offline_log.h"
+#include "recover/fence.h"
 #include "recover/outdated_mark.h"
 #include "recover/recovery.h"
 #include "recover/state_source.h"
@@ -189,6 +190,7 @@ Result<Inspection> inspect(const Path& data) {
     found.recovery_epoch = (*stored)->identity.recovery_epoch;
   }
   found.has_peers_file = std::filesystem::exists(data / "raft" / "peers.json", error);
+  if (const auto fence = read_fence(data); fence && *fence) found.fenced_by = (*fence)->epoch;
   const auto scratch = Scratch::make();
   if (!scratch) return fail(scratch.error());
   const Path copies = (*scratch)->path() / "raft";
@@ -306,6 +308,7 @@ std::string verdict(const Inspection& found) {
     text += ". The server cannot start: " + found.start_problem +
             ". If no other server has the data, `dkron recover` can repair it";
   }
+  if (found.fenced_by != 0) text += ". The server is fenced: the cluster was recovered without it";
   if (found.has_peers_file) text += ". The server will process raft/peers.json at its next start";
   return text;
 }

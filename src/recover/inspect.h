@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "base/time.h"
 #include "raft/node.h"
+#include "recover/outlook.h"
 
 namespace dkron::recover {
 
@@ -78,6 +79,9 @@ struct Inspection {
 
   std::vector<ToldEntry> uncertain;  // Behind certain_index, at most kToldEntries.
   std::string digest;                // Changes when what a recovery would start from has changed.
+
+  std::uint64_t fenced_by = 0;  // The recovery epoch that fenced the server; 0: none.
+  Outlook outlook;              // Set by the functions of full_report.h.
 };
 
 inline constexpr std::size_t kToldEntries = 1'000;

@@ -1,10 +1,12 @@
-// The servers that a recovery left behind, until the group that began with it has grown.
+// What a recovery excluded: raft/left-behind in the recovered data directory.
 //
-// They may come back, elect a leader and take on work. So the list lies in the new raft/, as a file
-// for the agent, which looks for them and finds out who goes on. All calls block on the disk.
+// Until the recovered server has led, it refuses to start while one of these servers has a leader.
+// Afterwards it tells them of its recovery epoch, which fences them. The file is removed when the
+// cluster has another voter. All calls block on the disk.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "base/error.h"
@@ -15,12 +17,17 @@ namespace dkron::recover {
 
 struct LeftBehind {
   std::vector<raft::Server> servers;
-  std::uint64_t taken_index = 0;  // Up to there the recovery took over their log.
+  std::uint64_t taken_index = 0;  // The last entry that the recovery kept.
+  // Where this server was before. If it still responds there, this data directory is a copy.
+  std::string previous_address{};
+  // For the recovery of a fenced server: the epoch that fenced it, which is overruled on purpose.
+  std::uint64_t overruled_epoch = 0;
+  bool is_final = false;  // The recovered server has led. Release 0.1.0 did not record this.
 };
 
 // Durable when it returns.
 Result<void> note_left_behind(const Path& raft_directory, const LeftBehind& left_behind);
-// Without servers: there is no list (any more).
+// Without a file, the result is final and lists no servers.
 Result<LeftBehind> read_left_behind(const Path& raft_directory);
 void forget_left_behind(const Path& raft_directory);
 

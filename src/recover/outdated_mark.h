@@ -1,8 +1,8 @@
-// The mark on a data directory that is of another time than its cluster's.
+// The mark on a data directory whose recovery was refused because the old cluster had a leader.
 //
-// It outlives the process: whoever restarts the server would else make it lead others of its time
-// again as soon as the cluster is away for a moment. Recovering or emptying the directory removes
-// it. All calls block on the disk.
+// It outlives the process, or an automatic restart could complete the recovery while the cluster is
+// unreachable for a moment. Recovering or emptying the directory removes it. Release 0.1.0 also put
+// it on servers that are fenced today. All calls block on the disk.
 #pragma once
 
 #include <string>

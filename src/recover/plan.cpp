@@ -269,7 +269,10 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   auto sorted = sort(reports);
   if (!sorted) return fail(sorted.error());
   const std::vector<Inspection> of_other_times = take_others_in_time(&sorted->usable);
-  if (auto lost = check_quorum_lost(*sorted); !lost && !options.despite_quorum) {
+  // Fenced servers never elect a leader, however many there are.
+  const std::uint64_t fenced_by =
+      std::ranges::max(sorted->usable, {}, &Inspection::fenced_by).fenced_by;
+  if (auto lost = check_quorum_lost(*sorted); !lost && !options.despite_quorum && fenced_by == 0) {
     return fail(lost.error());
   }
   const Inspection& best = sorted->usable.front();
@@ -309,12 +312,16 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
     (entry.index <= *kept ? plan.forced : plan.dropped).push_back(entry);
   }
   plan.id = id_of(plan);
+  plan.outlook = best.outlook;
+  plan.overruled_epoch = fenced_by;
   return plan;
 }
 
 std::string to_json(const Plan& plan) {
   json::object object = to_object(plan);
   object["id"] = plan.id;
+  object["outlook"] = to_value(plan.outlook);
+  object["overruled_epoch"] = std::to_string(plan.overruled_epoch);
   return json::serialize(object);
 }
 

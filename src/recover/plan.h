@@ -65,6 +65,10 @@ struct Plan {
   std::vector<raft::Server> lost;  // Voters of whom there is no report.
   std::vector<ToldEntry> forced;   // Take effect although nobody knows that they were committed.
   std::vector<ToldEntry> dropped;  // Behind kept_index.
+
+  // For the operator. They are not part of the id, and parse_plan() does not restore them.
+  Outlook outlook;
+  std::uint64_t overruled_epoch = 0;  // That fenced the survivors; 0: they are not fenced.
 };
 
 // Conflict: enough servers are left, so nothing is to be recovered; the text says what to do
@@ -75,6 +79,10 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
 
 std::string to_json(const Plan& plan);
 Result<Plan> parse_plan(std::string_view text);
+
+// For the operator: what is kept, what is lost, and which jobs run at once. An online recovery has
+// no options to discard entries, so they are not mentioned when `is_online`.
+std::string describe_effects(const Plan& plan, bool is_online);
 
 // For the operator: what is safe, what takes effect, what is lost, and the commands that follow.
 // `plan_file` is how these name the plan. `directories` holds the known data directories by node.

@@ -11,11 +11,13 @@
 #include "model/rows.h"
 #include "raft/identity.h"
 #include "raft/log_files.h"
+#include "recover/fence.h"
 #include "recover/left_behind.h"
 #include "recover/replay.h"
 #include "recover/state_source.h"
 #include "state/commands.h"
 #include "state/machine.h"
+#include "state/scheduler_pause.h"
 #include "store/offline.h"
 #include "store/store.h"
 
@@ -25,6 +27,8 @@ namespace {
 // Nobody calls it there: a server alone tells its own address when it starts.
 constexpr const char* kAnyAddress = "127.0.0.1:6868";
 constexpr const char* kJoinsOnly = "joins-only";
+constexpr std::string_view kJoinsOnlyText = "until a leader has taken it in\n";
+constexpr std::size_t kJoinsOnlyLimitBytes = 1024;
 constexpr const char* kBackupPrefix = "recovery.backup-";
 
 Path making(const Path& data) {
@@ -59,24 +63,22 @@ std::uint64_t rank_of(std::uint64_t index) {
   return (static_cast<std::uint64_t>(shift) << (kExactBits - 1)) + (index >> shift);
 }
 
-// Larger than the one before, and larger with more data: of two recoveries that were made apart the
-// larger one wins. Never the same twice: the same data may be recovered again from a copy, and what
-// follows is another history.
-std::uint64_t epoch_after(const raft::Identity& identity, std::uint64_t kept_index) {
-  constexpr int kChanceBits = raft::kRecoveryCountShift - kRankBits;
-  const std::uint64_t count = raft::recovery_count(identity.recovery_epoch) + 1;
-  const std::uint64_t chance = system_random().next() >> (64 - kChanceBits);
-  return (count << raft::kRecoveryCountShift) | (rank_of(kept_index) << kChanceBits) | chance;
+// An overruled recovery has used the indexes of its own step, and the fences of runs must grow.
+std::uint64_t first_index_of(const Report& report) {
+  const std::uint64_t steps = raft::recovery_count(report.epoch) -
+                              raft::recovery_count(report.old_identity.recovery_epoch);
+  return report.kept_index + steps * kIndexStep;
 }
 
 std::uint64_t term_after(std::uint64_t term) {
   return (term / kTermStep + 2) * kTermStep;
 }
 
-// Copies the state that was found to `target`, applies the entries up to `kept_index` and the
+// Copies the state that was found, applies the entries up to `kept_index` and the
 // record; gives the snapshot's manifest.
 Result<std::string> make_state(const StateSource& found, const raft::LogContents& log,
-                               const Path& target, const store::Recovery& record, Report* report) {
+                               const Order& order, const store::Recovery& record, Report* report) {
+  const Path target = prepared_state(order.data_directory);
   if (!found.database.empty()) {
     auto copied = store::copy_offline(found.database, target / "db");
     if (!copied) return fail(copied.error());
@@ -90,9 +92,12 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   report->replayed_entries = *replayed;
   store::RecordRecoveryCommand command;
   *command.mutable_recovery() = record;
-  const raft::Command recorded = state::make_command(state::Kind::RecordRecovery, command);
-  const raft::CommandView view{recorded.kind, recorded.version, 0, recorded.payload};
-  auto applied = (*machine)->apply(report->kept_index + kIndexStep, {&view, 1});
+  std::vector<raft::Command> commands{state::make_command(state::Kind::RecordRecovery, command)};
+  if (order.is_paused)
+    commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
+  std::vector<raft::CommandView> views;
+  for (const raft::Command& one : commands) views.push_back({one.kind, one.version, 0, one.payload});
+  auto applied = (*machine)->apply(first_index_of(*report), views);
   if (!applied) return fail(applied.error());
   return (*machine)->take_snapshot();
 }
@@ -119,6 +124,12 @@ store::Recovery record_of(const Order& order, const Report& report, Instant now)
   record.set_last_term(report.last_term);
   record.set_certain_index(report.certain_index);
   record.set_kept_index(report.kept_index);
+  record.set_old_epoch(report.old_identity.recovery_epoch);
+  for (const auto& [name, last_index] : order.followers) {
+    auto& follower = *record.add_followers();
+    follower.set_name(name);
+    follower.set_last_index(last_index);
+  }
   for (const raft::Server& server : report.old_configuration) {
     if (server.is_voter) record.add_old_voters(server.node_name);
   }
@@ -166,19 +177,24 @@ Result<std::string> carry_over(const Order& order, const raft::LogContents& log,
   if (!found) return fail(found.error());
   const std::uint64_t held = std::max(log.last_index(), found->applied_index);
   if (auto checked = check_losses(order, log, held); !checked) return fail(checked.error());
+  if (order.expected_last_index && *order.expected_last_index != held) {
+    return fail(ErrorCode::Conflict,
+                "the log of this server changed after the plan was made, so the cluster may have a "
+                "leader again");
+  }
   const auto kept = kept_index(order, log, found->applied_index);
   if (!kept) return fail(kept.error());
   report->kept_index = *kept;
-  report->epoch = epoch_after(report->old_identity, *kept);
+  report->epoch = epoch_after(std::max(report->old_identity.recovery_epoch, order.overruled_epoch),
+                              *kept, system_random().next());
   report->certain_index = std::max(log.certain_index, found->applied_index);
-  return make_state(*found, log, prepared_state(order.data_directory),
-                    record_of(order, *report, clock.wall()), report);
+  return make_state(*found, log, order, record_of(order, *report, clock.wall()), report);
 }
 
 Result<void> make_log(const Order& order, const Report& report, std::string manifest) {
   const Path directory = making(order.data_directory) / "raft";
   raft::LoggedSnapshot snapshot;
-  snapshot.index = report.kept_index + kIndexStep;
+  snapshot.index = first_index_of(report);
   snapshot.term = report.new_term;
   snapshot.configuration_index = snapshot.index;
   snapshot.configuration = {{raft::server_id(order.node_name), order.node_name,
@@ -225,7 +241,19 @@ Error with_advice(Error error, const Path& data) {
   return error;
 }
 
-Result<Report> make_all(const Order& order, const Clock& clock) {
+LeftBehind left_behind_by(const Order& order, const Report& report) {
+  LeftBehind left{order.overruled_servers, report.kept_index, {}, order.overruled_epoch};
+  for (const raft::Server& server : report.old_configuration) {
+    if (server.node_name == report.old_identity.node_name) {
+      left.previous_address = server.address;
+    } else if (server.is_voter || order.followers.contains(server.node_name)) {
+      left.servers.push_back(server);
+    }
+  }
+  return left;
+}
+
+Result<Report> make_all(Order order, const Clock& clock) {
   const Path& data = order.data_directory;
   auto stored = raft::read_identity(data / "raft");
   if (!stored) return fail(stored.error());
@@ -235,6 +263,12 @@ Result<Report> make_all(const Order& order, const Clock& clock) {
     return fail(ErrorCode::InvalidArgument,
                 "refused to recover cluster with no initial state, this is probably an operator "
                 "error");
+  }
+  const auto fence = read_fence(data);
+  if (!fence) return fail(fence.error());
+  if (*fence && (*fence)->epoch > order.overruled_epoch) {
+    order.overruled_epoch = (*fence)->epoch;
+    order.overruled_servers = (*fence)->servers;
   }
   if (auto begun = begin(data); !begun) return fail(begun.error());
   Report report;
@@ -247,16 +281,23 @@ Result<Report> make_all(const Order& order, const Clock& clock) {
   auto manifest = carry_over(order, *log, clock, &report);
   if (!manifest) return fail(manifest.error());
   if (auto made = make_log(order, report, std::move(*manifest)); !made) return fail(made.error());
-  std::vector<raft::Server> others = report.old_configuration;
-  std::erase_if(others, [&order](const raft::Server& server) {
-    return !server.is_voter || server.node_name == order.node_name;
-  });
-  if (auto noted = note_left_behind(making(data) / "raft", {others, report.kept_index}); !noted)
+  LeftBehind left = left_behind_by(order, report);
+  if (*fence) left.previous_address = (*fence)->own_address;
+  if (auto noted = note_left_behind(making(data) / "raft", left); !noted)
     return fail(noted.error());
   return report;
 }
 
 }  // namespace
+
+// The random part keeps two recoveries from copies of the same data apart.
+std::uint64_t epoch_after(std::uint64_t latest_epoch, std::uint64_t kept_index,
+                          std::uint64_t random) {
+  constexpr int kRandomBits = raft::kRecoveryCountShift - kRankBits;
+  const std::uint64_t count = raft::recovery_count(latest_epoch) + 1;
+  return (count << raft::kRecoveryCountShift) | (rank_of(kept_index) << kRandomBits) |
+         (random >> (64 - kRandomBits));
+}
 
 std::uint64_t digest_of(const raft::Identity& identity, const std::vector<raft::Server>& peers) {
   std::vector<std::string> lines;
@@ -289,12 +330,25 @@ Result<Report> prepare(const Order& order, const Clock& clock) {
   return fail(with_advice(std::move(report.error()), order.data_directory));
 }
 
-Result<void> prepare_empty(const Path& data) {
+Result<void> prepare_empty(const Path& data, const std::string& gossip_address) {
   if (auto begun = begin(data); !begun) return begun;
   for (const char* part : {"raft", "store"}) {
     if (auto made = make_directories(making(data) / part); !made) return made;
   }
-  return write_file_durably(making(data) / kJoinsOnly, "until a leader has taken it in\n");
+  return write_file_durably(making(data) / kJoinsOnly,
+                            std::string(kJoinsOnlyText) + gossip_address);
+}
+
+std::string address_to_join(const Path& data) {
+  if (!joins_only(data)) return {};
+  const std::string text = read_file(data / kJoinsOnly, kJoinsOnlyLimitBytes).value_or("");
+  return text.starts_with(kJoinsOnlyText) ? text.substr(kJoinsOnlyText.size()) : "";
+}
+
+Result<Path> reset(const Path& data, const std::string& gossip_address) {
+  if (auto prepared = prepare_empty(data, gossip_address); !prepared) return fail(prepared.error());
+  if (auto decided = decide(data); !decided) return fail(decided.error());
+  return finish(data);
 }
 
 bool joins_only(const Path& data) {

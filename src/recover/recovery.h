@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -47,6 +48,13 @@ struct Order {
   std::optional<std::uint64_t> up_to;
   // The operator knows that damage has cost entries that were committed. Else Corrupt.
   bool despite_losses = false;
+  bool is_paused = false;  // The cluster starts with its scheduler paused.
+
+  // Of an online recovery; see rpc::RecoveryOrder. A fence in the data directory is overruled too.
+  std::optional<std::uint64_t> expected_last_index{};  // Conflict when the log ends elsewhere.
+  std::map<std::string, std::uint64_t> followers{};
+  std::uint64_t overruled_epoch = 0;
+  std::vector<raft::Server> overruled_servers{};
 };
 
 struct Report {
@@ -65,6 +73,12 @@ struct Report {
 // Tells whether two servers of one group have the same peers.json.
 std::uint64_t digest_of(const raft::Identity& identity, const std::vector<raft::Server>& peers);
 
+// The epoch of a new recovery. The later epoch always wins, and epochs compare as numbers: by the
+// count of recoveries, then by the amount of log that was kept, and last by `random`.
+// `latest_epoch` is the latest one that the server knows, its own or the one that fenced it.
+std::uint64_t epoch_after(std::uint64_t latest_epoch, std::uint64_t kept_index,
+                          std::uint64_t random);
+
 // Makes the new state and log, read once more when they are on disk. Nothing counts yet. Errors:
 // InvalidArgument with the original's words for a directory without state; Corrupt with what is
 // damaged; Io.
@@ -75,7 +89,10 @@ Path preparation(const Path& data_directory);
 // The state that was prepared: a directory for store::Store::open().
 Path prepared_state(const Path& data_directory);
 // For a server that does not go on with its own data: none, and the mark that it only joins.
-Result<void> prepare_empty(const Path& data_directory);
+// `gossip_address` is a member of that cluster, if one is known.
+Result<void> prepare_empty(const Path& data_directory, const std::string& gossip_address = {});
+// The address that was given there, while the mark holds; otherwise empty.
+std::string address_to_join(const Path& data_directory);
 // Whether that mark holds: nobody has taken the server into a group yet.
 bool joins_only(const Path& data_directory);
 // Throws away what was prepared.
@@ -92,6 +109,9 @@ Result<void> check_finished(const Path& data_directory);
 // Puts what was decided in its place; may be called again after a crash at any point. Returns where
 // the old files are: an empty path when there were none, or when nothing was decided.
 Result<Path> finish(const Path& data_directory);
+
+// Moves the data to a backup, and leaves an empty server that only joins. Returns the backup.
+Result<Path> reset(const Path& data_directory, const std::string& gossip_address);
 
 // The newest directory with old files that a recovery has left; empty: there is none.
 std::string find_backup(const Path& data_directory);

@@ -85,6 +85,8 @@ std::string to_json(const Inspection& found) {
   object["since_recovery"] = to_value(found.since_recovery);
   object["uncertain"] = to_value(found.uncertain);
   object["digest"] = found.digest;
+  object["fenced_by"] = std::to_string(found.fenced_by);
+  object["outlook"] = to_value(found.outlook);
   return json::serialize(object);
 }
 
@@ -119,6 +121,11 @@ Result<Inspection> parse_report(std::string_view text) {
   found.since_recovery = read_entries(&members, "since_recovery");
   found.uncertain = read_entries(&members, "uncertain");
   found.digest = members.text("digest");
+  // Reports of release 0.1.0 have neither field.
+  if (!members.value("fenced_by").is_null()) found.fenced_by = members.big_number("fenced_by");
+  auto outlook = parse_outlook(members.value("outlook"));
+  if (!outlook) return fail(outlook.error());
+  found.outlook = std::move(*outlook);
   if (auto read = members.result(); !read) return fail(read.error());
   return found;
 }

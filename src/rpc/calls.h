@@ -5,6 +5,7 @@
 // peers keep their ErrorCode over the wire; those of others arrive as Internal with their text.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "model/job.h"
 #include "model/known_run.h"
 #include "model/raft_servers.h"
+#include "raft/node.h"
 #include "state/control.h"
 
 namespace dkron::rpc {
@@ -97,16 +99,8 @@ struct Founding {
   std::vector<std::string> members;  // Names of all founders, sorted; the candidate among them.
 };
 
-// In which a server knew a leader; elections are no gap. Unix times; `until` is 0 for the one
-// that lasts.
-struct LedPeriod {
-  std::int64_t from = 0;
-  std::int64_t until = 0;
-};
-
-// What servers tell each other when several survivors of an outage find out among themselves who of
-// them goes on (recover/ingest.h), or when those meet that hold different histories
-// (recover/online/meeting.h).
+// What a server reports about its data and its cluster. Servers exchange it to choose a survivor
+// after an outage and to find out who is fenced (recover/online).
 struct Standing {
   std::string node_name;
   // For the others of its peers.json; otherwise it runs as a member of its group.
@@ -117,11 +111,19 @@ struct Standing {
   std::uint64_t last_index = 0;
   std::uint64_t cluster_id = 0;
   std::uint64_t recovery_epoch = 0;
-  bool gives_way = false;        // To the group of who has asked, once that one leads.
-  bool has_leader = false;       // The group in which it runs.
-  std::vector<LedPeriod> led{};  // Also in earlier lives.
-  std::string address{};         // host:port of its RPC.
+  bool has_leader = false;
+  std::string address{};                          // host:port of its RPC.
   state::ClusterVersion max_cluster_version = 0;  // 0: it advertises none.
+  std::uint64_t fenced_by = 0;                    // The later recovery epoch; 0: not fenced.
+  // Its Raft configuration, without ids. A fenced server lists the servers that fenced it.
+  std::vector<raft::Server> servers{};
+  std::string leader_address{};  // Of the leader's RPC; empty without a leader.
+  std::string gossip_address{};
+  // The last recovery planned to reset the server that asked, and that server's log is unchanged.
+  bool resets_asker = false;
+
+  // The latest recovery epoch that this server knows of.
+  std::uint64_t latest_epoch() const { return std::max(recovery_epoch, fenced_by); }
 };
 
 // A run that its node is to end, and why.

@@ -66,6 +66,12 @@ std::shared_ptr<grpc::Channel> Channels::connect(const std::string& target, bool
   return grpc::CreateCustomChannel(target, grpc::SslCredentials(options), arguments);
 }
 
+void Channels::reconnect(const std::string& address) {
+  const auto found = peers_.find(address);
+  if (found == peers_.end() || found->second.channel == nullptr) return;
+  if (found->second.channel->GetState(false) != GRPC_CHANNEL_READY) found->second.channel = nullptr;
+}
+
 void Channels::set_tls(Client::Options::Tls tls) {
   tls_ = std::move(tls);
   for (auto& [address, peer] : peers_) peer.channel = nullptr;

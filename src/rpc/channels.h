@@ -44,6 +44,9 @@ class Channels {
   // `is_ours`: the caller knows that a node of ours answers there; else the first answer tells.
   Result<Lease> lease(const std::string& address, bool is_ours = false);
 
+  // Unless it is connected, the next call to this address makes a new connection attempt at once.
+  void reconnect(const std::string& address);
+
   void set_tls(Client::Options::Tls tls);
 
   bool is_old_family(const std::string& address) const;

@@ -10,6 +10,7 @@
 #include "rpc/grpc_setup.h"
 #include "rpc/job_writes.h"
 #include "rpc/metadata.h"
+#include "rpc/recovery_client.h"
 #include "rpc/run_messages.h"
 #include "rpc/standing.h"
 #include "rpc/version_1_writes.h"
@@ -82,6 +83,7 @@ class GrpcClient final : public Client {
         job_writes_(core_, forwards_ ? Metadata{{kForwardedKey, "1"}} : Metadata()) {}
   ~GrpcClient() override { core_->close(); }
 
+  RecoveryClient& recovery() override { return *recovery_; }
   void set_tls(Options::Tls tls) override { core_->channels().set_tls(std::move(tls)); }
   std::uint64_t answered_index() const override { return core_->answered_index(); }
 
@@ -419,6 +421,7 @@ class GrpcClient final : public Client {
   const bool forwards_;
   const std::shared_ptr<ClientCore> core_;
   JobWrites job_writes_;
+  const std::unique_ptr<RecoveryClient> recovery_ = make_recovery_client(core_);
 };
 
 }  // namespace

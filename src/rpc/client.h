@@ -15,6 +15,7 @@
 
 #include "base/task_loop.h"
 #include "rpc/calls.h"
+#include "rpc/recovery_calls.h"
 
 namespace dkron::rpc {
 
@@ -67,6 +68,7 @@ class Client : public RunClient {
   static std::unique_ptr<Client> make(TaskLoop& loop, Options options);
   ~Client() override = default;  // Calls under way are not answered any more.
 
+  virtual RecoveryClient& recovery() = 0;
   virtual void set_tls(Options::Tls tls) = 0;  // For calls from now on.
   // Inside a callback: up to where the server that answered had applied the log; 0: it did not say.
   virtual std::uint64_t answered_index() const = 0;

@@ -12,6 +12,33 @@
 
 namespace dkron::rpc::test {
 
+class FakeRecoveryClient final : public RecoveryClient {
+ public:
+  template <class Done>
+  using Calls = std::deque<std::pair<std::string, Done>>;  // By address.
+
+  Calls<Client::OnStanding> probes;
+  Calls<std::function<void(Result<std::vector<Standing>>)>> surveys;
+  Calls<OnReport> inspections;
+  std::deque<std::pair<RecoveryOrder, OnDone>> orders;
+
+  void probe(const std::string& to, const Standing&, Duration, Client::OnStanding done) override {
+    probes.emplace_back(to, std::move(done));
+  }
+  void survey(const std::string& to, Duration,
+              std::function<void(Result<std::vector<Standing>>)> done) override {
+    surveys.emplace_back(to, std::move(done));
+  }
+  void inspect(const std::string& to, OnReport done) override {
+    inspections.emplace_back(to, std::move(done));
+  }
+  void recover(const std::string&, const RecoveryOrder& order, OnDone done) override {
+    orders.emplace_back(order, std::move(done));
+  }
+  void list_jobs(const std::string&, std::string, OnJobPage) override {}
+  void rejoin(const std::string&, std::string, OnDone) override {}
+};
+
 class FakeClient final : public Client {
  public:
   struct Run {
@@ -35,6 +62,9 @@ class FakeClient final : public Client {
   std::deque<std::pair<std::string, OnStopped>> stops;  // Why, answer.
   std::deque<std::pair<std::string, OnRuns>> lists;
 
+  FakeRecoveryClient recovery_calls;
+
+  RecoveryClient& recovery() override { return recovery_calls; }
   void set_tls(Options::Tls) override {}
   void set_job(const std::string&, model::Job, state::SetJobOptions, state::OnJob) override {}
   void restore_jobs(const std::string&, std::vector<model::Job>, state::Repeatable,

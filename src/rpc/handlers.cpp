@@ -13,6 +13,7 @@
 #include "cluster.pb.h"
 #include "model/twin_messages.h"
 #include "model/wire.h"
+#include "rpc/handler_support.h"
 #include "rpc/metadata.h"
 #include "rpc/run_messages.h"
 #include "rpc/standing.h"
@@ -31,20 +32,6 @@ namespace cluster = dkron::v1;
 using google::protobuf::Empty;
 using grpc::ByteBuffer;
 
-void refuse(const CallPtr& call, const std::string& why) {
-  call->fail({ErrorCode::InvalidArgument, why}, {}, grpc::StatusCode::INVALID_ARGUMENT);
-}
-
-// Nullopt: answered already.
-template <class Message>
-std::optional<Message> parse(const CallPtr& call, const ByteBuffer& request) {
-  ByteBuffer bytes(request);  // Shares the memory.
-  std::optional<Message> message(std::in_place);
-  if (grpc::SerializationTraits<Message>::Deserialize(&bytes, &*message).ok()) return message;
-  refuse(call, "the request is not a valid message");
-  return std::nullopt;
-}
-
 // What escapes here is a bug of ours; the caller learns of it and the process lives on.
 void guard(const CallPtr& call, const Task& work) {
   try {
@@ -58,16 +45,6 @@ void guard(const CallPtr& call, const Task& work) {
 state::WriteOptions options_of(const CallPtr& call) {
   return read_write_options(call->metadata(kOnlyIfKey), call->metadata(kRepeatableKey),
                             call->metadata(kByKey));
-}
-
-OnDone reply_empty(const CallPtr& call) {
-  return [call](const Result<void>& done) {
-    if (done) {
-      call->reply(Empty());
-    } else {
-      call->fail(done.error());
-    }
-  };
 }
 
 // The form that the original gives to errors of its state machine.
@@ -108,6 +85,8 @@ Handlers::Handlers(TaskLoop& loop, const Server::Services& services)
     : post_(loop.poster()), is_server_(services.server != nullptr) {
   state_->node = &services.node;
   state_->server = services.server;
+  state_->recovery = services.recovery;
+  state_->survey = services.survey;
 }
 
 void Handlers::close() {

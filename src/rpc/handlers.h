@@ -51,6 +51,13 @@ class Handlers {
   void find_unwanted(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void list_runs(const CallPtr& call, const grpc::ByteBuffer& request) const;
 
+  // recovery_handlers.cpp
+  void survey(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void inspect(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void recover(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void list_jobs(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void rejoin(const CallPtr& call, const grpc::ByteBuffer& request) const;
+
   // One AgentRun. Nothing of it happens behind close(); the stream is then dropped.
   void run(RunRequest request, std::shared_ptr<RunStream> stream) const;
 
@@ -58,12 +65,15 @@ class Handlers {
   struct State {
     NodeService* node = nullptr;  // Null behind close(). Main loop.
     ServerService* server = nullptr;
+    RecoveryService* recovery = nullptr;
+    std::function<void(OnStandings)> survey;
   };
   using Work = std::function<void(ServerService&)>;
   // Runs it on the main loop.
   void on_loop(const CallPtr& call, Work work) const;
   // The same for what agents answer too.
   void on_node(const CallPtr& call, std::function<void(NodeService&)> work) const;
+  void on_recovery(const CallPtr& call, std::function<void(RecoveryService&)> work) const;
   // For the methods of version_1_writes.h, which respond with an empty message.
   void submit_version_1(const CallPtr& call, state::Write write) const;
 

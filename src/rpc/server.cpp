@@ -175,6 +175,11 @@ constexpr std::array kClusterMethods{
     MethodHandler{"SetJobs", &Handlers::set_jobs},
     MethodHandler{"ChangeCalendar", &Handlers::change_calendar},
     MethodHandler{"Submit", &Handlers::submit},
+    MethodHandler{"Survey", &Handlers::survey},
+    MethodHandler{"Inspect", &Handlers::inspect},
+    MethodHandler{"Recover", &Handlers::recover},
+    MethodHandler{"ListJobs", &Handlers::list_jobs},
+    MethodHandler{"Rejoin", &Handlers::rejoin},
 };
 
 // Serves the unary methods of a generated service from a table. Each method of the service must

@@ -9,7 +9,7 @@
 
 #include "base/file.h"
 #include "base/task_loop.h"
-#include "rpc/calls.h"
+#include "rpc/recovery_calls.h"
 
 namespace dkron::rpc {
 
@@ -29,6 +29,9 @@ class Server {
     // Null: an agent, whose Dkron services answer Leave; the rest is UNIMPLEMENTED.
     ServerService* server = nullptr;
     std::string node_name;  // Told to callers, who so know a node of ours.
+    RecoveryService* recovery = nullptr;  // Null: its methods are UNIMPLEMENTED.
+    // Responds with the standings of the servers that this node can reach.
+    std::function<void(OnStandings)> survey = [](const OnStandings& done) { done({}); };
   };
   static Result<std::unique_ptr<Server>> start(TaskLoop& loop, Services services);
   virtual ~Server() = default;  // Ends open calls with UNAVAILABLE.

@@ -117,7 +117,7 @@ rpc::RaftConfiguration RpcService::raft_configuration() {
   rpc::RaftConfiguration configuration;
   configuration.index = status.configuration_index;
   configuration.answered_by = services_.own_name;
-  configuration.recoveries = services_.epoch_guard.history().sentences;
+  configuration.recoveries = services_.epoch_guard.history();
   if (!status.has_leader) configuration.why_no_leader = services_.locator.why_no_leader();
   for (const raft::Server& server : status.configuration) {
     const cluster::Peer* peer = services_.peers.find(server.node_name);

@@ -2,24 +2,24 @@
 
 import argparse
 import json
-import os
 import random
 import threading
 
 import cases
 from cluster import ClusterTest
+from fencing import recover, wait_fenced, wait_no_leader
 from harness import SEED, eventually
 from network import SwitchedCluster, enter_new_network, own_namespace
-from test_recovery import peers_file, recover_alone
+from test_recovery import peers_file
 
 ROUNDS = 1
-MUCH = 60  # Changes; see src/agent/meeting.h.
+MUCH = 60  # Changes; however many there are, the later recovery epoch wins.
 
 
 class Meetings(ClusterTest):
     cluster_class = SwitchedCluster
 
-    def test_a_server_that_was_recovered_behind_a_split_does_not_end_the_majority(self):
+    def test_a_server_that_was_recovered_behind_a_split_fences_the_majority(self):
         cluster = self.cluster_with_worker(servers=3, workers=2)
         lone, agent = cluster.followers()[0], cluster["agent1"]
         others = [n for n in cluster.servers if n is not lone]
@@ -27,28 +27,24 @@ class Meetings(ClusterTest):
         leader = cluster.wait_leader(others)
         for name in ("acknowledged", *(f"job{i}" for i in range(20))):
             leader.set_job(name)
-        lone.kill()
-        recover_alone(lone)
-        lone.start()
-        lone.wait_log("cluster leadership acquired")
+        wait_no_leader([lone])
+        recovered = recover(lone, "--yes")
+        self.assertEqual(recovered.returncode, 0, recovered.stderr)
         alive = lambda: {m["Name"] for m in lone.members().values() if m["Status"] == 1}
         eventually(lambda: alive() == {lone.name, agent.name}, "it sees the agent alone", 60)
         lone.set_job("there", tags={"kind": "worker"})
         lone.run("there")
         cluster.heal()
-        self.assertEqual(lone.wait_exit(60), 1)
-        self.assertRegex(lone.log(),
-                         r"recovery refused: server\d \(\S+\) has a leader: the pre-recovery cluster is running again")
-        self.assertTrue(all(n.is_running() for n in others))
-        # Also the agent that has obeyed it.
-        eventually(lambda: leader.members()[agent.name]["Status"] == 1, "the agent is back", 60)
-        leader.set_job("after", tags={"kind": "worker"})
-        leader.run("after")
-        ended = leader.wait_finished("after", 2, deadline_s=60)
+        wait_fenced(others, 60)
+        # Also the agent that has obeyed the old leader.
+        eventually(lambda: "agent2" in alive(), "the other agent is back", 60)
+        lone.set_job("after", tags={"kind": "worker"})
+        lone.run("after")
+        ended = lone.wait_finished("after", 2, deadline_s=60)
         self.assertEqual({e["node_name"] for e in ended if e["success"]}, {"agent1", "agent2"}, ended)
-        os.rename(lone.directory / "data", lone.directory / "old-data")
-        lone.start()
-        eventually(lambda: lone.call("GET", "/v1/jobs/acknowledged").status == 200, "it has joined again")
+        merged = recover(lone, "merge", "acknowledged")
+        self.assertEqual(merged.returncode, 0, merged.stderr)
+        lone.get("/v1/jobs/acknowledged")
 
     def test_one_history_goes_on(self):
         print(f"SEED={SEED}, {ROUNDS} rounds")
@@ -77,12 +73,9 @@ class Meetings(ClusterTest):
             cluster.split(cut, [n for n in cluster.servers if n not in cut])
             threading.Event().wait(chance.uniform(0, 4))  # The length of the trouble, drawn too.
         cluster.heal()
-        going_on, ended = (recovered, others) if busy == [recovered] else (others, recovered)
-        for node in ended:
-            self.assertEqual(node.wait_exit(150), 1)
-        leader = cluster.wait_leader(going_on)
-        self.assertTrue(all(n.is_running() for n in going_on))
-        self.assertEqual(leader.call("GET", "/v1/jobs/since0?consistent=true").status, 200 if going_on in busy else 404)
+        wait_fenced(others, 60)
+        leader = cluster.wait_leader(recovered)
+        self.assertEqual(leader.call("GET", "/v1/jobs/since0?consistent=true").status, 200 if recovered in busy else 404)
         self.doCleanups()
 
     def recover(self, cluster, servers):

@@ -4,6 +4,7 @@ import json
 
 import cases
 from cluster import ClusterTest
+from fencing import is_fenced
 from harness import ServerTest, eventually, run_dkron
 from test_recovery import peers_file, recover_alone
 
@@ -70,7 +71,7 @@ class NotLost(ClusterTest):
         follower.start()
         eventually(lambda: follower.call("GET", "/v1/jobs/meanwhile").status == 200, "it has caught up")
 
-    def test_of_two_that_were_recovered_apart_one_gives_way_for_good(self):
+    def test_of_two_that_were_recovered_apart_the_later_epoch_wins(self):
         cluster = self.cluster(servers=3).start()
         cluster.wait_leader().set_job("before")
         for node in cluster.servers:
@@ -82,17 +83,15 @@ class NotLost(ClusterTest):
             node.wait_log("cluster leadership acquired")
             node.set_job(f"only-{node.name}")
             node.kill()
+        epoch = lambda node: int(json.loads((node.directory / "data/identity.json").read_text())["recovery_epoch"])
+        loser, winner = sorted(pair, key=epoch)
         for node in pair:
-            node.launch()
-        eventually(lambda: any(not n.is_running() for n in pair), "one of them stops")
-        stays, gave_way = sorted(pair, key=lambda n: not n.is_running())
-        self.assertTrue(stays.is_running())
-        gave_way.wait_exit()
-        # They may see each other before both have started, or behind that.
-        apart = r"was recovered separately from this server|this server and member .* were recovered separately"
-        self.assertRegex(gave_way.log(), apart)
-        stays.kill()
-        self.refused(gave_way, "This was detected before the server last stopped")
+            node.start()
+        eventually(lambda: is_fenced(loser), "the earlier epoch is fenced")
+        self.assertEqual(cluster.wait_leader([winner]), winner)
+        winner.kill()
+        loser.kill()
+        self.assertTrue(is_fenced(loser.start()))
 
 
 if __name__ == "__main__":

@@ -1,18 +1,21 @@
 """Outages by chance: a majority is lost for good under load, and the cluster is brought back with `dkron recover`.
 
-Each round takes a new cluster of three or five. What the best survivor held must be there afterwards, on every server;
-each due instant has one outcome; lost servers that come back with their old data are kept out.
+Each round takes a new cluster of three or five. The survivors may be stale, are recovered offline or online, and may be
+killed during an online recovery. Lost servers return with their old data at a random moment afterwards. What the best
+survivor held and every write that is acknowledged after the recovery must be on every server in the end, and each
+scheduled time has one outcome.
 """
 
 import argparse
 import json
-import os
 import random
 import re
+import threading
 import time
 
 import cases
-from cluster import ClusterTest
+from cluster import ClusterTest, start_together
+from fencing import is_fenced, job_names, recover, restart_empty, wait_fenced, wait_no_leader
 from harness import SEED, eventually, run_dkron
 from ticking import Ticking, Writers
 
@@ -54,7 +57,8 @@ class Outage(ClusterTest):
         for node in nodes:
             node.kill() if chance.random() < 0.5 else self.assertEqual(node.stop(), 0)
 
-    def bring_back(self, survivors):
+    def recover_offline(self, survivors, chance):
+        self.end([n for n in survivors if n.is_running()], chance)
         plan, best, last_index = self.choose(survivors)
         held = self.held_jobs(best, last_index)
         for node in survivors:
@@ -69,17 +73,45 @@ class Outage(ClusterTest):
                 node.start()
         return best, duration
 
-    def return_of(self, lost, leader, with_old_data):
-        """Lost servers come back: some, perhaps enough to elect a leader of their own, with the data of before."""
+    def recover_online(self, survivors, chance):
+        start_together([n for n in survivors if not n.is_running()])
+        wait_no_leader(survivors)
+        held = set().union(*(job_names(n, consistent=False) for n in survivors))
+        coordinator = chance.choice(survivors)
+        plan = coordinator.call("POST", "/v1/recovery/plan")
+        self.assertEqual(plan.status, 200, plan.text)
+        best = next(n for n in survivors if n.name == plan.json["chosen"]["node"])
+        began = time.monotonic()
+        applied = coordinator.call("POST", "/v1/recovery/apply", {"id": plan.json["id"]})
+        self.assertEqual(applied.status, 200, applied.text)
+        if chance.random() < 0.5:
+            threading.Event().wait(chance.uniform(0, 0.3))  # The moment of the crash, drawn too.
+            victim = chance.choice(survivors)
+            victim.kill()
+            victim.start()
+            if victim is best and best.get("/v1/recovery")["recovery_epoch"] == "0":
+                self.assertEqual(recover(coordinator, "--yes").returncode, 0)
+        eventually(lambda: best.leader() == best.name, "the chosen server leads")
+        duration = time.monotonic() - began
+        self.assertLessEqual(held, job_names(best))
+        return best, duration
+
+    def return_of(self, lost, leader, chance):
+        """Lost servers come back: some, perhaps enough to elect a leader of their own, with their old data."""
+        with_old_data = [n for n in lost if chance.random() < 0.7]
         for node in with_old_data:
+            threading.Event().wait(chance.choice((0, 0, chance.uniform(0, 1.5))))  # The moment of its return.
             node.launch()
         for node in with_old_data:
-            node.wait_log(r"this server has data from before the recovery")
-            self.assertEqual(node.wait_exit(), 1)
-            self.assertNotIn(node.name, leader.peers())
+            node.wait_up()
+        wait_fenced(with_old_data)
         for node in lost:
-            os.rename(node.directory / "data", node.directory / "old-data")
-            node.start()
+            if is_fenced(node) and chance.random() < 0.7:
+                eventually(leader.leader, "the cluster has a leader")
+                rejoined = recover(node, "rejoin")
+                self.assertEqual(rejoined.returncode, 0, rejoined.stderr)
+            else:
+                restart_empty(node)
 
     def state_of(self, node, names):
         """All jobs with what became of them, and the runs and instants of those that ran."""
@@ -106,19 +138,24 @@ class Outage(ClusterTest):
             node.process.kill()
         for node in lost:
             node.kill()
-        self.end([n for n in survivors if n.is_running()], chance)
-        writers.stopped.set()
-        leader, duration = self.bring_back(survivors)
-        print(f"{len(cluster.servers)} servers, lost {[n.name for n in lost]}, {leader.name} led after {duration:.2f} s")
-        ticking.wait_new(1)
-        # Those who have done much more than the survivors would go on in their place.
-        self.return_of(lost, leader, [] if is_behind else [n for n in lost if chance.random() < 0.6])
+        writers.end()
+        way = chance.choice((self.recover_offline, self.recover_online, self.recover_online))
+        leader, duration = way(survivors, chance)
+        print(f"{len(cluster.servers)} servers, lost {[n.name for n in lost]}, stale: {is_behind}, {way.__name__}, "
+              f"{leader.name} led after {duration:.2f} s")
+        # These go to the old servers first, if one of them is running.
+        writers = Writers(cluster, "recovered", [*lost, *survivors])
+        writers.start()
+        ticking.wait_new(chance.randint(0, 1))
+        self.return_of(lost, leader, chance)
         cluster.wait_voters({n.name for n in cluster.servers}, 60)
         leader = cluster.wait_leader()
         ticking.wait_new(1)
+        acknowledged = writers.end()
+        self.assertTrue(acknowledged)
+        self.assertLessEqual(set(acknowledged), job_names(leader))
         ticking.end_and_check(leader, is_recovered=True)
         eventually(lambda: len({self.state_of(n, ticking.names) for n in cluster.servers}) == 1, "all servers agree")
-        writers.end()
         cluster.close()
         return duration
 

@@ -5,6 +5,7 @@ import os
 
 import cases
 from cluster import ClusterTest, start_together
+from fencing import restart_empty, wait_fenced
 from harness import ROOT, ServerTest, eventually, run_dkron
 from terminal import Terminal
 from ticking import Ticking
@@ -181,14 +182,12 @@ class MajorityLost(ClusterTest):
         # With its old data a lost server is kept out, and both sides say why.
         old, empty = lost
         old.start()
-        survivor.wait_log(rf'member \\"{old.name}\\" has data from before the recovery')
-        old.wait_log(r"this server has data from before the recovery .* empty its data directory")
+        wait_fenced([old])
+        survivor.wait_log(r"A server with data from before the recovery is fenced")
         self.assertNotIn(old.name, survivor.peers())
-        self.assertEqual(old.wait_exit(), 1)
         # Without them both join.
         for node in lost:
-            os.rename(node.directory / "data", node.directory / "old-data")
-            node.start()
+            restart_empty(node)
         cluster.wait_voters({n.name for n in cluster.servers})
         leader = cluster.wait_leader()
         ticking.wait_new(3)
@@ -353,15 +352,6 @@ class MajorityLost(ClusterTest):
         self.assertEqual(applied.returncode, 0, applied.stderr)
         return cluster, survivor, [n for n in cluster.servers if n is not survivor]
 
-    def recovered_and_worked(self):
-        """The same, and the recovered server has taken on 60 jobs since."""
-        cluster, survivor, others = self.recovered_and_not_started()
-        survivor.start()
-        survivor.wait_log(r"cluster leadership acquired")
-        for i in range(60):
-            survivor.set_job(f"since{i}")
-        return cluster, survivor, others
-
     def put_back(self, node):
         """As the guide tells under "the way back"."""
         data = node.directory / "data"
@@ -394,83 +384,46 @@ class MajorityLost(ClusterTest):
         cluster.wait_leader()
         eventually(lambda: survivor.call("GET", "/v1/jobs/acknowledged").status == 200, "it has caught up")
 
-    def test_a_recovered_server_asks_for_the_others_until_it_is_not_alone(self):
+    def test_a_refused_recovery_stays_refused_until_its_server_rejoins(self):
         cluster, survivor, others = self.recovered_and_not_started()
-        others[0].start()  # Alone it knows no leader.
-        survivor.start()
-        survivor.wait_log(r"cluster leadership acquired")
-        survivor.wait_log(rf'member \\"{others[0].name}\\" has data from before the recovery')
-        self.assertEqual(others[0].wait_exit(), 1)
-        self.assertEqual(survivor.stop(), 0)
-        # While it is away the others come back and take on work, which it does not end.
-        for node in others:
-            (node.directory / "data/raft/outdated").unlink(missing_ok=True)
-            node.launch()
-        for node in others:
-            node.wait_up()
+        start_together(others)
         cluster.wait_leader(others).set_job("acknowledged")
-        self.assertRegex(self.refused(survivor),
-                         r"recovery refused: server\d \(\S+\) has a leader: the pre-recovery cluster is running again")
-        self.assertTrue(all(n.is_running() for n in others))
-        # Without them it goes on, and with others beside it there is nobody to ask for.
+        self.refused(survivor)
         for node in others:
             node.kill()
         self.assertIn("This was detected before the server last stopped", self.refused(survivor))
-        (survivor.directory / "data/raft/outdated").unlink()
+        self.assertEqual(run_dkron("recover", "rejoin", "--data-dir", str(others[0].directory / "data")).returncode, 1)
+        reset = run_dkron("recover", "rejoin", "--data-dir", str(survivor.directory / "data"))
+        self.assertEqual(reset.returncode, 0, reset.stderr)
+        start_together(cluster.servers)
+        eventually(lambda: survivor.call("GET", "/v1/jobs/acknowledged").status == 200, "it has resynced")
+
+    def test_a_recovery_is_final_once_its_server_has_led(self):
+        cluster, survivor, others = self.recovered_and_not_started()
         survivor.start()
         survivor.wait_log(r"cluster leadership acquired")
-        os.rename(others[0].directory / "data", others[0].directory / "old-data")
-        others[0].start()
-        cluster.wait_voters({survivor.name, others[0].name})
-        eventually(lambda: not (survivor.directory / "data/raft/left-behind").exists(), "the list is gone")
-
-    def test_old_servers_do_not_end_one_that_has_worked_since(self):
-        cluster, survivor, others = self.recovered_and_worked()
-        for node in others:
-            node.launch()
-        for node in others:
-            self.assertEqual(node.wait_exit(), 1)
-            self.assertIn("this server has data from before the recovery", node.log())
-        # Nor do they keep it from its next start.
-        self.assertEqual(survivor.stop(), 0)
-        for node in others:
-            (node.directory / "data/raft/outdated").unlink(missing_ok=True)
-            node.launch()
-        for node in others:
-            node.wait_up()
-        cluster.wait_leader(others)
+        survivor.kill()
+        # While it is down, the old servers elect a leader and do much more than it has.
+        start_together(others)
+        leader = cluster.wait_leader(others)
+        for i in range(60):
+            leader.set_job(f"since{i}")
         survivor.start()
-        for node in others:
-            self.assertEqual(node.wait_exit(90), 1)
-        eventually(lambda: survivor.call("GET", "/v1/jobs/since29?consistent=true").status == 200, "it leads")
+        wait_fenced(others)
+        cluster.wait_leader([survivor])
+        self.assertEqual(survivor.call("GET", "/v1/jobs/since0?consistent=true").status, 404)
 
-    def test_old_servers_do_not_end_a_cluster_that_has_grown_since(self):
-        cluster, survivor, others = self.recovered_and_worked()
-        new = [cluster.add(f"new{i}", True) for i in range(2)]
-        for node in new:
-            node.start()
-        voters = {survivor.name, *(n.name for n in new)}
-        cluster.wait_voters(voters)
+        # The offline commands undo it, while the recovered server is running.
         for node in others:
-            node.launch()
+            self.assertEqual(node.stop(), 0)
+        planned, plan = self.plan(*map(self.report, others))
+        self.assertIn("undoes that recovery", planned.stdout, planned.stderr)
         for node in others:
-            self.assertEqual(node.wait_exit(), 1)
-            self.assertIn("this server has data from before the recovery", node.log())
-        cluster.wait_voters(voters)
-        self.assertEqual(survivor.call("GET", "/v1/jobs/since59?consistent=true").status, 200)
-
-    def test_of_two_recovered_apart_the_one_goes_on_that_has_worked(self):
-        cluster, survivor, others = self.recovered_and_worked()
-        self.assertEqual(survivor.stop(), 0)
-        recover_alone(others[0], others[0].rpc)
-        others[0].start()
-        others[0].wait_log(r"cluster leadership acquired")
-        survivor.start()
-        self.assertEqual(others[0].wait_exit(60), 1)
-        self.assertRegex(others[0].log(),
-                         r"was recovered separately from this server|"
-                         r"this server and member .* were recovered separately")
-        eventually(lambda: survivor.call("GET", "/v1/jobs/since59?consistent=true").status == 200, "it leads")
+            applied = self.apply(node, plan)
+            self.assertEqual(applied.returncode, 0, applied.stderr)
+        start_together(others)
+        wait_fenced([survivor])
+        self.assertEqual(cluster.wait_leader(others).call("GET", "/v1/jobs/since59").status, 200)
 
     def test_servers_that_founded_another_cluster_cost_no_data(self):
         cluster, survivor = self.lost_cluster()

@@ -16,9 +16,11 @@ RETENTION = 2000  # Executions that are kept of a job: of more launches than its
 class Writers(threading.Thread):
     """Writes jobs at whatever server answers, and remembers what was acknowledged."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, prefix="written", servers=None):
         super().__init__(daemon=True)
         self.cluster = cluster
+        self.prefix = prefix
+        self.servers = servers
         self.acknowledged = []
         self.stopped = threading.Event()
 
@@ -26,10 +28,10 @@ class Writers(threading.Thread):
         number = 0
         while not self.stopped.is_set():
             number += 1
-            name = f"written-{number}"
+            name = f"{self.prefix}-{number}"
             body = {"name": name, "schedule": "@manually", "executor": "shell",
                     "executor_config": {"command": "true"}}
-            for node in self.cluster.servers:
+            for node in self.servers or self.cluster.servers:
                 if not node.is_running():
                     continue
                 try:

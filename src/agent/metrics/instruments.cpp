@@ -22,6 +22,20 @@ constexpr char kSkippedHelp[] = "Scheduled times recorded in the ledger without 
 
 }  // namespace
 
+telemetry::Gauge has_leader_gauge(telemetry::Metrics& metrics) {
+  return metrics.gauge("dkron.cluster_has_leader", "1 if this server knows a leader, otherwise 0.");
+}
+
+telemetry::Gauge failure_tolerance_gauge(telemetry::Metrics& metrics) {
+  return metrics.gauge("dkron.cluster_failure_tolerance",
+                       "Number of additional voters that can fail before quorum is lost.");
+}
+
+telemetry::Gauge fenced_gauge(telemetry::Metrics& metrics) {
+  return metrics.gauge("dkron.server_fenced",
+                       "1 if the cluster was recovered without this server, otherwise 0.");
+}
+
 Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version)
     : metrics_(metrics),
       raft_(metrics),
@@ -73,11 +87,9 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
           "dkron.jobs_held_back",
           "Number of due jobs that are held back because too many runs are waiting.")),
       cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")),
-      has_leader_(metrics.gauge("dkron.cluster_has_leader",
-                                "1 if this server knows a leader, otherwise 0.")),
-      failure_tolerance_(
-          metrics.gauge("dkron.cluster_failure_tolerance",
-                        "Number of additional voters that can fail before quorum is lost.")) {
+      has_leader_(has_leader_gauge(metrics)),
+      failure_tolerance_(failure_tolerance_gauge(metrics)) {
+  fenced_gauge(metrics).set(0);
   metrics
       .gauge("dkron.build_info", "Always 1. The version label holds the dkron version.",
              {{"version", version}})

@@ -16,6 +16,11 @@
 
 namespace dkron::agent {
 
+// The gauges that a fenced server has too.
+telemetry::Gauge has_leader_gauge(telemetry::Metrics& metrics);
+telemetry::Gauge failure_tolerance_gauge(telemetry::Metrics& metrics);
+telemetry::Gauge fenced_gauge(telemetry::Metrics& metrics);
+
 class Instruments {
  public:
   Instruments(telemetry::Metrics& metrics, const std::string& version);

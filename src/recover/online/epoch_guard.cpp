@@ -5,44 +5,65 @@
 
 #include "base/log.h"
 #include "model/rows.h"
-#include "recover/left_behind.h"
-#include "recover/online/live_group.h"
-#include "recover/outdated_mark.h"
 #include "state/views.h"
 
 namespace dkron::recover {
 
+bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server) {
+  return server.recovery_epoch == recovery.old_epoch() &&
+         std::ranges::any_of(recovery.followers(), [&server](const auto& follower) {
+           return follower.name() == server.node_name && follower.last_index() == server.last_index;
+         });
+}
+
 EpochGuard::EpochGuard(Services services)
     : services_(std::move(services)),
-      outdated_check_({services_.loop, services_.client, services_.clock, services_.may_lead,
-                       [this] { return standing(); },
-                       [this](const Error& reason) { stop_server(reason); }}) {}
+      watch_({services_.loop, services_.client, [this] { return standing(); },
+              [this] { return addresses_to_probe(); },
+              [this](const rpc::Standing& later) {
+                services_.on_transition(transition_for(standing(), later, services_.clock.wall()));
+              },
+              [this](const std::string& address, const Result<rpc::Standing>& response) {
+                if (response) record_if_fenced(*response);
+                forget_if_replaced(address, response);
+              }}) {}
 
 Result<void> EpochGuard::open() {
   if (auto read = read_history(); !read) return read;
-  auto excluded = read_left_behind(services_.data_directory / "raft");
+  const Path raft_directory = services_.data_directory / "raft";
+  auto excluded = read_left_behind(raft_directory);
   if (!excluded) return fail(excluded.error());
-  excluded_ = std::move(excluded->servers);
-  return {};
+  excluded_ = excluded->servers;
+  if (std::exchange(excluded->is_final, true)) return {};
+  return note_left_behind(raft_directory, *excluded);
 }
 
 // A recovery overrules consensus, so it is logged at every start for as long as the cluster lives.
 Result<void> EpochGuard::read_history() {
-  const auto recoveries = state::read_recoveries(services_.store.reader());
+  auto recoveries = state::read_recoveries(services_.store.reader());
   if (!recoveries) return fail(recoveries.error());
-  history_ = {};
-  for (const store::Recovery& recovery : recoveries->list()) {
-    history_.sentences.push_back(state::describe(recovery));
-    history_.digest = recovery.digest();
-    history_.partings.push_back({model::get_time(recovery.at()),
-                                 length_at(recovery.kept_index(), history_.partings.size())});
-    log::info("dkron: " + history_.sentences.back());
-  }
+  recoveries_ = std::move(*recoveries);
+  for (const std::string& sentence : history()) log::info("dkron: " + sentence);
   return {};
 }
 
+// A fenced server may have been recovered since, which would supersede this one.
+void EpochGuard::start() {
+  std::vector<std::string> known;
+  for (const raft::Server& server : standing().servers) known.push_back(server.address);
+  for (const store::FencedServer& server : fenced_servers()) known.push_back(server.address());
+  watch_.start(known);
+}
+
+std::vector<std::string> EpochGuard::history() const {
+  std::vector<std::string> sentences;
+  for (const store::Recovery& recovery : recoveries_.list())
+    sentences.push_back(state::describe(recovery));
+  return sentences;
+}
+
 Instant EpochGuard::last_recovery() const {
-  return history_.partings.empty() ? Instant() : history_.partings.back().at;
+  return recoveries_.list().empty() ? Instant() : model::get_time(recoveries_.list().rbegin()->at());
 }
 
 void EpochGuard::on_change(const state::StateReplaced&) {
@@ -50,74 +71,120 @@ void EpochGuard::on_change(const state::StateReplaced&) {
 }
 
 void EpochGuard::on_raft_change() {
-  watch_excluded_servers();
-  const raft::Status status = services_.raft.status();
-  const auto voters = std::count_if(status.configuration.begin(), status.configuration.end(),
-                                    [](const raft::Server& server) { return server.is_voter; });
+  const auto voters =
+      std::ranges::count_if(services_.raft.status().configuration, &raft::Server::is_voter);
   if (voters <= 1 || std::exchange(has_other_voters_, true)) return;
-  excluded_.clear();
   services_.workers.try_post(
       [raft_directory = services_.data_directory / "raft"] { forget_left_behind(raft_directory); });
-}
-
-// A joining server learns its recovery epoch together with its cluster, so this may start late.
-void EpochGuard::watch_excluded_servers() {
-  if (watch_ != nullptr || services_.raft.identity().recovery_epoch == 0) return;
-  const auto own = [this] {
-    const raft::Identity identity = services_.raft.identity();
-    return RecoveredGroup{identity.cluster_id, identity.recovery_epoch, history_.partings,
-                          services_.raft.status().last_log_index, services_.is_leader_near()};
-  };
-  watch_ = std::make_unique<LeftBehindWatch>(LeftBehindWatch::Services{
-      services_.loop, services_.clock, services_.client, own, [this] { return standing(); },
-      [this] { return excluded_servers(); },
-      [this](const FoundServer& winner) {
-        stop_server({ErrorCode::Conflict, give_way_text(winner, services_.data_directory)});
-      }});
-}
-
-std::vector<raft::Server> EpochGuard::excluded_servers() const {
-  std::vector<raft::Server> servers = excluded_;
-  for (raft::Server& server : services_.rejected_members()) servers.push_back(std::move(server));
-  return servers;
 }
 
 rpc::Standing EpochGuard::standing() const {
   const raft::Status status = services_.raft.status();
   const raft::Identity identity = services_.raft.identity();
   rpc::Standing standing;
-  standing.node_name = services_.node_name;
-  standing.digest = history_.digest;
+  standing.node_name = identity.node_name;
+  if (!recoveries_.list().empty()) standing.digest = recoveries_.list().rbegin()->digest();
   standing.last_term = status.term;
   standing.last_index = status.last_log_index;
   standing.cluster_id = identity.cluster_id;
   standing.recovery_epoch = identity.recovery_epoch;
   standing.has_leader = status.has_leader;
-  standing.led = services_.led_periods.list();
   standing.address = services_.rpc_address;
+  standing.gossip_address = services_.gossip_address;
+  standing.servers = status.configuration;
+  for (raft::Server& server : standing.servers) {
+    const bool is_self = server.node_name == identity.node_name;
+    server.address = is_self ? services_.rpc_address : services_.address_of(server);
+    if (status.has_leader && server.node_name == status.leader_name)
+      standing.leader_address = server.address;
+  }
   return standing;
 }
 
 rpc::Standing EpochGuard::on_standing(const rpc::Standing& other) {
+  watch_.on_request(other);
+  record_if_fenced(other);
   rpc::Standing own = standing();
-  own.gives_way = watch_ != nullptr && watch_->meet(other);
-  const bool is_later = own.cluster_id != 0 && other.cluster_id == own.cluster_id &&
-                        other.recovery_epoch > own.recovery_epoch;
-  if (is_later) {
-    on_later_epoch({other.node_name, other.address, own.cluster_id, own.recovery_epoch,
-                    why_outdated(other.node_name, own.recovery_epoch, other.recovery_epoch)});
-  }
+  own.resets_asker = resets(other);
   return own;
 }
 
-// Agents keep accepting this server's dispatches until they learn that it has left.
-void EpochGuard::stop_server(const Error& reason) {
-  if (leave_timer_ != nullptr) return;
-  mark_outdated(services_.data_directory, reason.message);
-  const auto stop = [this, reason] { services_.on_fatal(reason); };
-  leave_timer_ = services_.loop.make_timer();
-  leave_timer_->start(kLeaveTimeout, stop);
-  services_.leave_gossip(stop);
+// A live member of the same epoch needs no request while there is a leader: gossip would report
+// new tags.
+std::vector<std::string> EpochGuard::addresses_to_probe() const {
+  const rpc::Standing own = standing();
+  std::vector<std::string> addresses;
+  for (const raft::Server& server : own.servers) {
+    if (!own.has_leader || !services_.is_alive(server.node_name))
+      addresses.push_back(server.address);
+  }
+  for (const raft::Server& server : excluded_) {
+    if (std::ranges::find(own.servers, server.address, &raft::Server::address) == own.servers.end())
+      addresses.push_back(server.address);
+  }
+  if (own.recovery_epoch == 0) return addresses;
+  for (const raft::Server& server : services_.rejected_members())
+    addresses.push_back(server.address);
+  for (const store::FencedServer& server : fenced_servers()) addresses.push_back(server.address());
+  return addresses;
+}
+
+bool EpochGuard::resets(const rpc::Standing& other) const {
+  return !recoveries_.list().empty() && other.cluster_id == services_.raft.identity().cluster_id &&
+         is_follower_of(*recoveries_.list().rbegin(), other);
+}
+
+// A read error here would also stop the state machine, which reports it.
+std::vector<store::FencedServer> EpochGuard::fenced_servers() const {
+  return state::read_fenced_servers(services_.store.reader())
+      .value_or(std::vector<store::FencedServer>());
+}
+
+void EpochGuard::record_if_fenced(const rpc::Standing& other) {
+  if (other.fenced_by == 0 || other.address.empty() || resets(other)) return;
+  const rpc::Standing own = standing();
+  if (!own.has_leader || !is_superseded(other, own) || is_superseded(own, other)) return;
+  const auto is_same = [&other](const store::FencedServer& server) {
+    return server.name() == other.node_name && server.address() == other.address;
+  };
+  if (std::ranges::any_of(fenced_servers(), is_same)) return;
+  store::FencedServer server;
+  server.set_name(other.node_name);
+  server.set_address(other.address);
+  server.set_recovery_epoch(other.recovery_epoch);
+  submit(server, false);
+}
+
+// The record ends when the address no longer has the old data, or when it is unreachable and the
+// cluster has a server of that name again.
+void EpochGuard::forget_if_replaced(const std::string& address,
+                                    const Result<rpc::Standing>& response) {
+  const rpc::Standing own = standing();
+  if (own.leader_address != own.address) return;
+  if (response && is_superseded(*response, own)) return;
+  for (const store::FencedServer& server : fenced_servers()) {
+    if (server.address() != address) continue;
+    const bool is_member = std::ranges::find(own.servers, server.name(),
+                                             &raft::Server::node_name) != own.servers.end();
+    if (response || is_member) submit(server, true);
+  }
+}
+
+void EpochGuard::submit(const store::FencedServer& server, bool forget) {
+  if (!submitting_.insert(server.address()).second) return;
+  store::SetFencedServerCommand command;
+  *command.mutable_server() = server;
+  command.set_forget(forget);
+  services_.submit(
+      state::make_write(state::Kind::SetFencedServer, command),
+      [this, server, forget](const Result<std::string>& written) {
+        submitting_.erase(server.address());
+        if (!written || forget) return;  // After an error, the next request tries again.
+        log::warning(
+            "recovery: A server with data from before the recovery is fenced; see `dkron recover "
+            "diff`",
+            {{"server", server.name()}, {"address", server.address()}});
+      });
 }
 
 }  // namespace dkron::recover

@@ -1,86 +1,87 @@
-// EpochGuard: protects a server against split brain after an outage recovery.
+// EpochGuard: applies the rule "the later recovery epoch always wins" on a server that runs Raft.
 //
-// It knows the recoveries that the state has been through and the servers that they excluded,
-// reports this server's standing to others, and decides when this server must stop because another
-// recovery epoch wins (meeting.h has the rule). Main loop's thread.
+// It reports this server's standing, and ends the server's work when it learns of a later epoch.
+// On the winning side it keeps the replicated list of fenced servers, which stays a warning until
+// they have rejoined or an operator forgets them. Main loop's thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "base/task_loop.h"
+#include "base/clock.h"
 #include "raft/node.h"
-#include "recover/online/led_periods.h"
-#include "recover/online/left_behind_watch.h"
-#include "recover/online/outdated.h"
+#include "recover/left_behind.h"
+#include "recover/online/epoch_watch.h"
+#include "recover/online/transition.h"
 #include "state/changes.h"
 #include "store/store.h"
 
 namespace dkron::recover {
 
-// The recoveries that the state has been through, oldest first.
-struct RecoveryHistory {
-  std::vector<std::string> sentences;
-  std::vector<Parting> partings;
-  std::uint64_t digest = 0;  // Of the peers.json of the newest one; see rpc::Standing.
-};
+// Whether that recovery planned to reset the server, whose log is still as the plan saw it.
+bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server);
 
 class EpochGuard {
  public:
-  // How long a server that must stop tries to tell the gossip pool first.
-  static constexpr Duration kLeaveTimeout = seconds(3);
-
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
     Workers& workers;
     const raft::Node& raft;
     const store::Store& store;
-    rpc::Client& client;
-    const LedPeriods& led_periods;
+    rpc::RecoveryClient& client;
     Path data_directory;
-    std::string node_name;
     std::string rpc_address;
-    std::function<bool()> is_leader_near;  // See cluster::Leaderless.
-    std::function<bool()> may_lead;        // The same.
+    std::string gossip_address;
+    // The current address of a server of the Raft configuration, and whether gossip sees it.
+    std::function<std::string(const raft::Server&)> address_of;
+    std::function<bool(const std::string& name)> is_alive;
     // Members that gossip has rejected. Their addresses may be newer than the recorded ones.
     std::function<std::vector<raft::Server>()> rejected_members;
-    std::function<void(Task done)> leave_gossip;
+    std::function<void(state::Write, state::OnWritten)> submit;
+    std::function<void(Transition)> on_transition;
     std::function<void(Error)> on_fatal;
   };
   explicit EpochGuard(Services services);
 
-  // Reads the recovery history and the excluded servers.
+  // Reads the recovery history, and makes a pending recovery final: its server leads by now.
   Result<void> open();
+  // When this server can call others and respond to them.
+  void start();
 
   void on_raft_change();
   void on_change(const state::StateReplaced& change);
-  // The tags of a member claim a later recovery epoch.
-  void on_later_epoch(const OutdatedCheck::Hint& hint) { outdated_check_.on_hint(hint); }
+  // The gossip tags of the member at this address claim a later recovery epoch.
+  void on_later_epoch(const std::string& rpc_address) { watch_.on_hint(rpc_address); }
   // Another server has sent its standing; returns this server's.
   rpc::Standing on_standing(const rpc::Standing& other);
 
-  const RecoveryHistory& history() const { return history_; }
+  rpc::Standing standing() const;
+  // Whether this server has tried to reach the servers that it knows. It must not lead before.
+  bool has_checked() const { return watch_.has_checked(); }
+  std::vector<store::FencedServer> fenced_servers() const;
+  // One sentence for each recovery that the state has been through, oldest first.
+  std::vector<std::string> history() const;
   // Zero if the cluster was never recovered.
   Instant last_recovery() const;
 
  private:
   Result<void> read_history();
-  rpc::Standing standing() const;
-  std::vector<raft::Server> excluded_servers() const;
-  void watch_excluded_servers();
-  void stop_server(const Error& reason);
+  std::vector<std::string> addresses_to_probe() const;
+  bool resets(const rpc::Standing& other) const;
+  void record_if_fenced(const rpc::Standing& other);
+  void forget_if_replaced(const std::string& address, const Result<rpc::Standing>& response);
+  void submit(const store::FencedServer& server, bool forget);
 
   Services services_;
-  RecoveryHistory history_;
-  OutdatedCheck outdated_check_;
-  std::unique_ptr<LeftBehindWatch> watch_;  // Null in a cluster that was never recovered.
-  std::vector<raft::Server> excluded_;      // By a recovery; forgotten once there are more voters.
+  store::Recoveries recoveries_;
+  EpochWatch watch_;
+  std::vector<raft::Server> excluded_;  // By the recovery of this server.
   bool has_other_voters_ = false;
-  std::unique_ptr<Timer> leave_timer_;  // Null unless this server is stopping.
+  std::set<std::string> submitting_;  // Addresses of fenced servers whose record is being changed.
 };
 
 }  // namespace dkron::recover

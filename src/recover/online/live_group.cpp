@@ -1,7 +1,9 @@
 #include "recover/online/live_group.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -9,10 +11,10 @@
 #include "net/loop.h"
 #include "raft/identity.h"
 #include "raft/offline_log.h"
+#include "recover/fence.h"
 #include "recover/ingest.h"
 #include "recover/left_behind.h"
 #include "recover/online/group_search.h"
-#include "recover/online/meeting.h"
 #include "recover/outdated_mark.h"
 #include "recover/recovery.h"
 
@@ -20,6 +22,8 @@ namespace dkron::recover {
 namespace {
 
 constexpr Duration kAskLimit = seconds(2);
+constexpr Duration kElectionPoll = milliseconds(500);
+constexpr int kElectionPolls = 4;
 
 // Blocks, on a loop of its own.
 std::vector<FoundServer> search(const std::vector<raft::Server>& servers, const rpc::Standing& own,
@@ -51,20 +55,51 @@ std::string foreign_text(const FoundServer& led, std::uint64_t own_cluster) {
          "start this server, followed by the others, which will join it. Nothing was changed";
 }
 
-// One of these that knows a leader, if possible of our cluster; not of our own group.
-std::optional<FoundServer> find_led(const std::vector<raft::Server>& servers,
-                                    const rpc::Standing& own,
-                                    const rpc::Client::Options::Tls& tls) {
-  if (servers.empty()) return std::nullopt;
-  std::optional<FoundServer> foreign;
-  for (FoundServer& server : search(servers, own, tls)) {
+// Old servers that can elect a leader are about to do so.
+bool is_electing(const std::vector<FoundServer>& found, const rpc::Standing& own) {
+  const auto is_old = [&own](const FoundServer& server) {
     const rpc::Standing& other = server.standing;
+    return other.cluster_id == own.cluster_id && !other.is_waiting && other.fenced_by == 0 &&
+           !other.has_leader;
+  };
+  const auto first = std::ranges::find_if(found, is_old);
+  if (first == found.end() || first->standing.servers.empty()) return false;
+  const auto voters = std::ranges::count_if(first->standing.servers, &raft::Server::is_voter);
+  return std::ranges::count_if(found, is_old) > voters / 2;
+}
+
+// The servers that must not have a leader.
+struct OldCluster {
+  std::vector<raft::Server> servers;
+  std::string previous_address{};  // See LeftBehind, also for the next one.
+  std::uint64_t overruled_epoch = 0;
+};
+
+// One of them that knows a leader, if possible of our cluster; not of our own recovery epoch.
+std::optional<FoundServer> find_led(OldCluster old, const rpc::Standing& own,
+                                    const StartingServer& server) {
+  // A server at another address may be a copy, which overrules nobody.
+  if (old.previous_address != server.rpc_address) {
+    old.overruled_epoch = 0;
+    // Without a name, it is found only if it belongs to our cluster.
+    if (!old.previous_address.empty()) old.servers.push_back({0, "", old.previous_address, true});
+  }
+  if (old.servers.empty()) return std::nullopt;
+  std::vector<FoundServer> found = search(old.servers, own, server.tls);
+  for (int polls = 0; polls < kElectionPolls && is_electing(found, own); ++polls) {
+    std::this_thread::sleep_for(kElectionPoll);
+    found = search(old.servers, own, server.tls);
+  }
+  std::optional<FoundServer> foreign;
+  for (FoundServer& one : found) {
+    const rpc::Standing& other = one.standing;
     const bool is_ours = other.cluster_id == 0 || other.cluster_id == own.cluster_id;
-    const bool is_own_group =
-        is_ours && own.recovery_epoch != 0 && other.recovery_epoch == own.recovery_epoch;
-    if (!other.has_leader || is_own_group) continue;
-    if (is_ours) return std::move(server);
-    foreign = std::move(server);
+    const bool is_expected =
+        is_ours && other.recovery_epoch != 0 &&
+        (other.recovery_epoch == own.recovery_epoch || other.recovery_epoch == old.overruled_epoch);
+    if (!other.has_leader || is_expected) continue;
+    if (is_ours) return std::move(one);
+    foreign = std::move(one);
   }
   return foreign;
 }
@@ -86,82 +121,85 @@ Result<rpc::Standing> read_standing(const Path& data) {
   return own;
 }
 
-}  // namespace
-
-std::string give_way_text(const FoundServer& led, const Path& data) {
-  const auto own = raft::read_identity(data / "raft");
-  const std::uint64_t own_epoch = own && *own ? (*own)->identity.recovery_epoch : 0;
-  if (raft::recovery_count(led.standing.recovery_epoch) == raft::recovery_count(own_epoch)) {
+std::string refusal_text(const FoundServer& led, const rpc::Standing& own, const Path& data) {
+  if (is_of_another_cluster(led, own.cluster_id)) return foreign_text(led, own.cluster_id);
+  const std::string rejoin = "run `dkron recover rejoin --data-dir " + data.string() + "`";
+  if (raft::recovery_count(led.standing.recovery_epoch) >=
+      raft::recovery_count(own.recovery_epoch)) {
     return "recovery refused: " + led.name +
-           " has a leader and was recovered separately from this server (split brain). Compare the "
-           "two with `dkron recover plan DIR URL`. Then empty this server's data directory, or "
-           "stop the other side permanently";
+           " has a leader and was recovered separately from this server. To join it, " + rejoin +
+           " and start this server again";
   }
-  const std::string backup = recover::find_backup(data, led.standing.recovery_epoch);
+  const std::string backup = find_backup(data, led.standing.recovery_epoch);
   return "recovery refused: " + led.name +
-         " has a leader: the pre-recovery cluster is running again (split brain). To rejoin it, " +
-         (backup.empty() ? "empty this server's data directory"
-                         : "replace raft/, store/ and identity.json with the copies in " + backup) +
-         " and start this server again. To keep the recovered data instead, and lose the other "
-         "side's later changes, stop those servers permanently first";
+         " has a leader: the pre-recovery cluster is running again. To rejoin it, " +
+         (backup.empty() ? ""
+                         : "replace raft/, store/ and identity.json with the copies in " + backup +
+                               ", or ") +
+         rejoin + ". Then start this server again";
 }
 
-Result<void> check_before_recovery(const Path& data, const std::string& node_name,
-                                   const rpc::Client::Options::Tls& tls) {
-  // What a peers.json replaces may be the outcome of an apply that never started.
-  if (auto checked = check_after_recovery(data, tls); !checked) return checked;
-  auto own = read_standing(data);
+// `is_checked`: the old servers were asked a moment ago, before peers.json was applied.
+Result<void> check_until_final(const StartingServer& server, bool is_checked) {
+  const Path& data = server.data_directory;
+  auto left = read_left_behind(data / "raft");
+  if (!left) return fail(left.error());
+  if (left->is_final) return {};
+  const auto own = read_standing(data);
+  if (!own) return fail(own.error());
+  const auto log = raft::read_log(data / "raft", data / "recovery.reading");
+  if (!log) return {};  // The start that follows says what is wrong.
+  // Only a leader appends entries, so this also recognises a final recovery of release 0.1.0.
+  if (left->overruled_epoch == 0 && log->last_index() > left->taken_index + kIndexStep) return {};
+  if (is_checked) left->servers.clear();
+  const auto led =
+      find_led({left->servers, left->previous_address, left->overruled_epoch}, *own, server);
+  if (!led) return {};
+  const std::string reason = refusal_text(*led, *own, data);
+  if (!is_of_another_cluster(*led, own->cluster_id)) mark_outdated(data, reason);
+  return fail(ErrorCode::Conflict, reason);
+}
+
+Result<void> check_left_out(std::vector<raft::Server> left_out, const StartingServer& server) {
+  if (left_out.empty()) return {};
+  auto own = read_standing(server.data_directory);
   if (!own) return fail(own.error());
   own->recovery_epoch = 0;
-  const auto led = find_led(recover::find_left_out(data, node_name), *own, tls);
+  const auto fence = read_fence(server.data_directory);
+  if (!fence) return fail(fence.error());
+  OldCluster old{std::move(left_out)};
+  if (*fence) {
+    old.servers.insert(old.servers.end(), (*fence)->servers.begin(), (*fence)->servers.end());
+    old.previous_address = (*fence)->own_address;
+    old.overruled_epoch = (*fence)->epoch;
+  }
+  const auto led = find_led(std::move(old), *own, server);
   if (!led) return {};
   if (is_of_another_cluster(*led, own->cluster_id))
     return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
   return fail(ErrorCode::Conflict,
               "recovery refused: " + led->name +
                   " has a leader, so there is nothing to recover. Delete raft/peers.json and start "
-                  "this server again. If the others were recovered without it, empty its data "
-                  "directory first. Nothing was changed");
+                  "this server again. Nothing was changed");
 }
 
-// The mark keeps it from taking over in a moment in which the others are away.
-Result<void> check_after_recovery(const Path& data, const rpc::Client::Options::Tls& tls) {
-  const auto left_behind = recover::read_left_behind(data / "raft");
-  if (!left_behind) return fail(left_behind.error());
-  if (left_behind->servers.empty()) return {};
-  auto own = read_standing(data);
-  if (!own) return fail(own.error());
-  const auto log = raft::read_log(data / "raft", data / "recovery.reading");
-  if (!log) return {};  // The start that follows says what is wrong.
-  own->last_index = log->last_index();
-  const auto led = find_led(left_behind->servers, *own, tls);
-  if (!led) return {};
-  if (is_of_another_cluster(*led, own->cluster_id))
-    return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
-  const std::uint64_t recoveries = raft::recovery_count(own->recovery_epoch);
-  const RecoveredGroup group{own->cluster_id,
-                             own->recovery_epoch,
-                             {{{}, length_at(left_behind->taken_index, recoveries - 1)}},
-                             own->last_index,
-                             false};
-  const bool goes_on =
-      is_for_us(group, led->standing) ? !gives_way(group, led->standing) : led->standing.gives_way;
-  if (goes_on) return {};
-  const std::string reason = give_way_text(*led, data);
-  recover::mark_outdated(data, reason);
-  return fail(ErrorCode::Conflict, reason);
+}  // namespace
+
+Result<void> check_before_recovery(const StartingServer& server) {
+  // What a peers.json replaces may be the outcome of an apply that never started.
+  if (auto checked = check_until_final(server, false); !checked) return checked;
+  return check_left_out(find_left_out(server.data_directory, server.node_name), server);
 }
 
-Result<void> recover_before_start(const Path& data_directory, const std::string& node_name,
-                                  const std::string& rpc_address,
-                                  const rpc::Client::Options::Tls& tls) {
-  const bool was_interrupted = is_decided(data_directory);
-  auto recovered = check_before_recovery(data_directory, node_name, tls);
-  if (!recovered) return recovered;
-  recovered = recover_at_start(data_directory, node_name, rpc_address, system_clock());
-  if (recovered && was_interrupted) recovered = check_after_recovery(data_directory, tls);
-  if (!recovered) return recovered;
-  return check_not_outdated(data_directory);
+Result<void> recover_before_start(const StartingServer& server) {
+  const Path& data = server.data_directory;
+  const bool leaves_out_servers = !find_left_out(data, server.node_name).empty();
+  std::error_code ignored;
+  const bool has_peers_file = std::filesystem::exists(data / "raft" / "peers.json", ignored);
+  auto result = has_peers_file && !is_decided(data) ? check_before_recovery(server) : Result<void>();
+  if (result) result = recover_at_start(data, server.node_name, server.rpc_address, system_clock());
+  if (result) result = check_until_final(server, leaves_out_servers);
+  return result ? check_not_outdated(data) : result;
 }
 
 }  // namespace dkron::recover

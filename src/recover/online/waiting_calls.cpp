@@ -6,14 +6,13 @@ namespace dkron::recover {
 
 rpc::RaftConfiguration WaitingCalls::raft_configuration() {
   rpc::RaftConfiguration configuration;
-  configuration.answered_by = survivors_.own().node_name;
+  configuration.answered_by = services_.node_name;
   configuration.why_no_leader = refusal().error().message;
-  for (const raft::Server& peer : peers_) {
+  for (const raft::Server& peer : services_.peers) {
     rpc::RaftServer server;
     server.id = peer.node_name;
-    const bool is_known = std::any_of(known_.begin(), known_.end(), [&peer](const raft::Server& s) {
-      return s.node_name == peer.node_name;
-    });
+    const bool is_known = std::ranges::find(services_.known, peer.node_name,
+                                            &raft::Server::node_name) != services_.known.end();
     server.node_name = is_known ? peer.node_name : "(unknown)";
     server.address = peer.address;
     server.is_voter = peer.is_voter;

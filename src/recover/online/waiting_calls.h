@@ -1,16 +1,17 @@
-// WaitingCalls: what a server answers, to nodes and to users, while a recovery is not decided: who
-// it is, and for everything else why it cannot.
+// WaitingCalls: what a server without Raft responds to nodes and users: one that waits for a
+// peers.json recovery, or one that is fenced. It reports who it is, and refuses everything else
+// with the reason.
 //
 // Main loop's thread.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "recover/online/survivors.h"
 #include "rpc/calls.h"
 
 namespace dkron::recover {
@@ -19,13 +20,21 @@ class WaitingCalls final : public rpc::NodeService,
                            public rpc::ServerService,
                            public state::Control {
  public:
-  // `peers` are those of the file, `known` those of the group that was.
-  WaitingCalls(const Survivors& survivors, std::vector<raft::Server> peers,
-               std::vector<raft::Server> known)
-      : survivors_(survivors), peers_(std::move(peers)), known_(std::move(known)) {}
+  struct Services {
+    std::string node_name;
+    std::function<std::string()> why_no_leader;
+    std::function<rpc::Standing(const rpc::Standing& asker)> standing;
+    std::vector<raft::Server> peers;  // Shown as the Raft configuration.
+    std::vector<raft::Server> known;  // Peers that are not among these are shown as unknown.
+  };
+  explicit WaitingCalls(Services services) : services_(std::move(services)) {}
 
-  rpc::Standing standing(const rpc::Standing&) override { return survivors_.own(); }
+  rpc::Standing standing(const rpc::Standing& asker) override { return services_.standing(asker); }
   rpc::RaftConfiguration raft_configuration() override;
+  // Unavailable, with the reason.
+  Result<void> refusal() const {
+    return fail(ErrorCode::Unavailable, "no leader: " + services_.why_no_leader());
+  }
 
   // NodeService.
   void run(rpc::RunRequest, std::shared_ptr<rpc::RunStream> stream) override {
@@ -83,13 +92,7 @@ class WaitingCalls final : public rpc::NodeService,
   std::string leader_name() const override { return {}; }
 
  private:
-  Result<void> refusal() const {
-    return fail(ErrorCode::Unavailable, "no leader: " + survivors_.waits_for());
-  }
-
-  const Survivors& survivors_;
-  const std::vector<raft::Server> peers_;
-  const std::vector<raft::Server> known_;
+  const Services services_;
 };
 
 }  // namespace dkron::recover

@@ -1,0 +1,29 @@
+// ServerRecovery: connects the epoch guard and online recovery to a server that runs Raft.
+// Main loop's thread.
+#pragma once
+
+#include <functional>
+
+#include "agent/online_recovery.h"
+#include "recover/online/epoch_guard.h"
+#include "server/replica.h"
+
+namespace dkron::agent {
+
+struct ServerRecovery {
+  struct Services {
+    Core& core;
+    server::Replica& replica;
+    std::function<void(state::Write, state::OnWritten)> submit;
+    // See OnlineRecovery::Services.
+    std::function<bool()> is_stopping;
+    Task halt;
+    std::function<void(Task closed)> close_api;
+  };
+  explicit ServerRecovery(const Services& services);
+
+  recover::EpochGuard guard;
+  OnlineRecovery online;
+};
+
+}  // namespace dkron::agent
