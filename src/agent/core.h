@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "agent/addresses.h"
@@ -92,6 +93,7 @@ class Core {
   JobInstruments& job_instruments() { return job_instruments_; }
   node::OwnRuns& own_runs() { return *own_runs_; }
   const cluster::PeerTable& peers() const { return peers_; }
+  void set_drained_nodes(const std::set<std::string>& names) { peers_.set_drained(names); }
   // A node has connected and says where it answers.
   void on_contact(const std::string& node_name, const std::string& rpc_address) {
     peers_.heard_from(node_name, rpc_address);

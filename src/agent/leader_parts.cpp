@@ -87,6 +87,7 @@ LeaderParts::LeaderParts(const Services& services)
                  [&replica = services.replica] { return replica.describe(version()); }},
                 services.core.config().snapshots) {
   Core& core = services.core;
+  services.replica.watch_drained_nodes(std::bind_front(&Core::set_drained_nodes, &core));
   leader.add_duty({[&instruments = services.instruments] { instruments.scheduler_started(); }});
   // The election may mark the end of a partition.
   leader.add_duty({[&core] { core.membership().reach_failed(); }});

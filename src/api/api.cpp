@@ -9,7 +9,7 @@ namespace {
 
 bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
-         route == "/v1/stats" || route == "/v1/backup";
+         route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler";
 }
 
 }  // namespace
@@ -36,6 +36,8 @@ Api::Api(Services services)
   add_live_run_routes();
   add_bulk_cancel_route();
   add_calendar_routes();
+  add_scheduler_routes();
+  add_node_routes();
   add_executor_routes();
   add_preview_routes();
   add_graph_routes();

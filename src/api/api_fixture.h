@@ -13,6 +13,7 @@
 #include "api/api.h"
 #include "api/test_support.h"
 #include "model/rows.h"
+#include "state/command_table.h"
 #include "state/test_support.h"
 
 namespace dkron::api::testing_support {
@@ -56,7 +57,17 @@ class FakeControl final : public state::Control {
     done(fail(ErrorCode::Unavailable, "no leader"));
   }
   void cancel_runs(state::CancelWish, OnCount done) override { done(0U); }
-  void submit(state::Write, state::OnWritten done) override { done(std::string()); }
+  void submit(state::Write write, state::OnWritten done) override {
+    const TimeZone zone = TimeZone::utc();
+    const auto payload =
+        state::find_command(write.kind)
+            ->prepare({bench_->store.reader(), system_clock().wall(), zone, "test"}, write.payload);
+    if (!payload) return done(fail(payload.error()));
+    const raft::Outcome outcome = bench_->apply(
+        {static_cast<std::uint16_t>(write.kind), state::kCommandVersion, 0, *payload});
+    if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
+    done(outcome.payload);
+  }
   void restore(state::RestoreStep, OnDone done) override { done({}); }
   bool is_leader() const override { return true; }
   std::string leader_name() const override { return "node1"; }

@@ -49,7 +49,7 @@ std::string member_id(const std::string& name) {
   return text;
 }
 
-void append_member(std::string* out, const Member& member) {
+void append_member(std::string* out, const Member& member, const store::DrainedNodes& drained) {
   *out += "{\"Name\":";
   model::append_json_string(out, member.name);
   *out += ",\"Addr\":";
@@ -69,7 +69,14 @@ void append_member(std::string* out, const Member& member) {
     *out += ",\"refused\":";
     model::append_json_string(out, member.refused);
   }
+  if (std::ranges::count(drained.list(), member.name, &store::DrainedNode::name) > 0)
+    *out += ",\"drained\":true";
   *out += '}';
+}
+
+// The members are listed even when the store is damaged, because a recovery needs them.
+store::DrainedNodes drained_nodes_of(const store::Store& store) {
+  return state::read_drained_nodes(store.reader()).value_or(store::DrainedNodes());
 }
 
 StringMap status_map(const GossipStatus& status) {
@@ -144,10 +151,11 @@ void Api::add_cluster_routes() {
     std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
       return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
     });
+    const store::DrainedNodes drained = drained_nodes_of(services_.store);
     std::string body = "[";
     for (const Member& member : members) {
       if (body.size() > 1) body += ',';
-      append_member(&body, member);
+      append_member(&body, member, drained);
     }
     exchange->add_header("X-Total-Count", std::to_string(members.size()));
     exchange->json(200, body + "]");
@@ -158,7 +166,7 @@ void Api::add_cluster_routes() {
     for (const Member& member : services_.cluster.members()) {
       if (leader.empty() || member.name != leader) continue;
       std::string body;
-      append_member(&body, member);
+      append_member(&body, member, drained_nodes_of(services_.store));
       exchange->json(200, std::move(body));
       return;
     }

@@ -76,6 +76,14 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
     if (!health.issues.empty()) health.status = ClusterHealth::Status::Degraded;
   }
 
+  if (facts.scheduler_pause) {
+    health.warnings.push_back("the scheduler has been paused " + *facts.scheduler_pause +
+                              "; no scheduled runs start until `dkron scheduler resume`");
+  }
+  if (!facts.drained_nodes.empty()) {
+    health.warnings.push_back("drained nodes get no new runs until `dkron node undrain`: " +
+                              comma_separated(facts.drained_nodes));
+  }
   if (voters > 0 && voters % 2 == 0) {
     health.warnings.push_back("the cluster has " + std::to_string(voters) +
                               " voters, which tolerate no more failures than " +

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,8 @@ struct ClusterFacts {
   // The automatic snapshots of the server that responds.
   std::optional<Instant> last_snapshot{};
   bool are_snapshots_failing = false;
+  std::optional<std::string> scheduler_pause{};  // "since TIME by CLIENT".
+  std::set<std::string> drained_nodes{};
 };
 
 struct ServerHealth {

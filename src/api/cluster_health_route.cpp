@@ -6,6 +6,8 @@
 #include "api/api.h"
 #include "api/cluster_health.h"
 #include "archive/snapshot_files.h"
+#include "state/scheduler_pause.h"
+#include "state/views.h"
 
 namespace dkron::api {
 namespace {
@@ -30,11 +32,22 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
                            {"answered_by", node_name},
                            {"leader", health.leader},
                            {"failure_tolerance", health.failure_tolerance},
+                           {"scheduler_paused", facts.scheduler_pause.has_value()},
+                           {"drained_nodes", boost::json::value_from(facts.drained_nodes)},
                            {"servers", std::move(servers)},
                            {"issues", boost::json::value_from(health.issues)},
                            {"warnings", boost::json::value_from(health.warnings)}};
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   return boost::json::serialize(body);
+}
+
+// Rows that cannot be read are left out: the report matters most on a damaged server.
+void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
+  if (const auto pause = state::read_scheduler_pause(reader); pause && *pause)
+    facts->scheduler_pause = state::describe(**pause);
+  if (const auto drained = state::read_drained_nodes(reader)) {
+    for (const store::DrainedNode& node : drained->list()) facts->drained_nodes.insert(node.name());
+  }
 }
 
 }  // namespace
@@ -47,6 +60,7 @@ void Api::add_cluster_health_route() {
       on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
         if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
           facts.last_snapshot = newest->written_at;
+        add_operator_state(services_.store.reader(), &facts);
         e->json(200, cluster_health_json(facts, services_.node_name));
       });
     });

@@ -32,6 +32,15 @@ TEST(AssessCluster, tolerance_is_reachable_voters_minus_quorum) {
   EXPECT_EQ(failure_tolerance(5, 5), 2U);
 }
 
+TEST(AssessCluster, a_pause_and_drained_nodes_are_only_advice) {
+  ClusterFacts facts = facts_of_voters(3);
+  facts.scheduler_pause = "since 2026-01-01T00:00:00Z";
+  facts.drained_nodes = {"s2"};
+  const ClusterHealth health = assess_cluster(facts);
+  EXPECT_EQ(health.status, ClusterStatus::Healthy);
+  EXPECT_EQ(health.warnings.size(), 2U);
+}
+
 TEST(AssessCluster, a_failed_or_silent_voter_degrades_the_cluster) {
   ClusterFacts facts = facts_of_voters(5);
   facts.peers.servers[1].member_status = "failed";

@@ -1,11 +1,16 @@
 // The launch ledger: every due instant of a job with its outcome, and "why did it (not) run?".
 //
 // Dkron differs: the original keeps no trace of an activation that did not run.
+#include <algorithm>
+
 #include "api/api.h"
+#include "api/explain_child.h"
+#include "api/ledger_entries.h"
 #include "api/paging.h"
 #include "model/job_json.h"
 #include "model/rows.h"
 #include "state/changes.h"
+#include "state/scheduler_pause.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -15,8 +20,9 @@ using store::LedgerRow;
 
 constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
 
-std::string_view outcome_name(LedgerRow::Outcome outcome) {
-  switch (outcome) {
+std::string_view outcome_name(const LedgerEntry& entry) {
+  if (entry.is_pending) return "pending";
+  switch (entry.row.outcome()) {
     case LedgerRow::LAUNCHED: return "launched";
     case LedgerRow::LATE: return "late";
     case LedgerRow::SKIPPED: return "skipped";
@@ -34,6 +40,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
     case LedgerRow::EXPIRED: return "the job's expires_at had passed";
     case LedgerRow::NO_TARGET: return "no node matched the job's tags";
+    case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
     case LedgerRow::OUTSIDE_WINDOW:
       return "the cluster could not launch jobs at that time, and the job's missed-run window had "
              "passed when scheduling resumed";
@@ -57,12 +64,13 @@ void append_group(std::string* out, std::string_view name, std::int64_t group) {
   *out += group == 0 ? "\":null" : "\":\"" + std::to_string(group) + "\"";
 }
 
-void append_row(std::string* out, const LedgerRow& row) {
+void append_row(std::string* out, const LedgerEntry& entry) {
+  const LedgerRow& row = entry.row;
   *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
   model::append_json_member(out, "until", format_rfc3339(model::get_time(row.last())));
   *out += ",\"count\":" + std::to_string(row.count());
   if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
-  model::append_json_member(out, "outcome", outcome_name(row.outcome()));
+  model::append_json_member(out, "outcome", outcome_name(entry));
   model::append_json_member(out, "reason", state::reason_name(row.reason()));
   append_group(out, "group", row.group());
   append_group(out, "blocked_by", row.blocked_by());
@@ -108,9 +116,6 @@ std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
                 ? "the job has no next scheduled time."
                 : "the job's next scheduled time is " + format_rfc3339(job.next) + ".");
   }
-  if (!job.parent_job.empty())
-    return "The job runs after its parent " + job.parent_job + ", not on a schedule.";
-  if (job.is_child()) return "The job runs after its parents, not on a schedule.";
   if (!is_activation(at, job)) return "The job's current schedule does not include " + when + ".";
   if (!job.last_instant.is_zero() && at <= job.last_instant) {
     return "The ledger has no row for " + when +
@@ -124,11 +129,36 @@ std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
   return "Nothing is recorded for " + when + ": the job did not have this schedule then.";
 }
 
-std::string explain(const LedgerRow& row) {
-  const bool ran = row.outcome() == LedgerRow::LAUNCHED || row.outcome() == LedgerRow::LATE;
-  if (ran) return explain_launched(row);
-  if (row.reason() == LedgerRow::QUEUED)
-    return "It is waiting for " + name_blocker(row) + " to finish (concurrency queue).";
+std::string explain_paused(const LedgerEntry& entry, Instant at,
+                           const store::SchedulerState& scheduler) {
+  if (entry.is_pending) {
+    return "It has not run because the scheduler has been paused " +
+           state::describe(scheduler.pause()) + ". `dkron scheduler resume` decides its outcome.";
+  }
+  // A resume that skips also covers the times that were already due when the pause began.
+  const auto pause = std::ranges::find_if(scheduler.past(), [at](const auto& past) {
+    return at <= model::get_time(past.until()) &&
+           (past.skips_missed() || at >= model::get_time(past.since()));
+  });
+  const bool is_known = pause != scheduler.past().end();
+  const std::string cause =
+      "because the scheduler was paused" + (is_known ? " " + state::describe(*pause) : "");
+  if (entry.has_run())
+    return "It was launched late as run " + std::to_string(entry.row.group()) + " " + cause + ".";
+  if (!is_known) return "It did not run " + cause + ".";
+  return "It did not run " + cause +
+         (pause->skips_missed() ? ", and was resumed with --missed=skip."
+                                : ", and the job's missed-run policy did not make up for it.");
+}
+
+std::string explain(const LedgerEntry& entry, Instant at, const store::SchedulerState& scheduler) {
+  const LedgerRow& row = entry.row;
+  if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
+  if (entry.has_run()) return explain_launched(row);
+  if (row.reason() == LedgerRow::QUEUED) {
+    return "It is waiting for " + name_blocker(row) + " to finish (concurrency queue)" +
+           (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
+  }
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
 
@@ -138,26 +168,59 @@ bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
          is_activation(at, job);
 }
 
+Result<model::Job> read_ledger_job(const store::Reader& reader, const std::string& name) {
+  auto job = state::find_job(reader, name);
+  if (!job) return fail(job.error());
+  if (!*job) return fail(ErrorCode::NotFound, "job " + name + " not found");
+  return std::move(**job);
+}
+
+Result<std::string> explanation_json(const store::Reader& reader, const model::Job& job, Instant at,
+                                     Instant now) {
+  auto found = find_ledger_entry(reader, job, at, now);
+  if (!found) return fail(found.error());
+  const auto scheduler = state::read_scheduler(reader);
+  if (!scheduler) return fail(scheduler.error());
+  std::optional<LedgerEntry>& entry = *found;
+  if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
+  Result<std::string> text;
+  if (entry) {
+    text = explain(*entry, at, *scheduler);
+  } else if (job.is_child() && at <= now) {
+    text = explain_child(reader, job, at);
+  } else {
+    text = explain_unrecorded(at, job, now);
+  }
+  if (!text) return text;
+  std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
+  model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
+  model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
+  model::append_json_member(&body, "text", *text);
+  if (entry) {
+    body += ",\"row\":";
+    append_row(&body, *entry);
+  }
+  return body + "}";
+}
+
 }  // namespace
 
+// Both routes combine several rows, so they read one snapshot of the store.
 void Api::add_ledger_routes() {
   router_.add(net::Method::Get, "/v1/jobs/:job/ledger", [this](const ExchangePtr& exchange) {
     on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto job = read_job(e, e->parameter(0));
-      if (!job) return;
-      const Page wanted = read_page(*e, kLedgerPageLength);
-      auto page =
-          state::list_ledger(services_.store.reader(), job->uid, wanted.start, wanted.length());
-      if (!page) {
-        e->error(page.error());
-        return;
-      }
+      const auto reader = services_.store.snapshot();
+      const auto job = read_ledger_job(*reader, e->parameter(0));
+      if (!job) return e->error(job.error());
+      const auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
+      if (!entries) return e->error(entries.error());
+      const Page page = read_page(*e, kLedgerPageLength);
       std::string body = "[";
-      for (const LedgerRow& row : page->rows) {
+      for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
         if (body.size() > 1) body += ',';
-        append_row(&body, row);
+        append_row(&body, (*entries)[i]);
       }
-      e->add_header("X-Total-Count", std::to_string(page->total));
+      e->add_header("X-Total-Count", std::to_string(entries->size()));
       e->json(200, body + "]");
     });
   });
@@ -168,25 +231,13 @@ void Api::add_ledger_routes() {
       exchange->error(400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
       return;
     }
-    on_worker(exchange, [this, at = *at, now = services_.clock.wall()](const ExchangePtr& e) {
-      const auto job = read_job(e, e->parameter(0));
-      if (!job) return;
-      auto row = state::find_outcome(services_.store.reader(), job->uid, at);
-      if (!row) {
-        e->error(row.error());
-        return;
-      }
-      if (*row && !is_instant_of(**row, at, *job)) row->reset();
-      std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
-      model::append_json_member(&body, "outcome", *row ? outcome_name((*row)->outcome()) : "none");
-      model::append_json_member(&body, "reason", *row ? state::reason_name((*row)->reason()) : "");
-      model::append_json_member(&body, "text",
-                                *row ? explain(**row) : explain_unrecorded(at, *job, now));
-      if (*row) {
-        body += ",\"row\":";
-        append_row(&body, **row);
-      }
-      e->json(200, body + "}");
+    on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
+      const auto reader = services_.store.snapshot();
+      const auto job = read_ledger_job(*reader, e->parameter(0));
+      if (!job) return e->error(job.error());
+      auto body = explanation_json(*reader, *job, at, services_.clock.wall());
+      if (!body) return e->error(body.error());
+      e->json(200, std::move(*body));
     });
   });
 }

@@ -93,9 +93,9 @@ std::string members_table(const json::array& members) {
     rows.push_back({text_of(*member, "Name"),
                     (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port"),
                     text_of(*member, "statusText"), is_true(tags, "server") ? "server" : "agent",
-                    text_or_dash(tags, "version")});
+                    text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
   }
-  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION"}, rows);
+  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED"}, rows);
 }
 
 Result<int> run_members(const Flags& flags) {

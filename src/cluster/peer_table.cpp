@@ -123,6 +123,15 @@ void PeerTable::heard_from(const std::string& name, const std::string& rpc_addre
   found->second.rpc_address = rpc_address;
 }
 
+void PeerTable::set_drained(std::set<std::string> names) {
+  on_change();
+  drained_ = std::move(names);
+}
+
+bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags) const {
+  return (tags ? match_of(*tags) : match_of({})).has_drained;
+}
+
 void PeerTable::on_change() {
   ++revision_;
   matches_.clear();
@@ -189,7 +198,12 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
     // A Dkron 4 node that appeared with Dkron 4 servers belongs to their cluster.
     if (merged_at && !peer.has_journal() && peer.first_seen + kMergeWindow >= *merged_at) continue;
     const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
-    if (takes_runs && matches(peer, wish)) match.peers.push_back(&peer);
+    if (!takes_runs || !matches(peer, wish)) continue;
+    if (is_drained(name)) {
+      match.has_drained = wish.count > 0;
+    } else {
+      match.peers.push_back(&peer);
+    }
   }
   match.count = std::min(wish.count, match.peers.size());
   return match;
@@ -200,7 +214,7 @@ std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
     const std::function<Fitness(const std::string&)>& fitness_of,
     state::ClusterVersion min_version) const {
-  auto& [peers, count] = tags ? match_of(*tags) : match_of({});
+  auto& [peers, count, has_drained] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -83,6 +84,12 @@ class PeerTable {
   // address before a crash for as long as it takes to give that one up.
   void heard_from(const std::string& name, const std::string& rpc_address);
 
+  // The nodes that an operator has drained, from the replicated state. They need not be members.
+  void set_drained(std::set<std::string> names);
+  bool is_drained(const std::string& name) const { return drained_.contains(name); }
+  // Whether select() leaves out a node for these tags only because it is drained.
+  bool matches_drained_node(const std::optional<model::StringMap>& tags) const;
+
   // Grows with each change, for who keeps what follows from the table.
   std::uint64_t revision() const { return revision_; }
   const Peer* find(const std::string& name) const;
@@ -112,6 +119,7 @@ class PeerTable {
   struct Match {
     std::vector<const Peer*> peers;
     std::size_t count = 0;  // How many of them a run takes.
+    bool has_drained = false;
   };
 
   // The members of one pool that is merged into ours all appear within this time.
@@ -125,6 +133,7 @@ class PeerTable {
   const Clock& clock_;
   const std::string region_;
   std::map<std::string, Peer> peers_;
+  std::set<std::string> drained_;
   std::uint64_t revision_ = 0;
   mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.
 };

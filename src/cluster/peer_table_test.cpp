@@ -33,6 +33,18 @@ TEST_F(PeerTableTest, selects_by_all_tags_and_the_smallest_count) {
   EXPECT_TRUE(select({{"tag", "test:0"}}).empty());
 }
 
+TEST_F(PeerTableTest, leaves_out_drained_nodes) {
+  table_.apply(member("a", {{"tag", "test"}}));
+  table_.apply(member("b"));
+  EXPECT_EQ(select({}).size(), 2U);
+  table_.set_drained({"a"});
+  EXPECT_EQ(select({}), (std::vector<std::string>{"b"}));
+  EXPECT_TRUE(table_.matches_drained_node(model::StringMap{{"tag", "test:1"}}));
+  EXPECT_FALSE(table_.matches_drained_node(model::StringMap{{"tag", "other"}}));
+  table_.set_drained({});
+  EXPECT_EQ(select({}).size(), 2U);
+}
+
 TEST_F(PeerTableTest, finds_a_tag_in_another_writing_unless_there_is_one_in_its_own) {
   table_.apply(member("a", {{"MyRole", "web"}}));
   table_.apply(member("b", {{"MyRole", "web"}, {"myrole", "data"}}));

@@ -49,6 +49,10 @@ class ClusterNodes final : public runner::Nodes {
     return targets;
   }
   bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
+  bool is_drained(const std::string& node) const override { return peers_.is_drained(node); }
+  bool matches_drained_node(const model::Job& job) const override {
+    return peers_.matches_drained_node(job.tags);
+  }
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);
     return peer != nullptr ? peer->journal : 0;

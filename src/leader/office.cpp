@@ -88,6 +88,7 @@ void Office::take_over(Result<state::OpenWork> work) {
   }
   const std::size_t open_runs = work->groups.size();
   decided_.until = work->decided_until;
+  services_.launcher.on_change(state::SchedulerChanged{work->scheduler});
   services_.runs.take_over(
       std::move(*work), [this, tenure = tenure_, open_runs](const Result<void>& taken) {
         if (tenure != tenure_) return;

@@ -111,6 +111,7 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
     store::ManualRunCommand& command = found_[{job.uid, run.key.group}];
     command.set_name(job.name);
     command.set_group(run.key.group);
+    command.set_is_recalled(true);
     if (!run.scheduled_at.is_zero())
       model::set_time(command.mutable_scheduled_at(), run.scheduled_at);
     state::add_targets(&command, {node});

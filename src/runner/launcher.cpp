@@ -6,8 +6,10 @@
 #include "base/log.h"
 #include "model/rows.h"
 #include "runner/node_choice.h"
+#include "runner/paused_steps.h"
 #include "state/commands.h"
 #include "state/machine.h"
+#include "state/scheduler_pause.h"
 #include "state/views.h"
 
 namespace dkron::runner {
@@ -137,6 +139,18 @@ void Launcher::on_change(const state::JobDeleted& change) {
   scheduler_.remove(change.uid);
 }
 
+void Launcher::on_change(const state::SchedulerChanged& change) {
+  if (change.state.revision() <= pauses_.revision()) return;
+  pauses_ = change.state;
+  if (pauses_.has_pause() || !scheduler_.is_running()) return;
+  // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
+  started_at_ = services_.clock.wall();
+  services_.index.visit([this](const state::JobSummary& job) {
+    if (!in_hand_.contains(job.uid)) scheduler_.set(job.uid, job.next);
+  });
+  scheduler_.start();
+}
+
 void Launcher::arm(std::uint64_t uid) {
   in_hand_.erase(uid);
   held_.erase(uid);
@@ -146,7 +160,7 @@ void Launcher::arm(std::uint64_t uid) {
 }
 
 std::optional<Instant> Launcher::next_due() {
-  if (!scheduler_.is_running()) return std::nullopt;
+  if (!scheduler_.is_running() || pauses_.has_pause()) return std::nullopt;
   return in_hand_.empty() ? scheduler_.nearest() : services_.clock.wall();
 }
 
@@ -224,6 +238,10 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return;
   }
   const auto steps = steps_of(summary, planned, now);
+  if (steps.empty()) {
+    held_.erase(summary.uid);
+    return put_off(summary.uid, Instant());  // Resuming schedules every job again.
+  }
   const Step& last = steps.back();
   if (must_wait_its_turn(summary, *planned.job, last))
     return put_off(summary.uid, Instant());  // The end of the run before it changes the job.
@@ -241,6 +259,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     Pending entry{summary.uid, step.is_launch, step.late};
     if (step.is_launch) {
       store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
+      command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
       add_nodes(services_.nodes, services_.random, *planned.job, targets, &command);
       commands->push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
@@ -256,7 +275,8 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
 // may not overlap: one after the other.
 bool Launcher::must_wait_its_turn(const state::JobSummary& summary, const model::Job& job,
                                   const Step& step) const {
-  return step.is_launch && step.late && step.first < started_at_ && summary.is_running &&
+  const bool is_backlog = step.late || state::find_pause(pauses_, step.first) != nullptr;
+  return step.is_launch && is_backlog && step.first < started_at_ && summary.is_running &&
          job.missed().policy == model::MissedPolicy::All &&
          (job.concurrency == "forbid" || job.concurrency == "queue");
 }
@@ -266,6 +286,8 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
   return own == decided_.jobs.end() ? decided_.until : std::max(decided_.until, own->second);
 }
 
+// Empty while the scheduler is paused, except for times that must never run: those are recorded at
+// once, because the next leader may not learn of them.
 std::vector<Step> Launcher::steps_of(const state::JobSummary& summary, const Planned& planned,
                                      Instant now) const {
   // A limit far ahead of the clock is of a clock that was wrong.
@@ -276,9 +298,16 @@ std::vector<Step> Launcher::steps_of(const state::JobSummary& summary, const Pla
                                     scheduler::newest_due(planned.schedule, summary.next, decided),
                                     scheduler::MissReason::Restored)};
   }
-  return scheduler::plan(scheduler::PlanInput{planned.schedule, planned.job->missed(), summary.next,
-                                              now, planned.job->expires_at,
-                                              held_.count(summary.uid) != 0});
+  if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped) {
+    return {scheduler::missed_range(planned.schedule, summary.next,
+                                    scheduler::newest_due(planned.schedule, summary.next, skipped),
+                                    scheduler::MissReason::Paused)};
+  }
+  if (pauses_.has_pause()) return {};
+  return attribute_to_pauses(
+      scheduler::plan({planned.schedule, planned.job->missed(), summary.next, now,
+                       planned.job->expires_at, held_.count(summary.uid) != 0}),
+      planned.schedule, pauses_);
 }
 
 // An edit, or a wall clock that went back a little, may leave a `next` that has its outcome

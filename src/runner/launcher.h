@@ -61,6 +61,8 @@ class Launcher {
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
+  // Due jobs wait while the scheduler is paused. A state older than the known one is ignored.
+  void on_change(const state::SchedulerChanged& change);
 
   // Due jobs that are held back because too many runs wait.
   std::size_t held_back() const { return admission_.held(); }
@@ -122,6 +124,7 @@ class Launcher {
   std::uint64_t proposals_ = 0;
   bool failure_logged_ = false;
   Decided decided_;
+  store::SchedulerState pauses_;
   Instant started_at_;
   JobWalk renewal_;  // After the wall clock went far back.
   std::unique_ptr<Timer> room_timer_;

@@ -60,6 +60,7 @@ struct Runner::TakeOver {
 };
 
 void Runner::take_over(state::OpenWork work, OnTakenOver done) {
+  on_change(state::SchedulerChanged{work.scheduler});
   auto take_over = std::make_shared<TakeOver>();
   take_over->term = term_;
   take_over->work = std::move(work);
@@ -139,6 +140,7 @@ void Runner::stop() {
   retry_timer_->cancel();
   follow_up_timer_->cancel();
   delayed_follow_ups_.clear();
+  paused_turns_.clear();
   retries_.clear();
   allowed_times_.clear();
   expected_times_.clear();
@@ -195,10 +197,12 @@ void Runner::propose_due_retries() {
   arm_retries();
 }
 
-// On the node of the attempt before; when that is gone, or the job wants it so, on another one that
-// matches the job's tags.
+// On the node of the attempt before; when that is gone or drained, or the job wants it so, on
+// another one that matches the job's tags.
 void Runner::propose_retry(const Retry& retry) {
-  if (!retry.elsewhere && services_.nodes.is_alive(retry.node)) return propose_retry(retry, {});
+  const Nodes& nodes = services_.nodes;
+  if (!retry.elsewhere && nodes.is_alive(retry.node) && !nodes.is_drained(retry.node))
+    return propose_retry(retry, {});
   const bool accepted = services_.workers.try_post(
       [this, retry, reader = &services_.store.reader(), post = services_.loop.poster()] {
         auto job = state::find_job(*reader, retry.uid);
@@ -260,6 +264,13 @@ void Runner::on_change(const state::FollowUpOpened& change) {
   if (running_) start_children(change.follow_up);
 }
 
+void Runner::on_change(const state::SchedulerChanged& change) {
+  if (change.state.revision() <= pauses_.revision()) return;
+  pauses_ = change.state;
+  if (pauses_.has_pause()) return;
+  for (const store::FollowUp& turn : std::exchange(paused_turns_, {})) start_children(turn);
+}
+
 void Runner::start_children(const store::FollowUp& follow_up) {
   const bool accepted = services_.workers.try_post([this, follow_up,
                                                     reader = &services_.store.reader(),
@@ -310,6 +321,12 @@ void Runner::start_child_later(store::FollowUp follow_up, const std::string& nam
 void Runner::propose_child(const store::FollowUp& follow_up, const std::string& name,
                            const std::optional<model::Job>& child) {
   if (!running_) return;
+  if (pauses_.has_pause() && follow_up.has_queued_instant() && name == follow_up.job_name()) {
+    store::FollowUp& turn = paused_turns_.emplace_back(follow_up);
+    turn.clear_children();
+    turn.add_children(name);
+    return;
+  }
   store::DependentRunCommand command;
   command.set_name(name);
   command.set_parent_uid(follow_up.uid());
@@ -320,7 +337,9 @@ void Runner::propose_child(const store::FollowUp& follow_up, const std::string& 
   services_.propose(
       {state::make_command(state::Kind::DependentRun, command)},
       [this, follow_up, name](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (!outcomes) start_child_later(follow_up, name);
+        // Unavailable: a pause or a drain was committed first.
+        if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
+          start_child_later(follow_up, name);
       },
       false);
 }

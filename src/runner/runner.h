@@ -45,6 +45,7 @@ class Runner {
   void on_change(const state::FollowUpOpened& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
+  void on_change(const state::SchedulerChanged& change);
 
  private:
   struct Retry {
@@ -80,6 +81,8 @@ class Runner {
   std::unique_ptr<Timer> retry_timer_;
   std::vector<store::FollowUp> delayed_follow_ups_;  // Tried again when the timer ends.
   std::unique_ptr<Timer> follow_up_timer_;
+  store::SchedulerState pauses_;
+  std::vector<store::FollowUp> paused_turns_;  // Queued scheduled runs, at most one for each job.
 };
 
 }  // namespace dkron::runner

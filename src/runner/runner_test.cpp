@@ -50,6 +50,21 @@ TEST_F(RunnerTest, takes_open_runs_over_in_pages_that_workers_read) {
   EXPECT_TRUE(leader_.workers.tasks.empty());
 }
 
+TEST_F(RunnerTest, a_retry_leaves_a_drained_node) {
+  store::JobDefinition job = job_named("a");
+  job.set_retries(1);
+  leader_.bench.set_job(job);
+  leader_.bench.launch("a", 1, {"n2"});
+  leader_.bench.finish("a", 1, false, "n2");
+  leader_.nodes.drained = {"n2"};
+  runner_.start();
+  runner_.on_change(leader_.bench.changes_of<state::RetryScheduled>().at(0));
+  leader_.loop.run();
+  leader_.work();
+  leader_.commit();
+  EXPECT_EQ(leader_.bench.changes_of<state::AttemptOpened>().at(0).node, "n1");
+}
+
 TEST_F(RunnerTest, has_taken_over_at_once_when_nothing_is_open) {
   take_over();
   EXPECT_EQ(answers_, 1);

@@ -38,6 +38,9 @@ class Nodes {
   virtual std::vector<state::RunTarget> select(const model::Job& job,
                                                const std::optional<model::StringMap>& tags) = 0;
   virtual bool is_alive(const std::string& node) const = 0;
+  // select() leaves out drained nodes.
+  virtual bool is_drained(const std::string& /*node*/) const { return false; }
+  virtual bool matches_drained_node(const model::Job&) const { return false; }
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;
   // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.

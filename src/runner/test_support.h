@@ -103,11 +103,12 @@ class RecordingNodes final : public Nodes {
                                        const std::optional<model::StringMap>& tags) override {
     wanted = tags;
     const std::string node = tags && tags->contains("node") ? tags->at("node") : "n1";
-    if (!is_alive(node)) return {};
+    if (!is_alive(node) || is_drained(node)) return {};
     return {{node, journal}};
   }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }
+  bool is_drained(const std::string& node) const override { return drained.contains(node); }
   void dispatch(const state::AttemptOpened& attempt) override { dispatched.push_back(attempt); }
   void cancel(const state::CancelOrdered& order) override { canceled.push_back(order); }
   std::size_t waiting() const override {
@@ -122,6 +123,7 @@ class RecordingNodes final : public Nodes {
   std::optional<model::StringMap> wanted;  // By who asked last.
   std::vector<state::CancelOrdered> canceled;
   std::set<std::string> dead;
+  std::set<std::string> drained;
   std::vector<state::AttemptOpened> dispatched;
   std::uint64_t journal = 4711;
 };

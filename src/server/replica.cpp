@@ -5,10 +5,19 @@
 #include <variant>
 
 #include "base/log.h"
+#include "model/rows.h"
 #include "state/command_table.h"
 #include "state/views.h"
 
 namespace dkron::server {
+namespace {
+
+void log_pause(const store::SchedulerPause& pause) {
+  log::warning("scheduler: Paused; no scheduled runs start until `dkron scheduler resume`",
+               {{"since", model::get_time(pause.since())}, {"by", pause.by()}});
+}
+
+}  // namespace
 
 Replica::Replica(TaskLoop& loop, std::function<void(Error)> on_fatal)
     : loop_(loop), on_fatal_(std::move(on_fatal)) {}
@@ -60,7 +69,31 @@ Result<void> Replica::load() {
   if (!cluster) return fail(cluster.error());
   is_paused_ = cluster->paused();
   cluster_version_ = state::cluster_version_of(*cluster);
+  const auto pause = state::read_scheduler_pause(store_->reader());
+  if (!pause) return fail(pause.error());
+  is_scheduler_paused_ = pause->has_value();
+  if (is_scheduler_paused_) log_pause(**pause);
+  const auto drained = state::read_drained_nodes(store_->reader());
+  if (!drained) return fail(drained.error());
+  set_drained_nodes(*drained);
   return {};
+}
+
+void Replica::watch_drained_nodes(OnDrained on_drained) {
+  on_drained_ = std::move(on_drained);
+  on_drained_(drained_nodes_);
+}
+
+void Replica::set_drained_nodes(const store::DrainedNodes& nodes) {
+  std::set<std::string> before = std::exchange(drained_nodes_, {});
+  for (const store::DrainedNode& node : nodes.list()) {
+    drained_nodes_.insert(node.name());
+    if (before.erase(node.name()) == 0)
+      log::info("scheduler: Node is drained", {{"target_node", node.name()}, {"by", node.by()}});
+  }
+  for (const std::string& name : before)
+    log::info("scheduler: Node is no longer drained", {{"target_node", name}});
+  if (on_drained_) on_drained_(drained_nodes_);
 }
 
 void Replica::close() {
@@ -131,6 +164,15 @@ void Replica::update(const state::Change& change) {
     is_paused_ = pause->paused;
     log::info(is_paused_ ? "agent: New job submissions paused"
                          : "agent: New job submissions resumed");
+  } else if (const auto* scheduler = std::get_if<state::SchedulerChanged>(&change)) {
+    is_scheduler_paused_ = scheduler->state.has_pause();
+    if (is_scheduler_paused_) {
+      log_pause(scheduler->state.pause());
+    } else {
+      log::info("scheduler: Resumed");
+    }
+  } else if (const auto* drain = std::get_if<state::DrainChanged>(&change)) {
+    set_drained_nodes(drain->nodes);
   } else if (const auto* raised = std::get_if<state::ClusterVersionRaised>(&change)) {
     cluster_version_ = std::max(cluster_version_, raised->version);
     log::info("dkron: Raised the cluster version", {{"cluster_version", raised->version}});

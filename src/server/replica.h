@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -52,6 +54,10 @@ class Replica {
   const state::JobIndex& index() const { return index_; }
   // Whether job submissions are paused.
   bool is_paused() const { return is_paused_; }
+  bool is_scheduler_paused() const { return is_scheduler_paused_; }
+  // Calls back at once, and whenever the set may have changed, before the AfterIndex subscribers.
+  using OnDrained = std::function<void(const std::set<std::string>& nodes)>;
+  void watch_drained_nodes(OnDrained on_drained);
   state::ClusterVersion cluster_version() const { return cluster_version_; }
   // For the header of a snapshot archive: everything but its index and counts.
   archive::Meta describe(std::string_view program_version) const;
@@ -63,6 +69,7 @@ class Replica {
   Result<void> check_proposal(const std::vector<raft::Command>& commands) const;
   void on_applied(const state::Changes& changes, std::uint64_t index);
   void update(const state::Change& change);
+  void set_drained_nodes(const store::DrainedNodes& nodes);
   void on_raft_change() const;
 
   TaskLoop& loop_;
@@ -72,6 +79,9 @@ class Replica {
   std::unique_ptr<raft::Node> raft_;
   state::JobIndex index_;
   bool is_paused_ = false;
+  bool is_scheduler_paused_ = false;
+  std::set<std::string> drained_nodes_;
+  OnDrained on_drained_;
   state::ClusterVersion cluster_version_ = state::kFirstClusterVersion;
 
   std::vector<OnChange> before_index_;

@@ -61,6 +61,9 @@ class Applier {
   Result<Outcome> pause_scheduler(const store::PauseSchedulerCommand& command);
   Result<Outcome> resume_scheduler(const store::ResumeSchedulerCommand& command);
   void put_scheduler(store::SchedulerState state);
+  enum class Gate { Open, Paused, Skipped };
+  // Whether a run may start for this scheduled time.
+  Result<Gate> gate_of(const store::Time& instant, const store::Time& now);
 
   // apply_nodes.cpp
   static Result<void> prepare_set_node_drain(const PrepareContext& context,
@@ -69,6 +72,11 @@ class Applier {
                                                 store::SetFencedServerCommand* command);
   Result<Outcome> set_node_drain(const store::SetNodeDrainCommand& command);
   Result<Outcome> set_fenced_server(const store::SetFencedServerCommand& command);
+  // Refuses nodes that the proposer chose before it learned that they are drained.
+  Result<Outcome> check_not_drained(const std::vector<RunTarget>& targets,
+                                    const std::vector<RunTarget>& others);
+  Result<Outcome> refuse_without_target(const std::string& job_name);
+  static bool is_drained(const store::DrainedNodes& nodes, const std::string& name);
 
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);
@@ -164,7 +172,7 @@ class Applier {
   // `scheduled_at` null: the run has no due time.
   Result<void> record_without_node(std::int64_t group, const store::Time* scheduled_at,
                                    const store::Time& now, const store::JobDefinition& definition,
-                                   store::JobState* state);
+                                   store::LedgerRow::Reason reason, store::JobState* state);
   Result<Outcome> keep_or_complete(const store::JobDefinition& definition,
                                    const store::OpenGroup& group, store::JobState* state);
   Result<std::string> recorded_status(std::uint64_t uid, std::int64_t group);

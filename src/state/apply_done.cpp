@@ -189,14 +189,15 @@ Result<void> Applier::store_result(const store::DoneCommand& command, const stor
 Result<void> Applier::record_without_node(std::int64_t group_number,
                                           const store::Time* scheduled_at, const store::Time& now,
                                           const store::JobDefinition& definition,
-                                          store::JobState* state) {
+                                          store::LedgerRow::Reason reason, store::JobState* state) {
   store::DoneCommand done;
   done.set_uid(definition.uid());
   done.set_group(group_number);
   done.set_attempt(1);
   *done.mutable_finished_at() = now;
   *done.mutable_now() = now;
-  done.set_output("no target nodes found to run job " + definition.name());
+  done.set_output("no target nodes found to run job " + definition.name() +
+                  (reason == store::LedgerRow::DRAINED ? ": all matching nodes are drained" : ""));
   done.set_output_bytes(done.output().size());
   store::OpenGroup group;
   group.set_uid(definition.uid());

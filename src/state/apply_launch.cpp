@@ -10,6 +10,7 @@
 #include "model/rows.h"
 #include "model/twin_messages.h"
 #include "state/applier.h"
+#include "state/views.h"
 #include "store/keys.h"
 
 namespace dkron::state {
@@ -27,6 +28,10 @@ store::LaunchAnswer launch_answer(LedgerRow::Reason reason, std::int64_t group) 
   answer.set_reason(reason);
   answer.set_group(group);
   return answer;
+}
+
+bool lacks_node(LedgerRow::Reason reason) {
+  return reason == LedgerRow::NO_TARGET || reason == LedgerRow::DRAINED;
 }
 
 void move_on(store::JobState* state, const store::Time& last_instant, const store::Time& next,
@@ -96,15 +101,23 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
   // A proposer with an old view of the job would leave out what lies between.
   if (instant != get_time(state.next()))
     return refuse(ErrorCode::Conflict, "the scheduled time is not the job's next one");
+  const auto gate = gate_of(command.instant(), command.now());
+  if (!gate) return fail(gate.error());
+  if (*gate != Gate::Open) return refuse(ErrorCode::Conflict, "the scheduler was paused");
   std::vector<RunTarget> targets = targets_of(command);
-  const auto admission = admit(definition, state, instant, others_of(command), &targets);
+  const std::vector<RunTarget> others = others_of(command);
+  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
+    return usable;
+  auto admission = admit(definition, state, instant, others, &targets);
   if (!admission) return fail(admission.error());
+  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
   const LedgerRow::Reason reason = admission->reason;
 
   LedgerRow row = row_of(*admission, command.instant(), command.now());
   move_on(&state, command.instant(), command.next(), command.has_next());
   if (reason == LedgerRow::NONE) {
     row.set_outcome(command.late() ? LedgerRow::LATE : LedgerRow::LAUNCHED);
+    if (command.was_paused()) row.set_reason(LedgerRow::PAUSED);
     row.set_group(command.group());
     store::OpenGroup group;
     group.set_group(command.group());
@@ -115,9 +128,9 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
     if (reason == LedgerRow::QUEUED) wait_for_turn(command.instant(), std::nullopt, &state);
-    if (reason == LedgerRow::NO_TARGET) {
+    if (lacks_node(reason)) {
       if (auto recorded = record_without_node(command.group(), &command.instant(), command.now(),
-                                              definition, &state);
+                                              definition, reason, &state);
           !recorded)
         return fail(recorded.error());
     }
@@ -169,10 +182,12 @@ Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = **found;
-  if (command.targets_size() == 0) {
-    return refuse(ErrorCode::Conflict, "no target nodes found to run job " + command.name());
-  }
+  if (command.targets_size() == 0) return refuse_without_target(command.name());
   std::vector<RunTarget> targets = targets_of(command);
+  if (!command.is_recalled()) {
+    auto usable = check_not_drained(targets, others_of(command));
+    if (!usable || usable->code != ErrorCode::Ok) return usable;
+  }
   if (command.respect_concurrency()) {
     const auto holder = find_holder(definition, state, others_of(command), &targets);
     if (!holder) return fail(holder.error());
@@ -238,9 +253,18 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   if (!*found) return accept(launch_answer(LedgerRow::DISABLED, 0));
   auto& [definition, state] = **found;
   std::vector<RunTarget> targets = targets_of(command);
-  const auto admission = admit(definition, state, get_time(instant.value_or(command.now())),
-                               others_of(command), &targets);
+  const std::vector<RunTarget> others = others_of(command);
+  // A queued run is the launch of a scheduled time, so it waits for the end of a pause.
+  const auto gate = instant ? gate_of(*instant, command.now()) : Result<Gate>(Gate::Open);
+  if (!gate) return fail(gate.error());
+  if (*gate == Gate::Paused) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
+  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
+    return usable;
+  auto admission =
+      admit(definition, state, get_time(instant.value_or(command.now())), others, &targets);
   if (!admission) return fail(admission.error());
+  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
+  if (*gate == Gate::Skipped) *admission = Admission{LedgerRow::PAUSED, {}};
   const LedgerRow::Reason reason = admission->reason;
   if (instant) {
     auto settled = settle_queued(state.uid(), *instant, reason,
@@ -249,9 +273,9 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   }
   if (reason != LedgerRow::NONE) {
     if (reason == LedgerRow::QUEUED) wait_for_turn(instant, root, &state);
-    if (reason == LedgerRow::NO_TARGET) {
+    if (lacks_node(reason)) {
       auto recorded = record_without_node(command.group(), instant ? &*instant : nullptr,
-                                          command.now(), definition, &state);
+                                          command.now(), definition, reason, &state);
       if (!recorded) return fail(recorded.error());
     }
     if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
@@ -339,10 +363,13 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
 // before.
 Result<void> Applier::place_retry(const store::RetryCommand& command, const Taken& taken,
                                   const store::OpenGroup& group, store::Target* target) {
+  const auto drained = read_drained_nodes(batch_);
+  if (!drained) return fail(drained.error());
   for (const RunTarget& other : others_of(command)) {
     const bool is_there = std::any_of(group.targets().begin(), group.targets().end(),
                                       [&other](const auto& t) { return t.node() == other.node; });
-    if (is_there || taken.nodes.count(other.node) != 0) continue;
+    if (is_there || taken.nodes.count(other.node) != 0 || is_drained(*drained, other.node))
+      continue;
     target->set_node(other.node);
     target->set_journal(other.journal);
     break;

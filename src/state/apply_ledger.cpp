@@ -27,6 +27,7 @@ bool extends(const LedgerRow& newest, const LedgerRow& row) {
 bool is_missed(LedgerRow::Reason reason) {
   switch (reason) {
     case LedgerRow::NO_TARGET:
+    case LedgerRow::DRAINED:
     case LedgerRow::OUTSIDE_WINDOW:
     case LedgerRow::SUPERSEDED:
     case LedgerRow::POLICY_SKIP:

@@ -60,6 +60,33 @@ Result<raft::Outcome> Applier::set_node_drain(const store::SetNodeDrainCommand& 
   return accept(answer);
 }
 
+bool Applier::is_drained(const store::DrainedNodes& nodes, const std::string& name) {
+  return std::any_of(nodes.list().begin(), nodes.list().end(),
+                     [&name](const store::DrainedNode& node) { return node.name() == name; });
+}
+
+Result<raft::Outcome> Applier::check_not_drained(const std::vector<RunTarget>& targets,
+                                                 const std::vector<RunTarget>& others) {
+  const auto nodes = read_drained_nodes(batch_);
+  if (!nodes) return fail(nodes.error());
+  for (const auto* chosen : {&targets, &others}) {
+    for (const RunTarget& target : *chosen) {
+      if (!is_drained(*nodes, target.node)) continue;
+      return refuse(ErrorCode::Unavailable,
+                    "node " + target.node + " was drained at the same time; try again");
+    }
+  }
+  return Outcome{};
+}
+
+Result<raft::Outcome> Applier::refuse_without_target(const std::string& job_name) {
+  const auto nodes = read_drained_nodes(batch_);
+  if (!nodes) return fail(nodes.error());
+  std::string message = "no target nodes found to run job " + job_name;
+  if (nodes->list_size() > 0) message += "; drained nodes get no new runs (see `dkron members`)";
+  return refuse(ErrorCode::Conflict, std::move(message));
+}
+
 Result<void> Applier::prepare_set_fenced_server(const PrepareContext& context,
                                                 store::SetFencedServerCommand* command) {
   if (command->server().address().size() > kNodeTextLimitBytes) {

@@ -116,6 +116,24 @@ store::SetJobCommand set_job(const std::string& name) {
   return command;
 }
 
+TEST(ApplyRestore, keeps_the_pause_and_the_drained_and_fenced_nodes_of_the_live_cluster) {
+  Bench source;
+  source.set_job(job_named("a"));
+  Bench live;
+  live.pause(0);
+  live.set_drained("n1", true);
+  store::SetFencedServerCommand fenced;
+  fenced.mutable_server()->set_name("s1");
+  live.apply(Kind::SetFencedServer, fenced);
+  Server server(live.store.rows());
+  for (const raft::Command& command : whole_restore(7, pages_of(source.store)))
+    EXPECT_EQ(server.apply(command).code, ErrorCode::Ok);
+  EXPECT_EQ(server.names(), std::vector<std::string>{"a"});
+  EXPECT_TRUE(read_scheduler_pause(server.reader()).value());
+  EXPECT_EQ(read_drained_nodes(server.reader())->list_size(), 1);
+  EXPECT_EQ(read_fenced_servers(server.reader())->size(), 1U);
+}
+
 TEST(ApplyRestore, a_snapshot_counts_at_once_and_not_before_the_last_command) {
   Bench source;
   source.set_job(job_named("a"));

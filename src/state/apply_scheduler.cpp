@@ -60,6 +60,14 @@ Result<raft::Outcome> Applier::resume_scheduler(const store::ResumeSchedulerComm
   return accept(answer);
 }
 
+Result<Applier::Gate> Applier::gate_of(const store::Time& instant, const store::Time& now) {
+  const auto state = read_scheduler(batch_);
+  if (!state) return fail(state.error());
+  if (state->has_pause()) return Gate::Paused;
+  const Instant limit = skip_limit(*state, model::get_time(now));
+  return !limit.is_zero() && model::get_time(instant) <= limit ? Gate::Skipped : Gate::Open;
+}
+
 void Applier::put_scheduler(store::SchedulerState state) {
   state.set_revision(index_);
   put(std::string(store::keys::kScheduler), state);

@@ -19,6 +19,7 @@
 #include "model/rows.h"
 #include "state/commands.h"
 #include "state/machine.h"
+#include "state/scheduler_pause.h"
 #include "store/keys.h"
 #include "store/memory_store.h"
 
@@ -169,6 +170,26 @@ class Bench {
               const std::string& node = "n1", std::uint32_t attempt = 1) {
     const auto outcome = apply(Kind::Done, done_of(name, group, success, node, attempt));
     EXPECT_EQ(outcome.code, ErrorCode::Ok) << outcome.message;
+  }
+
+  void pause(std::int64_t second) {
+    EXPECT_EQ(apply(make_pause_command(at(kStart + second), "ann")).code, ErrorCode::Ok);
+  }
+  void resume(std::int64_t second, bool skips_missed = false) {
+    store::ResumeSchedulerCommand command;
+    model::set_time(command.mutable_now(), at(kStart + second));
+    command.set_skips_missed(skips_missed);
+    EXPECT_EQ(apply(Kind::ResumeScheduler, command).code, ErrorCode::Ok);
+  }
+  store::NodeDrainAnswer set_drained(const std::string& node, bool drained) {
+    store::SetNodeDrainCommand command;
+    command.mutable_node()->set_name(node);
+    command.set_drained(drained);
+    const auto outcome = apply(Kind::SetNodeDrain, command);
+    EXPECT_EQ(outcome.code, ErrorCode::Ok) << outcome.message;
+    store::NodeDrainAnswer answer;
+    EXPECT_TRUE(answer.ParseFromString(outcome.payload));
+    return answer;
   }
 
   store::MemoryStore store;

@@ -10,7 +10,7 @@ from harness import eventually, run_dkron
 class Arguments(ClusterTest):
     def start_and_save(self):
         server = self.cluster(servers=1).start()["server1"]
-        eventually(lambda: server.get("/v1/cluster/version")["cluster_version"] >= 2, "restores are supported")
+        eventually(lambda: server.get("/v1/cluster/version")["cluster_version"] >= 3, "restores are supported")
         file = server.directory / "saved.snap"
         self.assertEqual(run_dkron("snapshot", "save", str(file), "--api-addr", server.address).returncode, 0)
         return server, file

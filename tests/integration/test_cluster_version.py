@@ -20,7 +20,7 @@ def version_at(server):
 class ClusterVersion(ClusterTest):
     def test_a_request_is_refused_until_the_last_server_supports_its_version(self):
         source = self.cluster(servers=1).start()["server1"]
-        eventually(lambda: version_at(source) == 2, "a new cluster is at the highest version")
+        eventually(lambda: version_at(source) == 3, "a new cluster is at the highest version")
         source.set_job("saved")
         archive = str(source.directory / "saved.snap")
         self.assertEqual(run_dkron("snapshot", "save", archive, "--api-addr", source.address).returncode, 0)
@@ -32,18 +32,18 @@ class ClusterVersion(ClusterTest):
         for server in cluster.servers:
             refused = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", server.address)
             self.assertNotEqual(refused.returncode, 0)
-            self.assertRegex(refused.stderr, r"requires cluster version 2.*Upgrade these servers.*: server2\.")
+            self.assertRegex(refused.stderr, r"requires cluster version 3.*Upgrade these servers.*: server2\.")
             self.assertEqual(version_at(server), 1)
             for safety_copy in source.directory.glob("saved.snap.before-*"):
                 safety_copy.unlink()
         nodes = cluster["server1"].get("/v1/cluster/version")["nodes"]
         self.assertEqual({node["name"]: node["max_cluster_version"] for node in nodes},
-                         {"server1": 2, "server2": 1, "server3": 2})
+                         {"server1": 3, "server2": 1, "server3": 3})
 
         held.stop()
         held.arguments.remove(HOLD)
         held.start()
-        eventually(lambda: all(version_at(server) == 2 for server in cluster.servers), "the version rises")
+        eventually(lambda: all(version_at(server) == 3 for server in cluster.servers), "the version rises")
         restored = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", held.address)
         self.assertEqual(restored.returncode, 0, restored.stderr)
         self.assertEqual([job["name"] for job in held.get("/v1/jobs?consistent=true")], ["saved"])
@@ -51,12 +51,12 @@ class ClusterVersion(ClusterTest):
     def test_an_old_server_is_refused_and_an_old_agent_is_not(self):
         cluster = self.cluster(servers=1).start()
         leader = cluster["server1"]
-        eventually(lambda: version_at(leader) == 2, "the version rises")
+        eventually(lambda: version_at(leader) == 3, "the version rises")
         old = cluster.add("old", True, arguments=[HOLD]).start()
         cluster.add("worker", False, arguments=[HOLD, "--tag=kind=worker"]).start()
 
         reason = eventually(lambda: leader.members().get("old", {}).get("refused"), "the server is refused")
-        self.assertIn("supports only cluster version 1, but the cluster is at version 2", reason)
+        self.assertIn("supports only cluster version 1, but the cluster is at version 3", reason)
         old.wait_log("supports only cluster version 1")
         self.assertEqual(set(leader.peers()), {"server1"})
         eventually(lambda: "worker" in leader.members(), "the agent joins")
@@ -67,11 +67,11 @@ class ClusterVersion(ClusterTest):
 
     def test_a_limit_below_the_cluster_version_is_ignored_with_a_warning(self):
         server = self.cluster(servers=1).start()["server1"]
-        eventually(lambda: version_at(server) == 2, "the version rises")
+        eventually(lambda: version_at(server) == 3, "the version rises")
         server.stop()
         server.arguments.append(HOLD)
         server.start().wait_log("Ignoring max-cluster-version")
-        self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], "2")
+        self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], "3")
 
 
 class Forwarding(ClusterTest):

@@ -88,7 +88,9 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
           "Number of due jobs that are held back because too many runs are waiting.")),
       cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")),
       has_leader_(has_leader_gauge(metrics)),
-      failure_tolerance_(failure_tolerance_gauge(metrics)) {
+      failure_tolerance_(failure_tolerance_gauge(metrics)),
+      scheduler_paused_(
+          metrics.gauge("dkron.scheduler_paused", "1 if the scheduler is paused, otherwise 0.")) {
   fenced_gauge(metrics).set(0);
   metrics
       .gauge("dkron.build_info", "Always 1. The version label holds the dkron version.",
@@ -160,6 +162,7 @@ void Instruments::show(const Moment& moment) const {
     gauge.set(static_cast<double>(value));
   };
   set(is_leader_, moment.is_leader ? 1 : 0);
+  set(scheduler_paused_, moment.is_scheduler_paused ? 1 : 0);
   set(last_index_, moment.raft.last_log_index);
   set(commit_index_, moment.raft.commit_index);
   set(applied_index_, moment.raft.applied_index);

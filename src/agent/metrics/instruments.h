@@ -51,6 +51,7 @@ class Instruments {
     std::size_t held_back = 0;
     std::uint64_t cluster_version = 0;
     std::size_t failure_tolerance = 0;
+    bool is_scheduler_paused = false;
   };
   void show(const Moment& moment) const;
 
@@ -86,6 +87,7 @@ class Instruments {
   telemetry::Gauge cluster_version_;
   telemetry::Gauge has_leader_;
   telemetry::Gauge failure_tolerance_;
+  telemetry::Gauge scheduler_paused_;
 };
 
 }  // namespace dkron::agent

@@ -64,7 +64,8 @@ void ServerMetrics::refresh_server_gauges() {
                               services_.core.own_runs().runs().active(),
                               leader.runner_services().nodes.waiting(),
                               leader.launcher().held_back(), services_.replica.cluster_version(),
-                              local_failure_tolerance(status, services_.core.peers())});
+                              local_failure_tolerance(status, services_.core.peers()),
+                              services_.replica.is_scheduler_paused()});
   services_.snapshots.refresh_metrics();
 }
 

@@ -1,0 +1,152 @@
+// The launcher and the runner together, while the scheduler is paused.
+#include "runner/due_jobs.h"
+#include "runner/launcher.h"
+#include "runner/runner.h"
+#include "runner/test_support.h"
+
+namespace dkron::runner {
+namespace {
+
+using store::LedgerRow;
+using testing_support::at;
+using testing_support::kStart;
+
+class PauseTest : public testing::Test {
+ protected:
+  // The job "a" is due every ten seconds.
+  void start(const std::string& concurrency, std::int64_t next_second, Decided decided = {}) {
+    store::JobDefinition job = testing_support::job_named("a");
+    job.set_schedule("@every 10s");
+    job.set_concurrency(concurrency);
+    job.mutable_missed_runs()->set_policy(policy_);
+    job.mutable_missed_runs()->set_window_ns(Duration(hours(1)).count());
+    bench_.set_job(job);
+    bench_.aim_at("a", next_second);
+    ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
+    launcher_.on_change(state::SchedulerChanged{*state::read_scheduler(bench_.store.reader())});
+    runner_.start();
+    launcher_.start(std::move(decided));
+  }
+  void publish() {
+    for (const state::Change& change : std::exchange(bench_.changes, {})) {
+      if (const auto* job = std::get_if<state::JobChanged>(&change)) leader_.index.apply(*job);
+      state::notify(launcher_, change);
+      state::notify(runner_, change);
+    }
+  }
+  void settle() {
+    publish();
+    leader_.loop.run();
+    for (int steps = 0; !leader_.workers.tasks.empty() || !leader_.proposals.empty(); ++steps) {
+      ASSERT_LT(steps, 100);
+      if (!leader_.workers.tasks.empty()) {
+        leader_.work();
+        continue;
+      }
+      const testing_support::Proposal proposal = std::move(leader_.proposals.front());
+      leader_.proposals.pop_front();
+      const auto outcomes = bench_.try_apply(proposal.commands);
+      publish();
+      proposal.callback(outcomes);
+      leader_.loop.run();
+    }
+  }
+  void pass_until(std::int64_t second) {
+    settle();
+    while (leader_.clock.wall() < at(kStart + second)) {
+      leader_.loop.pass(seconds(1));
+      settle();
+    }
+  }
+  // "FIRST+COUNT REASON" for each row, oldest first; a row with a run ends in "run".
+  std::vector<std::string> rows() const {
+    std::vector<std::string> texts;
+    for (const LedgerRow& row : bench_.ledger("a")) {
+      texts.insert(texts.begin(), std::to_string(row.first().seconds() - kStart) + "+" +
+                                      std::to_string(row.count()) + " " +
+                                      std::string(state::reason_name(row.reason())) +
+                                      (row.group() != 0 ? " run" : ""));
+    }
+    return texts;
+  }
+  using Texts = std::vector<std::string>;
+
+  store::MissedRuns::Policy policy_ = store::MissedRuns::LATEST;
+  testing_support::Leader leader_;
+  testing_support::Bench& bench_ = leader_.bench;
+  GroupIds groups_{leader_.clock};
+  Launcher launcher_{leader_.services(), groups_};
+  Runner runner_{leader_.services(), groups_};
+};
+
+TEST_F(PauseTest, the_policy_decides_at_resume_and_only_paused_times_get_that_reason) {
+  bench_.pause(0);
+  start("allow", -15);
+  pass_until(33);
+  EXPECT_EQ(rows(), Texts{});
+  bench_.resume(33);
+  pass_until(35);
+  EXPECT_EQ(rows(), (Texts{"-15+2 superseded", "5+2 paused", "25+1 paused run", "35+1  run"}));
+}
+
+TEST_F(PauseTest, a_resume_that_skips_launches_nothing_that_was_due) {
+  start("allow", 5);
+  bench_.pause(0);
+  pass_until(26);
+  bench_.resume(26, true);
+  pass_until(35);
+  EXPECT_EQ(rows(), (Texts{"5+3 paused", "35+1  run"}));
+}
+
+TEST_F(PauseTest, with_policy_all_the_last_time_of_the_pause_also_waits_for_its_turn) {
+  policy_ = store::MissedRuns::ALL;
+  bench_.pause(0);
+  start("forbid", 5);
+  pass_until(16);
+  bench_.resume(16);
+  pass_until(18);
+  store::DoneCommand done = bench_.done_of("a", 1, true);
+  done.set_group(leader_.nodes.dispatched.at(0).group);
+  bench_.apply(state::Kind::Done, done);
+  settle();
+  EXPECT_EQ(rows(), (Texts{"5+1 paused run", "15+1  run"}));
+}
+
+TEST_F(PauseTest, times_that_nodes_have_run_are_recorded_during_the_pause) {
+  bench_.pause(0);
+  start("allow", -25, {at(kStart - 15)});
+  pass_until(1);
+  EXPECT_EQ(rows(), Texts{"-25+2 restored"});
+}
+
+class QueuedPauseTest : public PauseTest {
+ protected:
+  void SetUp() override {
+    start("queue", 5);
+    pass_until(16);
+    bench_.pause(16);
+    settle();
+    store::DoneCommand done = bench_.done_of("a", 1, true);
+    done.set_group(leader_.nodes.dispatched.at(0).group);
+    bench_.apply(state::Kind::Done, done);
+    pass_until(18);
+    ASSERT_EQ(leader_.nodes.dispatched.size(), 1U);
+  }
+};
+
+TEST_F(QueuedPauseTest, a_queued_run_waits_for_the_resume) {
+  const auto due = list_due_jobs(bench_.store.reader(), at(kStart + 18), TimeZone::utc());
+  EXPECT_EQ(due.value().at(0).runs, 1U);
+  bench_.resume(18);
+  settle();
+  EXPECT_EQ(rows(), (Texts{"5+1  run", "15+1 queued run"}));
+}
+
+TEST_F(QueuedPauseTest, a_queued_run_is_skipped_with_the_others) {
+  bench_.resume(18, true);
+  settle();
+  EXPECT_EQ(rows(), (Texts{"5+1  run", "15+1 paused"}));
+}
+
+}  // namespace
+}  // namespace dkron::runner
