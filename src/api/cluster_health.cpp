@@ -37,6 +37,13 @@ std::set<std::string> live_dkron4_servers(const std::vector<model::Member>& memb
   return names;
 }
 
+std::string fenced_server_issue(const std::string& name) {
+  return "server " + name +
+         " is fenced: it has data from before a recovery. See `dkron recover diff --server " + name +
+         "`, then run `dkron recover rejoin " + name + "`, or `dkron recover forget " + name +
+         "` if it is permanently gone";
+}
+
 }  // namespace
 
 std::size_t failure_tolerance(std::size_t voters, std::size_t reachable_voters) {
@@ -46,6 +53,13 @@ std::size_t failure_tolerance(std::size_t voters, std::size_t reachable_voters) 
 
 ClusterHealth assess_cluster(const ClusterFacts& facts) {
   ClusterHealth health;
+  // What a fenced server knows about the others is out of date.
+  if (facts.is_fenced) {
+    health.status = ClusterHealth::Status::NoLeader;
+    health.servers = {{facts.peers.answered_by, "fenced"}};
+    health.issues = {facts.peers.why_no_leader};
+    return health;
+  }
   std::size_t voters = 0;
   std::size_t reachable = 0;
   std::set<std::string> versions;
@@ -63,6 +77,10 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
       }
     }
     health.servers.push_back(std::move(server));
+  }
+  for (const std::string& name : facts.fenced_servers) {
+    health.servers.push_back({name, "fenced"});
+    health.issues.push_back(fenced_server_issue(name));
   }
   if (facts.are_snapshots_failing)
     health.issues.emplace_back("automatic snapshots are failing; see the leader's log");

@@ -27,11 +27,13 @@ struct ClusterFacts {
   bool are_snapshots_failing = false;
   std::optional<std::string> scheduler_pause{};  // "since TIME by CLIENT".
   std::set<std::string> drained_nodes{};
+  bool is_fenced = false;                     // The server that responds.
+  std::vector<std::string> fenced_servers{};  // That the cluster has recorded.
 };
 
 struct ServerHealth {
   std::string name;
-  std::string status;  // The gossip status, "unreachable" or "unknown".
+  std::string status;  // The gossip status, "unreachable", "fenced" or "unknown".
   bool is_voter = false;
   std::optional<std::uint64_t> lag_entries{};
   std::string version{};

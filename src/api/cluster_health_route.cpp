@@ -6,6 +6,7 @@
 #include "api/api.h"
 #include "api/cluster_health.h"
 #include "archive/snapshot_files.h"
+#include "recover/online/coordinator.h"
 #include "state/scheduler_pause.h"
 #include "state/views.h"
 
@@ -48,6 +49,9 @@ void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
   if (const auto drained = state::read_drained_nodes(reader)) {
     for (const store::DrainedNode& node : drained->list()) facts->drained_nodes.insert(node.name());
   }
+  if (const auto fenced = state::read_fenced_servers(reader)) {
+    for (const store::FencedServer& server : *fenced) facts->fenced_servers.push_back(server.name());
+  }
 }
 
 }  // namespace
@@ -57,6 +61,7 @@ void Api::add_cluster_health_route() {
     services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
       ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
       facts.are_snapshots_failing = services_.snapshots.are_failing();
+      facts.is_fenced = services_.recovery != nullptr && services_.recovery->standing().fenced_by != 0;
       on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
         if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
           facts.last_snapshot = newest->written_at;

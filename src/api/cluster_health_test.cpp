@@ -41,6 +41,15 @@ TEST(AssessCluster, a_pause_and_drained_nodes_are_only_advice) {
   EXPECT_EQ(health.warnings.size(), 2U);
 }
 
+TEST(AssessCluster, a_fenced_server_degrades_the_cluster_and_has_no_leader_itself) {
+  ClusterFacts facts = facts_of_voters(3);
+  facts.fenced_servers = {"old"};
+  EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::Degraded);
+  EXPECT_EQ(assess_cluster(facts).failure_tolerance, 1U);
+  facts.is_fenced = true;
+  EXPECT_EQ(assess_cluster(facts).status, ClusterStatus::NoLeader);
+}
+
 TEST(AssessCluster, a_failed_or_silent_voter_degrades_the_cluster) {
   ClusterFacts facts = facts_of_voters(5);
   facts.peers.servers[1].member_status = "failed";
