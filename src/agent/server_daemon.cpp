@@ -11,6 +11,8 @@
 #include "agent/server_recovery.h"
 #include "agent/server_shutdown.h"
 #include "base/log.h"
+#include "cluster/bootstrap_relay.h"
+#include "cluster/dkron4_guard.h"
 #include "node/node_calls.h"
 #include "raft/identity.h"
 #include "recover/online/live_group.h"
@@ -46,6 +48,7 @@ class ServerDaemon final : public Daemon {
     recovery_->guard.start();
     leaderless_->start();
     founder_->start();
+    relay_->check();
     return {};
   }
   void stop(Stop how, std::function<void(std::size_t)> stopped) override {
@@ -117,12 +120,14 @@ class ServerDaemon final : public Daemon {
                                         [this] { return replica_->store().is_out_of_space(); },
                                         [this] { return leaderless_->why(); }});
     founder_.emplace(cluster::Founder::Services{
-        loop, system_clock(), core_.peers(), core_.client(), name,
+        loop, system_clock(), system_random(), raft, core_.peers(), core_.client(), name,
         joins_only_ ? 0 : config().bootstrap_expect, joins_only_,
-        [&raft] { return raft.status().role == raft::Status::Role::Outside; },
-        std::bind_front(&raft::Node::found, &raft),
-        [this] { return core_.membership().has_joined(); },
+        [this] { return core_.membership().has_joined(); }});
+    relay_.emplace(cluster::BootstrapRelay::Services{loop, raft, core_.peers(), core_.client()});
+    dkron4_guard_.emplace(cluster::Dkron4Guard::Services{
+        loop, raft, core_.peers(), joins_only_, [this] { core_.refresh_tags(); },
         [this](const Error& why) {
+          founder_->stop();
           core_.membership().leave(Stop::Leave, [this, why] { core_.options().on_fatal(why); });
         }});
     shutdown_.emplace(ServerShutdown::Services{
@@ -159,7 +164,7 @@ class ServerDaemon final : public Daemon {
          [&raft](UniqueFd connection, const std::string&) { raft.accept(std::move(connection)); },
          [this, &raft] {
            return server_tags(core_, raft.identity(), joins_only_,
-                              shutdown_->is_leaving_permanently());
+                              shutdown_->is_leaving_permanently(), dkron4_guard_->is_hidden());
          },
          [this](const std::string& name) { on_peer_change(name); },
          [this] { metrics_->refresh_server_gauges(); },
@@ -224,6 +229,7 @@ class ServerDaemon final : public Daemon {
       leader.on_raft_change();
       parts_->group_keeper.look();
       leaderless_->look();
+      relay_->check();
       recovery_->guard.on_raft_change();
       api_->events().on_leader(status.has_leader ? status.leader_name : "");
     });
@@ -238,6 +244,8 @@ class ServerDaemon final : public Daemon {
     parts_->group_keeper.look();
     core_.timings().reconcile_member.observe(system_clock().steady() - since);
     founder_->look();
+    relay_->check();
+    dkron4_guard_->on_peer_change();
   }
 
   // In the order of construction.
@@ -252,6 +260,8 @@ class ServerDaemon final : public Daemon {
   std::optional<cluster::Leaderless> leaderless_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;
+  std::optional<cluster::BootstrapRelay> relay_;
+  std::optional<cluster::Dkron4Guard> dkron4_guard_;
   std::optional<ServerShutdown> shutdown_;
   std::optional<server::AppliedLog> log_;
   std::optional<server::WritePath> writes_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "cluster/server_tags.h"
 
 namespace dkron::agent {
 
@@ -28,7 +29,8 @@ raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only
 }
 
 std::map<std::string, std::string> server_tags(const Core& core, const raft::Identity& identity,
-                                               bool joins_only, bool is_leaving_permanently) {
+                                               bool joins_only, bool is_leaving_permanently,
+                                               bool is_hidden) {
   auto tags = member_tags(core.config(), core.addresses());
   if (identity.cluster_id != 0)
     tags[std::string(cluster::kClusterIdTag)] = std::to_string(identity.cluster_id);
@@ -36,7 +38,7 @@ std::map<std::string, std::string> server_tags(const Core& core, const raft::Ide
     tags[std::string(cluster::kRecoveryEpochTag)] = std::to_string(identity.recovery_epoch);
   if (joins_only) tags.erase("expect");
   if (is_leaving_permanently) tags[std::string(cluster::kLeavingTag)] = "true";
-  return tags;
+  return is_hidden ? cluster::hide_server(std::move(tags)) : tags;
 }
 
 void advertise_cluster(Core& core, server::Replica& replica) {

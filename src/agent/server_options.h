@@ -14,8 +14,10 @@ namespace dkron::agent {
 // one.
 raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only);
 
+// `is_hidden`: see cluster/dkron4_guard.h.
 std::map<std::string, std::string> server_tags(const Core& core, const raft::Identity& identity,
-                                               bool joins_only, bool is_leaving_permanently);
+                                               bool joins_only, bool is_leaving_permanently,
+                                               bool is_hidden);
 
 // From now on, refreshes the tags when the server joins a cluster or the cluster version changes.
 void advertise_cluster(Core& core, server::Replica& replica);

@@ -8,8 +8,11 @@ namespace dkron::agent {
 namespace {
 
 constexpr Duration kTransferTimeout = cluster::HandOver::kWaitLimit + seconds(5);
-constexpr Duration kQuorumPoll = seconds(1);
-constexpr int kQuorumChecksPerWarning = 30;
+constexpr Duration kQuorumPoll = milliseconds(500);
+constexpr int kQuorumChecksPerWarning = 60;
+// A leader that removes itself causes an election, so it first waits for a transfer to succeed and
+// for the other leaving servers to ask.
+constexpr int kPollsBeforeOwnRemoval = 4;
 constexpr Duration kRemovalTimeout = seconds(8);
 constexpr Duration kRemovalBackoff = milliseconds(500);
 // A client that does not read its response must not hold up the process.
@@ -42,7 +45,7 @@ void ServerShutdown::leave(bool force, rpc::OnDone done) {
     done(std::move(allowed));
   };
   if (force) return decide({});
-  leave_check_.check(Draining::Excluded, decide);
+  leave_check_.check(services_.core.config().node_name, Draining::Excluded, decide);
 }
 
 void ServerShutdown::start(cluster::Stop how, std::function<void(std::size_t)> stopped) {
@@ -98,31 +101,56 @@ void ServerShutdown::drain() {
     runs_left_ = runs_left;
     if (how_ == cluster::Stop::Pause) return close();
     phase_ = Phase::AwaitingRemoval;
-    await_removal(0);
+    await_removal();
   });
 }
 
 // Servers may have failed during the drain. If the remaining ones cannot commit the removal, they
-// lose their leader, and restarting this server would not help them. Voters that are draining count
-// here, or servers that leave together would wait for each other.
-void ServerShutdown::await_removal(int checks) {
+// lose their leader, and restarting this server would not help them. The leader has the last word
+// (cluster/leave_queue.h); this check decides when there is no leader, or one of release 0.1.0.
+void ServerShutdown::await_removal() {
   if (is_forced_) return remove_from_raft();
-  leave_check_.check(Draining::Counted, [this, checks](const Result<void>& allowed) {
-    if (allowed) return remove_from_raft();
-    if (services_.core.options().is_urged() || !services_.leaderless.is_leader_near()) {
-      log::warning("dkron: Shutting down without leaving the Raft configuration",
-                   {{"reason", allowed.error()}});
-      how_ = cluster::Stop::Pause;
-      return close();
-    }
-    if (checks % kQuorumChecksPerWarning == 0) {
-      log::warning(
-          "dkron: Waiting until this server is safe to remove; `dkron leave --force` overrides "
-          "this",
-          {{"reason", allowed.error()}});
-    }
-    removal_timer_->start(kQuorumPoll, [this, checks] { await_removal(checks + 1); });
+  const std::string& name = services_.core.config().node_name;
+  leave_check_.check(name, Draining::Counted, [this](const Result<void>& allowed) {
+    if (!allowed) return keep_waiting(allowed.error());
+    if (!leave_check_.has_successor() || !services_.leaderless.is_leader_near()) return close();
+    request_leave();
   });
+}
+
+void ServerShutdown::request_leave() {
+  const bool is_leader = services_.locator.is_leader();
+  polls_as_leader_ = is_leader ? polls_as_leader_ + 1 : 0;
+  const std::string leader = polls_as_leader_ > kPollsBeforeOwnRemoval
+                                 ? services_.core.addresses().rpc()
+                                 : services_.locator.leader_address();
+  if (leader.empty())
+    return keep_waiting({ErrorCode::Unavailable, "no other server is the leader"});
+  services_.core.client().request_leave(leader, services_.core.config().node_name,
+                                        [this](const Result<void>& removed) {
+                                          if (removed) return close();
+                                          if (removed.error().code == ErrorCode::Unsupported)
+                                            return remove_from_raft();
+                                          keep_waiting(removed.error());
+                                        });
+}
+
+void ServerShutdown::keep_waiting(const Error& reason) {
+  if (services_.core.options().is_urged() || !services_.leaderless.is_leader_near()) {
+    log::warning("dkron: Shutting down without leaving the Raft configuration",
+                 {{"reason", reason}});
+    how_ = cluster::Stop::Pause;
+    return close();
+  }
+  // Other errors are usual during an election, and are reported only if they last.
+  const bool is_first_conflict =
+      reason.code == ErrorCode::Conflict && !std::exchange(was_needed_, true);
+  if (++waits_ % kQuorumChecksPerWarning == 0 || is_first_conflict) {
+    log::warning(
+        "dkron: Waiting until this server is safe to remove; `dkron leave --force` overrides this",
+        {{"reason", reason}});
+  }
+  removal_timer_->start(kQuorumPoll, [this] { await_removal(); });
 }
 
 void ServerShutdown::remove_from_raft() {

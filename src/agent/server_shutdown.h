@@ -24,8 +24,8 @@ class ServerShutdown {
     Running,
     TransferringLeadership,  // So that another leader launches what is due from now on.
     Draining,                // This node's runs finish.
-    AwaitingRemoval,         // Stop::Leave only: until the others keep quorum without this server.
-    Removing,                // Stop::Leave only: the leader removes it from the Raft configuration.
+    AwaitingRemoval,         // Stop::Leave only: until the leader finds it safe to remove.
+    Removing,                // Stop::Leave only: the leader removes it without a check.
     Closing,                 // It leaves the gossip pool and responds to its last clients.
     Stopped,
   };
@@ -59,7 +59,9 @@ class ServerShutdown {
   void transfer_leadership();
   void keep_transferring_leadership();
   void drain();
-  void await_removal(int checks);
+  void await_removal();
+  void request_leave();
+  void keep_waiting(const Error& reason);
   void remove_from_raft();
   void request_removal();
   void close();
@@ -73,6 +75,9 @@ class ServerShutdown {
   bool has_tried_transfer_ = false;
   bool is_api_closed_ = false;
   bool has_left_gossip_ = false;
+  bool was_needed_ = false;  // For a quorum, at some check after the drain.
+  int waits_ = 0;
+  int polls_as_leader_ = 0;  // In a row, while awaiting removal.
   std::size_t runs_left_ = 0;
   std::function<void(std::size_t)> stopped_;
   std::unique_ptr<Timer> phase_timer_;  // The timeout of the current phase.

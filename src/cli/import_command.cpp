@@ -1,6 +1,7 @@
 // `dkron import`: the jobs of a cluster of the original, from its API, from an export, or from the
 // data directory of one of its servers.
 #include <boost/json.hpp>
+#include <cstdio>
 #include <map>
 #include <set>
 
@@ -19,6 +20,9 @@ constexpr Option kDisabled{"disabled", Type::Bool, "",
 constexpr std::array kImportOptions{kApiAddr, kDisabled};
 constexpr std::size_t kExportLimitBytes = std::size_t{1024} * 1024 * 1024;
 constexpr std::string_view kImportPath = "/v1/jobs";
+constexpr const char* kKeyAdvice =
+    "note: use a different encrypt key than the Dkron 4 cluster, or moving a node can merge the "
+    "two gossip pools and cost that cluster its quorum\n";
 
 // As its GET /v1/jobs would answer.
 Result<std::string> read_data_directory(const Path& directory) {
@@ -116,6 +120,7 @@ Result<int> import_jobs(const Flags& flags) {
     if (disables && copy.is_object()) copy.get_object()["disabled"] = true;
     upload.send(copy, source);
   }
+  if (upload.is_reached()) std::fputs(kKeyAdvice, stderr);
   return upload.finish();
 }
 
@@ -131,7 +136,10 @@ Command import_command() {
       "a data directory, the command prints the last log index. If the servers differ, import\n"
       "from the one with the highest index.\n\n"
       "Only job definitions are imported, not counters or executions. Jobs with the same name\n"
-      "are replaced, so you can repeat the import.";
+      "are replaced, so you can repeat the import.\n\n"
+      "Give the new cluster a different encrypt key than the Dkron 4 cluster. Otherwise a node\n"
+      "that you move can merge the two gossip pools, and the Dkron 4 leader can lose its quorum\n"
+      "by making the new servers voters.";
   command.arguments = "SOURCE";
   command.options = kImportOptions;
   command.run = import_jobs;

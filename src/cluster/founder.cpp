@@ -3,8 +3,16 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "cluster/server_tags.h"
 
 namespace dkron::cluster {
+namespace {
+
+tl::unexpected<Error> refuse(std::string why) {
+  return fail(ErrorCode::Conflict, std::move(why));
+}
+
+}  // namespace
 
 Founder::Founder(Services services)
     : services_(std::move(services)), look_timer_(services_.loop.make_timer()) {}
@@ -22,23 +30,8 @@ void Founder::stop() {
   look_timer_->cancel();
 }
 
-// A Dkron 4 leader would make this server a voter that never votes, and could lose its quorum.
-void Founder::check_for_dkron4() {
-  if (has_met_dkron4_ || services_.joins_only || !services_.is_outside()) return;
-  const std::vector<const Peer*> servers = services_.peers.alive_servers();
-  // One of our clusters is about to add this server, and its servers carry the same tags.
-  if (std::ranges::any_of(servers, [](const Peer* peer) { return !peer->cluster_id.empty(); }))
-    return;
-  for (const Peer* peer : servers) {
-    if (!peer->is_dkron4_server()) continue;
-    has_met_dkron4_ = true;
-    return services_.on_dkron4_cluster(
-        {ErrorCode::Conflict,
-         "server " + peer->name +
-             " runs Dkron 4, whose servers cannot be replaced one by one. Start a separate cluster "
-             "with its own retry-join addresses and a different encrypt key, and copy the jobs "
-             "with `dkron import`"});
-  }
+bool Founder::is_outside() const {
+  return services_.raft.status().role == raft::Status::Role::Outside;
 }
 
 // After a join, one more poll lets the events about the other members arrive.
@@ -51,10 +44,9 @@ bool Founder::has_tried_to_join() {
 }
 
 void Founder::look() {
-  check_for_dkron4();
   if (!running_) return;
-  if (!services_.is_outside()) return stop();
-  if (!is_asking_ && (services_.expect > 1 || has_tried_to_join())) {
+  if (!is_outside()) return stop();
+  if (!is_asking_ && storing_ == 0 && (services_.expect > 1 || has_tried_to_join())) {
     const auto names = founders(services_.expect);
     if (names && names->front() == services_.own_name) ask(*names);
   }
@@ -97,18 +89,30 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
   return names;
 }
 
-void Founder::ask(const std::vector<std::string>& founders) {
-  if (auto promised = promise({services_.own_name, founders}); !promised) {
-    return say(promised.error().message);
+rpc::Founding Founder::make_proposal(const std::vector<std::string>& founders) {
+  rpc::Founding proposal{services_.own_name, founders};
+  const auto is_old = [this](const std::string& name) {
+    return is_first_release(*services_.peers.find(name));
+  };
+  if (services_.expect == 1 || std::ranges::any_of(founders, is_old)) return proposal;
+  while (proposal.cluster_id == 0) proposal.cluster_id = services_.random.next();
+  for (const std::string& name : founders) {
+    const Peer& peer = *services_.peers.find(name);
+    proposal.voters.push_back({name, peer.rpc_address, peer.journal});
   }
+  return proposal;
+}
+
+void Founder::ask(const std::vector<std::string>& founders) {
+  proposal_ = make_proposal(founders);
+  if (auto promised = promise(proposal_); !promised) return say(promised.error().message);
   is_asking_ = true;
   asked_at_ = services_.clock.steady();
   ++round_;
-  missing_promises_ = {founders.begin() + 1, founders.end()};
-  if (missing_promises_.empty()) return found();
-  for (const std::string& name : std::set<std::string>(missing_promises_)) {
-    const Peer* peer = services_.peers.find(name);
-    services_.client.promise(peer->rpc_address, {services_.own_name, founders},
+  missing_responses_ = {founders.begin() + 1, founders.end()};
+  if (missing_responses_.empty()) return found();
+  for (const std::string& name : std::set<std::string>(missing_responses_)) {
+    services_.client.promise(services_.peers.rpc_address(name), proposal_,
                              [this, name, round = round_](const Result<void>& promised) {
                                if (round == round_ && is_asking_) on_promise(name, promised);
                              });
@@ -123,43 +127,126 @@ void Founder::on_promise(const std::string& from, const Result<void>& promised) 
         " has not agreed: " + (promised ? "its response came too late" : promised.error().message));
     return;
   }
-  missing_promises_.erase(from);
-  if (missing_promises_.empty()) found();
+  missing_responses_.erase(from);
+  if (missing_responses_.empty()) found();
 }
 
 void Founder::found() {
   log::info("agent: found expected number of peers, attempting to bootstrap cluster...",
             {{"servers", services_.expect}});
-  services_.found([this, round = round_](const Result<void>& founded) {
-    if (round != round_) return;
-    is_asking_ = false;
-    if (!founded) log::error("agent: failed to bootstrap cluster", {{"error", founded.error()}});
-  });
+  if (!proposal_.voters.empty()) return distribute();
+  services_.raft.found(std::bind_front(&Founder::on_bootstrapped, this));
+}
+
+// If no server confirms, the next round begins. One that has stored the proposal all the same
+// refuses that round and passes the proposal on.
+void Founder::distribute() {
+  const rpc::Adoption adoption{proposal_.cluster_id, 0, services_.own_name, proposal_.voters};
+  missing_responses_ = {proposal_.members.begin() + 1, proposal_.members.end()};
+  for (const raft::InitialVoter& voter : adoption.voters) {
+    if (voter.node_name == services_.own_name) continue;
+    const auto on_response = [this, adoption, name = voter.node_name,
+                              round = round_](const Result<void>& stored) {
+      if (round != round_) return;
+      if (stored) {
+        ++round_;
+        return accept(adoption, std::bind_front(&Founder::on_bootstrapped, this));
+      }
+      missing_responses_.erase(name);
+      if (missing_responses_.empty()) on_bootstrapped(stored);
+    };
+    services_.client.adopt(voter.address, adoption, on_response);
+  }
+}
+
+void Founder::on_bootstrapped(const Result<void>& bootstrapped) {
+  is_asking_ = false;
+  if (!bootstrapped)
+    log::error("agent: failed to bootstrap cluster", {{"error", bootstrapped.error()}});
 }
 
 Result<void> Founder::promise(const rpc::Founding& founding) {
-  const auto no = [](std::string why) { return fail(ErrorCode::Conflict, std::move(why)); };
-  if (!services_.is_outside()) return no("this server already belongs to a cluster");
-  if (services_.joins_only) return no("this server is waiting to rejoin its cluster");
+  if (!is_outside() || storing_ > 0) return refuse("this server already belongs to a cluster");
+  if (services_.joins_only) return refuse("this server is waiting to rejoin its cluster");
   const Peer* candidate = services_.peers.find(founding.candidate);
-  if (candidate == nullptr || candidate->expect == 0)
-    return no("this server has not seen the bootstrap-expect of " + founding.candidate + " yet");
-  const Duration now = services_.clock.steady();
-  if (promised_until_ > now && promised_to_ != founding.candidate) {
-    return no("this server has already agreed that " + promised_to_ + " bootstraps the cluster");
+  if (candidate == nullptr || candidate->expect == 0) {
+    return refuse("this server has not seen the bootstrap-expect of " + founding.candidate +
+                  " yet");
   }
-  const auto& members = founding.members;
-  if (std::find(members.begin(), members.end(), services_.own_name) == members.end()) {
-    return no("this server is not among the initial servers");
+  if (auto kept = check_earlier_promise(founding); !kept) return kept;
+  if (std::ranges::count(founding.members, services_.own_name) == 0)
+    return refuse("this server is not among the initial servers");
+  if (!founding.voters.empty()) {
+    if (auto listed = check_listed(founding.voters); !listed) return listed;
   }
   const auto names = founders(services_.expect != 0 ? services_.expect : candidate->expect);
-  if (!names) return no(said_);
-  if (names->front() != founding.candidate) {
-    return no("this server expects " + names->front() + " to bootstrap the cluster");
-  }
-  promised_to_ = founding.candidate;
-  promised_until_ = now + kPromiseHolds;
+  if (!names) return refuse(said_);
+  if (names->front() != founding.candidate)
+    return refuse("this server expects " + names->front() + " to bootstrap the cluster");
+  promised_ = founding;
+  promised_until_ = services_.clock.steady() + kPromiseHolds;
   return {};
+}
+
+Result<void> Founder::check_earlier_promise(const rpc::Founding& founding) const {
+  if (!promised_ || promised_until_ <= services_.clock.steady()) return {};
+  if (promised_->candidate != founding.candidate) {
+    return refuse("this server has already agreed that " + promised_->candidate +
+                  " bootstraps the cluster");
+  }
+  // A server that is left out may have stored the earlier proposal, which may_accept() would then
+  // have to reject.
+  for (const std::string& name : promised_->members) {
+    if (std::ranges::count(founding.members, name) == 0)
+      return refuse("this server has just agreed to a bootstrap that includes " + name);
+  }
+  return {};
+}
+
+void Founder::accept(const rpc::Adoption& proposal, rpc::OnDone done) {
+  // Raft decides for a server that has a cluster: only the same one is no conflict.
+  if (is_outside()) {
+    if (auto allowed = may_accept(proposal); !allowed) return done(std::move(allowed));
+  }
+  ++storing_;
+  services_.raft.bootstrap(proposal.cluster_id, proposal.voters,
+                           [this, done = std::move(done)](const Result<void>& stored) {
+                             --storing_;
+                             done(stored);
+                           });
+}
+
+// The ID of the run journal identifies the data directory.
+Result<void> Founder::check_listed(const std::vector<raft::InitialVoter>& voters) const {
+  const Peer* self = services_.peers.find(services_.own_name);
+  const auto own = std::ranges::find(voters, services_.own_name, &raft::InitialVoter::node_name);
+  if (own == voters.end()) return refuse("this server is not among the initial servers");
+  if (self == nullptr) return fail(ErrorCode::Unavailable, "this server is still starting");
+  if (own->directory_id == self->journal) return {};
+  return refuse("this server has restarted with another data directory");
+}
+
+Result<void> Founder::may_accept(const rpc::Adoption& proposal) const {
+  if (services_.joins_only) return refuse("this server is waiting to rejoin its cluster");
+  if (auto listed = check_listed(proposal.voters); !listed) return listed;
+  const std::string id = std::to_string(proposal.cluster_id);
+  const auto cluster_of = [this](const std::string& name) {
+    const Peer* peer = services_.peers.find(name);
+    return peer != nullptr ? peer->cluster_id : std::string();
+  };
+  for (const raft::InitialVoter& voter : proposal.voters) {
+    const std::string other = cluster_of(voter.node_name);
+    if (!other.empty() && other != id)
+      return refuse("server " + voter.node_name + " belongs to cluster " + other);
+  }
+  if (!promised_ || promised_->cluster_id == proposal.cluster_id) return {};
+  // The proposal that this server promised later cannot have all promises if one of its servers has
+  // stored this one.
+  if (std::ranges::any_of(promised_->members, [&](const auto& n) { return cluster_of(n) == id; }))
+    return {};
+  return fail(
+      promised_until_ > services_.clock.steady() ? ErrorCode::Unavailable : ErrorCode::Conflict,
+      "this server has agreed to another bootstrap by " + promised_->candidate);
 }
 
 void Founder::say(const std::string& what) {

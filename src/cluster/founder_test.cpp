@@ -12,23 +12,36 @@ class Candidate {
  public:
   Candidate(ManualClock& clock, ManualLoop& loop, const std::string& name, int expect)
       : peers(clock, "global"),
-        founder({loop, clock, peers, client, name, expect, false, [this] { return is_outside; },
-                 [this](const rpc::OnDone& done) {
-                   ++founded;
-                   is_outside = false;
-                   done({});
-                 }}) {}
+        founder({loop, clock, random, raft, peers, client, name, expect, false,
+                 [this] { return has_joined; }}) {
+    raft.own = {name};
+    raft.state.role = raft::Status::Role::Outside;
+  }
+  Result<void> accept(const rpc::Adoption& proposal) {
+    Result<void> result;
+    founder.accept(proposal, [&result](Result<void> stored) { result = std::move(stored); });
+    return result;
+  }
   PeerTable peers;
   FakeClient client;
-  bool is_outside = true;
-  int founded = 0;
+  FakeGroup raft;
+  SeededRandom random{1};
+  std::optional<bool> has_joined = true;
   Founder founder;
 };
+
+// 4711 is the run journal of every test member.
+std::vector<raft::InitialVoter> voters_named(const std::vector<std::string>& names) {
+  std::vector<raft::InitialVoter> voters;
+  voters.reserve(names.size());
+  for (const std::string& name : names) voters.push_back({name, name + ":6868", 4711});
+  return voters;
+}
 
 class FounderTest : public testing::Test {
  protected:
   void see(Candidate& candidate, const std::vector<std::string>& names) {
-    for (const std::string& name : names) candidate.peers.apply(server(name, {}, 3));
+    for (const std::string& name : names) candidate.peers.apply(with_version(server(name, {}, 3)));
     candidate.founder.look();
   }
   ManualClock clock_;
@@ -37,36 +50,77 @@ class FounderTest : public testing::Test {
   Candidate b_{clock_, loop_, "b", 3};
 };
 
-TEST_F(FounderTest, the_first_by_name_founds_when_all_have_promised) {
+TEST_F(FounderTest, the_candidate_stores_all_voters_after_another_server_has) {
   a_.founder.start();
   see(a_, {"a", "b"});
   EXPECT_TRUE(a_.client.promises.empty());
   see(a_, {"c"});
   ASSERT_EQ(a_.client.promises.size(), 2U);
   a_.client.promises[0].second({});
-  EXPECT_EQ(a_.founded, 0);
+  EXPECT_TRUE(a_.client.adoptions.empty());
   a_.client.promises[1].second({});
-  EXPECT_EQ(a_.founded, 1);
+  ASSERT_EQ(a_.client.adoptions.size(), 2U);
+  a_.client.adoptions[0].second(fail(ErrorCode::Unavailable, "down"));
+  EXPECT_EQ(a_.raft.own.cluster_id, 0U);
+  a_.client.adoptions[1].second({});
+  EXPECT_EQ(a_.raft.own.cluster_id, a_.client.last_adoption.cluster_id);
+  EXPECT_EQ(a_.raft.own.initial_voters, voters_named({"a", "b", "c"}));
+  EXPECT_EQ(a_.raft.founded, 0);
+}
+
+TEST_F(FounderTest, the_candidate_bootstraps_alone_if_a_server_runs_the_first_release) {
+  a_.founder.start();
+  a_.peers.apply(server("c", {}, 3));
+  see(a_, {"a", "b"});
+  ASSERT_EQ(a_.client.promises.size(), 2U);
+  for (const auto& [address, done] : a_.client.promises) done({});
+  EXPECT_EQ(a_.raft.founded, 1);
+  EXPECT_TRUE(a_.client.adoptions.empty());
+}
+
+TEST_F(FounderTest, a_voter_that_lost_its_data_rejects_the_initial_configuration) {
+  see(b_, {"a", "b", "c"});
+  rpc::Adoption proposal{9, 0, "c", voters_named({"a", "b", "c"})};
+  proposal.voters[1].directory_id = 815;
+  EXPECT_FALSE(b_.founder.promise({"a", {"a", "b", "c"}, 9, proposal.voters}));
+  EXPECT_EQ(b_.accept(proposal).error().code, ErrorCode::Conflict);
+  proposal.voters[1].directory_id = 4711;
+  EXPECT_TRUE(b_.accept(proposal));
+}
+
+TEST_F(FounderTest, an_earlier_proposal_is_accepted_only_when_the_promised_one_must_fail) {
+  see(b_, {"a", "b", "d"});
+  ASSERT_TRUE(b_.founder.promise({"a", {"a", "b", "d"}, 10, voters_named({"a", "b", "d"})}));
+  const rpc::Adoption earlier{9, 0, "c", voters_named({"a", "b", "c"})};
+  b_.peers.apply(server("c", "9", 3));
+  EXPECT_FALSE(b_.accept(earlier)) << "a and d may have formed cluster 10";
+  b_.peers.apply(server("a", "9", 3));
+  EXPECT_TRUE(b_.accept(earlier));
+}
+
+TEST_F(FounderTest, a_restarted_candidate_cannot_leave_out_a_server_while_the_promise_holds) {
+  see(b_, {"a", "b", "c", "d"});
+  ASSERT_TRUE(b_.founder.promise({"a", {"a", "b", "c"}, 9, voters_named({"a", "b", "c"})}));
+  const rpc::Founding without_c{"a", {"a", "b", "d"}, 10, voters_named({"a", "b", "d"})};
+  EXPECT_FALSE(b_.founder.promise(without_c)) << "c may have stored cluster 9";
+  clock_.steady_now += Founder::kPromiseHolds;
+  EXPECT_TRUE(b_.founder.promise(without_c));
 }
 
 TEST_F(FounderTest, a_single_server_bootstraps_only_after_it_has_tried_to_join) {
-  PeerTable peers(clock_, "global");
-  FakeClient client;
-  int founded = 0;
-  std::optional<bool> has_joined = false;
-  Founder founder({loop_, clock_, peers, client, "a", 1, false, [&] { return founded == 0; },
-                   [&](const rpc::OnDone&) { ++founded; }, [&] { return has_joined; }});
-  peers.apply(server("a", {}, 1));
-  peers.apply(server("b", {}, 3));
-  founder.start();
+  Candidate single(clock_, loop_, "a", 1);
+  single.has_joined = false;
+  single.peers.apply(with_version(server("a", {}, 1)));
+  single.peers.apply(server("b", {}, 3));
+  single.founder.start();
   loop_.pass(Founder::kJoinTimeout - seconds(1));
-  EXPECT_EQ(founded, 0);
-  has_joined.reset();
+  EXPECT_EQ(single.raft.founded, 0);
+  single.has_joined.reset();
   loop_.pass(seconds(2));
-  EXPECT_EQ(founded, 0) << "the first attempt has not ended";
-  has_joined = false;
+  EXPECT_EQ(single.raft.founded, 0) << "the first attempt has not ended";
+  single.has_joined = false;
   loop_.pass(seconds(1));
-  EXPECT_EQ(founded, 1);
+  EXPECT_EQ(single.raft.founded, 1);
 }
 
 TEST_F(FounderTest, one_that_expects_three_is_enough) {
@@ -102,7 +156,7 @@ TEST_F(FounderTest, the_others_wait) {
   see(b_, {"a", "b", "c"});
   loop_.pass(seconds(60));
   EXPECT_TRUE(b_.client.promises.empty());
-  EXPECT_EQ(b_.founded, 0);
+  EXPECT_EQ(b_.raft.founded, 0);
 }
 
 TEST_F(FounderTest, a_refusal_stops_this_round_and_the_next_one_asks_again) {
@@ -110,7 +164,7 @@ TEST_F(FounderTest, a_refusal_stops_this_round_and_the_next_one_asks_again) {
   see(a_, {"a", "b", "c"});
   a_.client.promises[0].second(fail(ErrorCode::Conflict, "no"));
   a_.client.promises[1].second({});
-  EXPECT_EQ(a_.founded, 0);
+  EXPECT_TRUE(a_.client.adoptions.empty());
   a_.client.promises.clear();
   loop_.pass(seconds(1));
   ASSERT_EQ(a_.client.promises.size(), 2U);
@@ -122,7 +176,7 @@ TEST_F(FounderTest, a_promise_that_comes_late_counts_for_nothing) {
   a_.client.promises[0].second({});
   clock_.steady_now += Founder::kFoundWithin + seconds(1);
   a_.client.promises[1].second({});
-  EXPECT_EQ(a_.founded, 0);
+  EXPECT_TRUE(a_.client.adoptions.empty());
 }
 
 TEST_F(FounderTest, two_candidates_whose_views_differ_cannot_both_be_promised) {
@@ -157,7 +211,7 @@ TEST_F(FounderTest, a_member_that_expects_another_number_stops_everybody) {
 TEST_F(FounderTest, a_server_that_is_part_of_a_cluster_promises_nothing) {
   b_.founder.start();
   see(b_, {"a", "b", "c"});
-  b_.is_outside = false;
+  b_.raft.state.role = raft::Status::Role::Follower;
   EXPECT_FALSE(b_.founder.promise({"a", {"a", "b", "c"}}));
 }
 

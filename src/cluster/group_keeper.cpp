@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "cluster/bootstrap_relay.h"
 #include "cluster/voters.h"
 
 namespace dkron::cluster {
@@ -52,6 +53,7 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
   GroupStep step{Kind::Remove, server.node_name, {}, server.id, {}};
   if (view.peers.is_alive_server(server.node_name)) {
     if (!peer->cluster_id.empty() || !peer->has_journal()) return std::nullopt;
+    if (view.bootstrapping.contains(server.node_name)) return std::nullopt;
     step.kind = Kind::RemoveEmpty;
     step.address = peer->rpc_address;
     step.reason = "it restarted without its data";
@@ -128,6 +130,7 @@ void GroupKeeper::look() {
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
   note_missing(status, now);
+  note_removed(status, now);
   auto replaced = replacements_.update(count_voters(status, services_.peers, services_.own_name),
                                        status.configuration_index, now);
   if (!running_) return;
@@ -144,10 +147,12 @@ void GroupKeeper::look() {
                        missed_since_,
                        services_.dead_server_limit,
                        services_.required_version(),
-                       std::move(replaced)};
+                       std::move(replaced),
+                       unsettled_voters(identity)};
   const auto step = next_step(view, [this, now](const std::string& name) {
     const auto pause = pauses_.find(name);
-    return under_way_.contains(name) || (pause != pauses_.end() && pause->second.until > now);
+    return under_way_.contains(name) || exiting_since_.contains(name) ||
+           (pause != pauses_.end() && pause->second.until > now);
   });
   look_later(step ? Duration(0) : kLookEvery);
   if (step) perform(*step);
@@ -160,6 +165,16 @@ void GroupKeeper::note_missing(const raft::Status& status, Duration now) {
     if (!services_.peers.is_alive_server(name))
       missed_since_[name] = before.contains(name) ? before.at(name) : now;
   }
+}
+
+void GroupKeeper::note_removed(const raft::Status& status, Duration now) {
+  for (const raft::Server& server : std::exchange(last_configuration_, status.configuration))
+    exiting_since_.emplace(server.node_name, now);
+  std::erase_if(exiting_since_, [&](const auto& entry) {
+    const auto& [name, since] = entry;
+    return find_server(status, name) != nullptr || now - since >= kExitTimeout ||
+           !services_.peers.is_alive_server(name) || services_.peers.find(name)->cluster_id.empty();
+  });
 }
 
 void GroupKeeper::look_later(Duration delay) {

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/task_loop.h"
 #include "cluster/peer_table.h"
@@ -46,6 +47,7 @@ struct GroupView {
   Duration dead_server_limit{0};                        // Zero: dead servers are never removed.
   state::ClusterVersion required_version = state::kFirstClusterVersion;  // Of a new server.
   std::set<std::string> replaced{};                                      // See replacements.h.
+  std::set<std::string> bootstrapping{};                                 // See bootstrap_relay.h.
 };
 // Steps that are due, the most urgent first; those of servers that `skip` names are left out.
 std::optional<GroupStep> next_step(const GroupView& view,
@@ -57,6 +59,9 @@ class GroupKeeper {
   // Before a step of the same server is tried again, doubled up to the second.
   static constexpr Duration kAgain = milliseconds(500);
   static constexpr Duration kAgainLimit = seconds(30);
+  // A live server that was removed is about to exit, but gossip may not show that yet. It is not
+  // added again for this long, unless it is first seen to stop or to lose its data.
+  static constexpr Duration kExitTimeout = seconds(30);
 
   struct Services {
     TaskLoop& loop;
@@ -83,6 +88,7 @@ class GroupKeeper {
     Duration length{0};
   };
   void note_missing(const raft::Status& status, Duration now);
+  void note_removed(const raft::Status& status, Duration now);
   void look_later(Duration delay);
   void perform(const GroupStep& step);
   void remove(const GroupStep& step, const rpc::OnDone& done);
@@ -96,6 +102,8 @@ class GroupKeeper {
   std::set<std::string> under_way_;  // Servers with a step that is not done.
   // Kept by followers too, and for longer than gossip remembers a member.
   std::map<std::string, Duration> missed_since_;
+  std::vector<raft::Server> last_configuration_;
+  std::map<std::string, Duration> exiting_since_;  // See kExitTimeout.
   Replacements replacements_;
   std::map<std::string, Pause> pauses_;
   std::set<std::string> strangers_;  // Servers of the original, told once.

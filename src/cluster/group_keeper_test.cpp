@@ -191,6 +191,27 @@ TEST(GroupKeeper, takes_no_vote_by_tags_that_are_old) {
   EXPECT_EQ(group.removed, std::vector{raft::server_id("s3")});
 }
 
+// Otherwise the next server that leaves would count on its vote.
+TEST(GroupKeeper, does_not_add_a_server_again_that_has_just_left_before_its_tags_show_it) {
+  ManualClock clock;
+  ManualLoop loop{clock};
+  PeerTable peers{clock, "global"};
+  FakeClient client;
+  FakeGroup group;
+  for (const char* name : {"s1", "s2", "s3"}) {
+    group.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});
+    peers.apply(server(name, "7"));
+  }
+  GroupKeeper keeper{{loop, clock, group, peers, client, "s1", Duration(0)}};
+  keeper.start();
+  group.state.configuration.pop_back();
+  keeper.look();
+  loop.pass(GroupKeeper::kExitTimeout - seconds(1));
+  EXPECT_TRUE(group.added.empty());
+  loop.pass(seconds(3));
+  EXPECT_EQ(group.added, std::vector<std::string>{"s3"});
+}
+
 TEST(GroupKeeper, a_dead_server_has_its_time_though_gossip_forgets_it_sooner) {
   ManualClock clock;
   ManualLoop loop{clock};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "cluster/server_tags.h"
 #include "discovery/discovery.h"
 
 namespace dkron::cluster {
@@ -157,7 +158,7 @@ bool Joiner::is_alone() const {
   const gossip::Serf& serf = service_.serf();
   if (!serf.memberlist().others_alive()) return true;
   const auto is_server = [](const gossip::Member& member) {
-    return tag_of(member.tags(), "server") == "true";
+    return tag_of(reveal_server(member.tags()), "server") == "true";
   };
   return !is_server(serf.local()) &&
          std::ranges::none_of(serf.members(), [&](const gossip::Member& member) {

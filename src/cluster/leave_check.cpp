@@ -20,19 +20,30 @@ struct LeaveCheck::Round {
   }
 };
 
-void LeaveCheck::check(Draining draining, rpc::OnDone done) {
+void LeaveCheck::check(const std::string& leaving, Draining draining, rpc::OnDone done) {
   const auto round = std::make_shared<Round>();
-  round->done = [this, done = std::move(done)](std::size_t count) { done(verdict(count)); };
+  round->done = [this, leaving, done = std::move(done)](std::size_t count) {
+    done(verdict(leaving, count));
+  };
+  const std::uint64_t cluster_id = services_.raft.identity().cluster_id;
   for (const raft::Server& server : services_.raft.status().configuration) {
-    if (!server.is_voter || server.node_name == services_.node_name) continue;
-    const Peer* peer = services_.peers.find(server.node_name);
+    const std::string& name = server.node_name;
+    if (!server.is_voter || name == leaving) continue;
+    const Peer* peer = services_.peers.find(name);
     if (peer != nullptr && peer->is_draining && draining == Draining::Excluded) continue;
+    if (name == services_.node_name) {
+      ++round->responding;
+      continue;
+    }
     ++round->pending;
-    services_.client.standing(services_.peers.rpc_address(server.node_name, server.address), {},
-                              [round](const Result<rpc::Standing>& response) {
-                                if (response) ++round->responding;
-                                if (--round->pending == 0) round->finish();
-                              });
+    services_.client.standing(
+        services_.peers.rpc_address(name, server.address), {},
+        [this, round, leaving, name, cluster_id](const Result<rpc::Standing>& response) {
+          // A server that has lost its data responds too, but cannot vote.
+          if (response && response->node_name == name && response->cluster_id == cluster_id)
+            ++round->responding;
+          if (--round->pending == 0 || verdict(leaving, round->responding)) round->finish();
+        });
   }
   if (round->pending == 0) return round->finish();
   round->timer = services_.loop.make_timer();
@@ -42,13 +53,12 @@ void LeaveCheck::check(Draining draining, rpc::OnDone done) {
   });
 }
 
-Result<void> LeaveCheck::verdict(std::size_t responding) const {
+Result<void> LeaveCheck::verdict(const std::string& leaving, std::size_t responding) const {
   const raft::Status status = services_.raft.status();
-  const std::string& name = services_.node_name;
   const bool is_voter =
       std::any_of(status.configuration.begin(), status.configuration.end(),
-                  [&name](const raft::Server& s) { return s.node_name == name && s.is_voter; });
-  Voters others = count_voters(status, services_.peers, name, name);
+                  [&](const raft::Server& s) { return s.node_name == leaving && s.is_voter; });
+  Voters others = count_voters(status, services_.peers, services_.node_name, leaving);
   others.alive = std::min(others.alive, responding);
   if (!is_voter || others.total == 0 || others.have_majority()) return {};
   return fail(ErrorCode::Conflict,

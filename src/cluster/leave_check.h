@@ -1,4 +1,4 @@
-// LeaveCheck: whether the other voters would keep quorum without this server.
+// LeaveCheck: whether the other voters would keep quorum without a server.
 //
 // Gossip takes seconds to notice a failure, so each check calls the voters and counts those that
 // respond. Main loop's thread.
@@ -24,21 +24,21 @@ class LeaveCheck {
     const raft::Node& raft;
     const PeerTable& peers;
     rpc::Client& client;
-    std::string node_name;
+    std::string node_name;  // Of this server.
   };
   explicit LeaveCheck(Services services) : services_(std::move(services)) {}
 
   // Whether a voter that is itself shutting down counts towards the quorum.
   enum class Draining { Excluded, Counted };
-  // Conflict, with the reason, when this server is needed.
-  void check(Draining draining, rpc::OnDone done);
+  // Conflict, with the reason, when the server `leaving` is needed.
+  void check(const std::string& leaving, Draining draining, rpc::OnDone done);
 
   // Whether another voter is alive, and so could become leader.
   bool has_successor() const;
 
  private:
   struct Round;
-  Result<void> verdict(std::size_t responding) const;
+  Result<void> verdict(const std::string& leaving, std::size_t responding) const;
 
   Services services_;
 };

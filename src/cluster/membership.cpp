@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "cluster/joiner.h"
+#include "cluster/server_tags.h"
 #include "raft/node.h"
 
 namespace dkron::cluster {
@@ -19,7 +20,7 @@ model::Member shown(const gossip::Member& member) {
   row.name = member.name;
   row.address = member.endpoint.ip.to_string();
   row.port = member.endpoint.port;
-  row.tags = member.tags();
+  row.tags = reveal_server(member.tags());
   row.status = static_cast<int>(member.status);
   row.versions = {member.versions.protocol_min,     member.versions.protocol_max,
                   member.versions.protocol_current, member.versions.delegate_min,
@@ -98,7 +99,7 @@ void log_event(const gossip::MemberEvent& event) {
     log::info("agent: Received event", {{"event", "member-" + std::string(to_string(event.type))},
                                         {"member", member.name},
                                         {"address", member.endpoint.to_string()}});
-    const gossip::Tags tags = member.tags();
+    const gossip::Tags tags = reveal_server(member.tags());
     if (tag_of(tags, "server") == "true") log_server(event.type, member.name, tags);
   }
 }
@@ -118,7 +119,7 @@ Result<std::unique_ptr<Membership>> Membership::start(net::Loop& loop, net::Work
   self->own_tags_ = options.gossip.serf.tags;
   self->own_name_ = options.gossip.serf.name;
   options.gossip.serf.accept = [self](const std::string& name, const gossip::Tags& tags) {
-    return self->accept(name, tags);
+    return self->accept(name, reveal_server(tags));
   };
   gossip::Serf::Handlers events;
   events.on_member_event = [self](const gossip::MemberEvent& event) { self->on_event(event); };

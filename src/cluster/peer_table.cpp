@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "base/log.h"
+#include "cluster/server_tags.h"
 #include "model/unicode.h"
 #include "net/http.h"
 
@@ -97,7 +98,7 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
 
 void PeerTable::apply(const gossip::Member& member) {
   on_change();
-  gossip::Tags tags = member.tags();
+  gossip::Tags tags = reveal_server(member.tags());
   // A name that is no text could not be stored with a run.
   if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
       !model::is_valid_utf8(member.name)) {

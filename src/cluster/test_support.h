@@ -49,6 +49,14 @@ inline gossip::Member server(const std::string& name, const std::string& cluster
   return member(name, tags);
 }
 
+// Without this tag, a member is one of release 0.1.0.
+inline gossip::Member with_version(gossip::Member member) {
+  gossip::Tags tags = member.tags();
+  tags[std::string(kMaxVersionTag)] = std::to_string(state::kMaxClusterVersion);
+  member.meta = gossip::encode_tags(tags);
+  return member;
+}
+
 inline gossip::Member failed(gossip::Member member) {
   member.status = gossip::MemberStatus::Failed;
   return member;
@@ -58,19 +66,36 @@ inline gossip::Member failed(gossip::Member member) {
 class FakeGroup final : public raft::Node {
  public:
   raft::Status state;
+  raft::Identity own{"s1", 7, 0};
   std::vector<std::uint64_t> removed;
+  std::vector<std::string> added;
+  OnDone on_removed;  // Of the latest removal.
+  int founded = 0;
 
-  raft::Identity identity() const override { return {"s1", 7, 0}; }
+  raft::Identity identity() const override { return own; }
   raft::Status status() const override { return state; }
-  void remove_server(std::uint64_t id, OnDone) override { removed.push_back(id); }
-  void found(OnDone) override {}
+  void remove_server(std::uint64_t id, OnDone done) override {
+    removed.push_back(id);
+    on_removed = std::move(done);
+  }
+  void found(OnDone done) override {
+    ++founded;
+    bootstrap(7, {}, std::move(done));
+  }
+  void bootstrap(std::uint64_t id, std::vector<raft::InitialVoter> voters, OnDone done) override {
+    own.cluster_id = id;
+    own.initial_voters = std::move(voters);
+    state.role = raft::Status::Role::Follower;
+    done({});
+  }
+  void settle_initial_voter(std::string, OnDone) override {}
   void adopt(std::uint64_t, std::uint64_t, OnDone) override {}
-  void add_server(std::string, std::string, OnDone) override {}
+  void add_server(std::string name, std::string, OnDone) override { added.push_back(name); }
   void promote(std::string, OnDone) override {}
   void transfer_leadership(raft::Successor, OnDone) override {}
   void propose(std::vector<raft::Command>, raft::ProposeCallback, bool) override {}
   void together(const Task& proposing) override { proposing(); }
-  void barrier(std::function<void(Result<void>)>) override {}
+  void barrier(OnDone done) override { done({}); }
   std::uint64_t applied_index() const override { return 0; }
   void accept(UniqueFd) override {}
   void snapshot(std::function<void(Result<void>)>) override {}

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "raft/identity.h"
 #include "raft/test_cluster.h"
 
 namespace dkron::raft {
@@ -113,6 +114,44 @@ TEST(Outside, a_founding_that_was_interrupted_is_completed_by_the_next_start) {
     EXPECT_TRUE(server.propose("one"));
     EXPECT_EQ(read_file(path / "identity.json", 4096)->find("is_founding"), std::string::npos);
   }
+}
+
+TEST(Outside, an_interrupted_bootstrap_is_completed_with_all_initial_voters) {
+  TemporaryDirectory directory;
+  const std::vector<InitialVoter> voters = {
+      {"node1", "127.0.0.1:1", 1}, {"node2", "127.0.0.1:2", 2}, {"node3", "127.0.0.1:3", 3}};
+  ASSERT_TRUE(write_identity(directory.path() / "raft", {{"node1", 77, 0, voters}, true}));
+  TestNode server(directory.path());
+  server.options.dial = [](const Server&, auto done) {
+    done(fail(ErrorCode::Unavailable, "the others are down"));
+  };
+  for (const char* name : {"node2", "node3"}) {
+    ASSERT_TRUE(server.open());
+    EXPECT_EQ(server.node->status().configuration.size(), 3u);
+    EXPECT_EQ(server.propose("one").error().code, ErrorCode::Unavailable);
+    EXPECT_EQ(server.node->identity().initial_voters.at(2), voters[2]);
+    EXPECT_TRUE(server.ask([&](Node& n, Node::OnDone done) { n.bootstrap(77, voters, done); }));
+    EXPECT_FALSE(server.ask([&](Node& n, Node::OnDone done) { n.bootstrap(78, voters, done); }));
+    ASSERT_TRUE(server.ask([&](Node& n, Node::OnDone d) { n.settle_initial_voter(name, d); }));
+    server.node->close();
+  }
+  ASSERT_TRUE(server.open());
+  EXPECT_TRUE(server.node->identity().initial_voters.empty());
+}
+
+TEST(Outside, an_invalid_initial_configuration_is_rejected_before_anything_is_written) {
+  TemporaryDirectory directory;
+  TestNode server(directory.path());
+  server.options.bootstrap = false;
+  ASSERT_TRUE(server.open());
+  const InitialVoter self{"node1", "127.0.0.1:1", 1};
+  const std::vector<std::vector<InitialVoter>> invalid = {
+      {}, {self, self}, {{"node2", "127.0.0.1:2", 2}}, {self, {"node2", "nowhere", 2}}};
+  for (const auto& voters : invalid) {
+    const auto done = server.ask([&](Node& n, Node::OnDone d) { n.bootstrap(77, voters, d); });
+    EXPECT_EQ(done.error().code, ErrorCode::InvalidArgument);
+  }
+  EXPECT_FALSE(std::filesystem::exists(directory.path() / "identity.json"));
 }
 
 TEST(Outside, a_group_that_was_at_work_is_never_founded_again) {

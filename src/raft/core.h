@@ -39,7 +39,7 @@
 namespace dkron::raft {
 
 struct CoreSetup {
-  // Outside: libraft is not started. Found: a group of one is founded. Belong: go on with the log,
+  // Outside: libraft is not started. Found: the first log is written. Belong: go on with the log,
   // or with an empty one wait for a leader's entries.
   enum class Begin { Outside, Found, Belong };
   Begin begin = Begin::Outside;
@@ -74,6 +74,8 @@ class Core {
   void on_turn();
   void found(Node::OnDone done);
   void adopt(std::uint64_t cluster_id, std::uint64_t recovery_epoch, Node::OnDone done);
+  void bootstrap(std::uint64_t cluster_id, std::vector<InitialVoter> voters, Node::OnDone done);
+  void settle_initial_voter(const std::string& node_name, Node::OnDone done);
 
   // Shared::inbox holds proposals.
   void take_proposals();
@@ -90,7 +92,9 @@ class Core {
   void stop(Stop how);
 
   // libraft's own; only between start() and the end.
-  struct raft& libraft() { return raft_; }
+  struct raft& libraft() {
+    return raft_;
+  }
 
  private:
   struct EntryRequest;
@@ -109,7 +113,8 @@ class Core {
   Result<void> start_raft(bool is_founding);
   Result<void> init();
   void configure();
-  Result<void> bootstrap();
+  Result<void> write_first_log();
+  void campaign_early();
 
   // core.cpp
   void empty_inbox();

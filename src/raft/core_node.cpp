@@ -1,5 +1,7 @@
 #include "raft/core_node.h"
 
+#include <set>
+
 #include "raft/address.h"
 #include "raft/entry.h"
 #include "raft/hello.h"
@@ -9,6 +11,22 @@ namespace {
 
 Error closed_error() {
   return {ErrorCode::Unavailable, "this server is shutting down"};
+}
+
+Result<void> check_initial_voters(const std::vector<InitialVoter>& voters,
+                                  const std::string& own_name) {
+  const auto bad = [](const std::string& why) {
+    return fail(ErrorCode::InvalidArgument, "the initial Raft configuration " + why);
+  };
+  if (voters.size() > Node::kMaxInitialVoters)
+    return bad("has more than " + std::to_string(Node::kMaxInitialVoters) + " servers");
+  std::set<std::string> names;
+  for (const InitialVoter& voter : voters) {
+    if (auto checked = check_server(voter.node_name, voter.address); !checked) return checked;
+    if (!names.insert(voter.node_name).second) return bad("lists " + voter.node_name + " twice");
+  }
+  if (!names.contains(own_name)) return bad("does not list " + own_name);
+  return {};
 }
 
 }  // namespace
@@ -95,6 +113,21 @@ void CoreNode::found(OnDone done) {
 void CoreNode::adopt(std::uint64_t cluster_id, std::uint64_t recovery_epoch, OnDone done) {
   order(std::move(done),
         [=](Core& core, OnDone d) { core.adopt(cluster_id, recovery_epoch, std::move(d)); });
+}
+
+void CoreNode::bootstrap(std::uint64_t cluster_id, std::vector<InitialVoter> voters, OnDone done) {
+  if (auto checked = check_initial_voters(voters, identity().node_name); !checked) {
+    return answer(std::move(done), checked.error());
+  }
+  order(std::move(done), [cluster_id, voters = std::move(voters)](Core& core, OnDone d) {
+    core.bootstrap(cluster_id, voters, std::move(d));
+  });
+}
+
+void CoreNode::settle_initial_voter(std::string node_name, OnDone done) {
+  order(std::move(done), [name = std::move(node_name)](Core& core, OnDone d) {
+    core.settle_initial_voter(name, std::move(d));
+  });
 }
 
 void CoreNode::add_server(std::string node_name, std::string address, OnDone done) {

@@ -22,6 +22,8 @@ class CoreNode : public Node {
   std::uint64_t applied_index() const override { return shared().applied_index; }
   void found(OnDone done) override;
   void adopt(std::uint64_t cluster_id, std::uint64_t recovery_epoch, OnDone done) override;
+  void bootstrap(std::uint64_t cluster_id, std::vector<InitialVoter> voters, OnDone done) override;
+  void settle_initial_voter(std::string node_name, OnDone done) override;
   void add_server(std::string node_name, std::string address, OnDone done) override;
   void promote(std::string node_name, OnDone done) override;
   void remove_server(std::uint64_t id, OnDone done) override;

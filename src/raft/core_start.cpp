@@ -80,6 +80,23 @@ void Core::adopt(std::uint64_t cluster_id, std::uint64_t recovery_epoch, Node::O
   begin_to_belong({{options_.node_name, cluster_id, recovery_epoch}, false}, done);
 }
 
+void Core::bootstrap(std::uint64_t cluster_id, std::vector<InitialVoter> voters,
+                     Node::OnDone done) {
+  begin_to_belong({{options_.node_name, cluster_id, 0, std::move(voters)}, true}, done);
+}
+
+void Core::settle_initial_voter(const std::string& node_name, Node::OnDone done) {
+  const auto settle = [&]() -> Result<void> {
+    if (const auto error = refusal()) return fail(*error);
+    Identity identity = shared_.identity.get();
+    clear_directory_id(node_name, &identity);
+    auto written = environment_.write_identity({identity, false});
+    if (written) shared_.identity.set(std::move(identity));
+    return written;
+  };
+  options_.post([done = std::move(done), result = settle()] { done(result); });
+}
+
 // What is on disk decides: once the identity is there, a start goes on with it.
 void Core::begin_to_belong(StoredIdentity stored, const Node::OnDone& done) {
   const auto answer = [&](Result<void> result) {
@@ -88,7 +105,8 @@ void Core::begin_to_belong(StoredIdentity stored, const Node::OnDone& done) {
   if (is_stopping_ || fatal_) return answer(fail(*refusal()));
   const Identity present = shared_.identity.get();
   if (present.cluster_id != 0) {
-    const bool is_same = !stored.is_founding && present.cluster_id == stored.identity.cluster_id &&
+    const bool is_same = (!stored.is_founding || !stored.identity.initial_voters.empty()) &&
+                         present.cluster_id == stored.identity.cluster_id &&
                          present.recovery_epoch == stored.identity.recovery_epoch;
     if (is_same) return answer({});
     return answer(fail(ErrorCode::Conflict, "this server already belongs to cluster " +
@@ -110,13 +128,14 @@ Result<void> Core::start_raft(bool is_founding) {
   if (auto initialised = init(); !initialised) return initialised;
   configure();
   if (is_founding) {
-    if (auto founded = bootstrap(); !founded) return founded;
+    if (auto founded = write_first_log(); !founded) return founded;
   }
   const int status = raft_start(&raft_);
   if (guards_.tripped()) return fail(*guards_.tripped());
   if (fatal_) return fail(*fatal_);
   if (status != 0) return fail(start_error(status, raft_errmsg(&raft_), options_.directory));
   is_started_ = true;
+  if (is_founding) campaign_early();
   histories_.record(machine_.applied_index(), machine_.history());
   if (auto applied = apply_committed(); !applied) return applied;
   shared_.applied_index = machine_.applied_index();
@@ -160,20 +179,36 @@ void Core::configure() {
 
 // Between the opening of the log and its start, the one place where a configuration may be written
 // without consensus: the first one of a new group. See identity.h for the order of the writes.
-Result<void> Core::bootstrap() {
+Result<void> Core::write_first_log() {
+  Identity identity = shared_.identity.get();
+  std::vector<InitialVoter> voters = identity.initial_voters;
+  if (voters.empty()) voters.push_back({options_.node_name, options_.address});
   struct raft_configuration configuration;
   raft_configuration_init(&configuration);
-  int status = raft_configuration_add(&configuration, server_id(options_.node_name),
-                                      address_.c_str(), RAFT_VOTER);
+  int status = 0;
+  for (const InitialVoter& voter : voters) {
+    const std::string address = server_address(voter.node_name, voter.address);
+    status = raft_configuration_add(&configuration, server_id(voter.node_name), address.c_str(),
+                                    RAFT_VOTER);
+    if (status != 0) break;
+  }
   if (status == 0) status = raft_bootstrap(&raft_, &configuration);
   raft_configuration_close(&configuration);
   if (status != 0) return fail(start_error(status, raft_errmsg(&raft_), options_.directory));
-  const Identity identity = shared_.identity.get();
+  clear_directory_id(options_.node_name, &identity);
   if (auto written = environment_.write_identity({identity, false}); !written) {
     return written;
   }
-  log::info("raft: Bootstrapped a new cluster", {{"cluster_id", identity.cluster_id}});
+  shared_.identity.set(identity);
+  log::info("raft: Bootstrapped a new cluster",
+            {{"cluster_id", identity.cluster_id}, {"voters", voters.size()}});
   return {};
+}
+
+// A new cluster has no leader to wait for, so its first voter skips the election timeout.
+void Core::campaign_early() {
+  if (raft_state(&raft_) != RAFT_FOLLOWER || raft_.configuration.servers[0].id != raft_.id) return;
+  raft_.follower_state.randomized_election_timeout = raft_.heartbeat_timeout / 2;
 }
 
 }  // namespace dkron::raft

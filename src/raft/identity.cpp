@@ -1,5 +1,6 @@
 #include "raft/identity.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
 
@@ -22,6 +23,26 @@ Result<std::uint64_t> number_member(const boost::json::object& object, std::stri
   return fail(ErrorCode::Corrupt, std::string(key) + " must be a decimal number in a string");
 }
 
+Result<std::vector<InitialVoter>> parse_initial_voters(const boost::json::value* list) {
+  const auto malformed = fail(ErrorCode::Corrupt,
+                              "initial_voters must be a list of objects with a node_name, an "
+                              "address and a directory_id");
+  std::vector<InitialVoter> voters;
+  if (list == nullptr) return voters;
+  if (!list->is_array()) return malformed;
+  for (const boost::json::value& value : list->get_array()) {
+    const boost::json::object* voter = value.if_object();
+    if (voter == nullptr) return malformed;
+    const boost::json::value* name = voter->if_contains("node_name");
+    const boost::json::value* address = voter->if_contains("address");
+    const auto id = number_member(*voter, "directory_id");
+    if (name == nullptr || !name->is_string() || address == nullptr || !address->is_string() || !id)
+      return malformed;
+    voters.push_back({std::string(name->get_string()), std::string(address->get_string()), *id});
+  }
+  return voters;
+}
+
 Result<StoredIdentity> parse(std::string_view text) {
   boost::system::error_code error;
   const boost::json::value value = boost::json::parse(text, error);
@@ -39,7 +60,9 @@ Result<StoredIdentity> parse(std::string_view text) {
   if (founding != nullptr && !founding->is_bool()) {
     return fail(ErrorCode::Corrupt, "is_founding must be true or false");
   }
-  return StoredIdentity{{std::string(name->get_string()), *cluster_id, *epoch},
+  auto voters = parse_initial_voters(*epoch == 0 ? object->if_contains("initial_voters") : nullptr);
+  if (!voters) return fail(voters.error());
+  return StoredIdentity{{std::string(name->get_string()), *cluster_id, *epoch, std::move(*voters)},
                         founding != nullptr && founding->get_bool()};
 }
 
@@ -101,7 +124,23 @@ Result<void> write_identity(const Path& raft_directory, const StoredIdentity& st
                                 {"cluster_id", std::to_string(identity.cluster_id)},
                                 {"recovery_epoch", std::to_string(identity.recovery_epoch)}};
   if (stored.is_founding) object["is_founding"] = true;
+  boost::json::array voters;
+  for (const InitialVoter& voter : identity.initial_voters) {
+    voters.push_back(boost::json::object{{"node_name", voter.node_name},
+                                         {"address", voter.address},
+                                         {"directory_id", std::to_string(voter.directory_id)}});
+  }
+  if (!voters.empty()) object["initial_voters"] = std::move(voters);
   return write_file_durably(path_of(raft_directory), boost::json::serialize(object) + "\n");
+}
+
+void clear_directory_id(const std::string& node_name, Identity* identity) {
+  std::vector<InitialVoter>& voters = identity->initial_voters;
+  for (InitialVoter& voter : voters) {
+    if (voter.node_name == node_name) voter.directory_id = 0;
+  }
+  if (std::ranges::all_of(voters, [](const auto& voter) { return voter.directory_id == 0; }))
+    voters.clear();
 }
 
 Identity new_identity(const std::string& node_name, std::uint64_t cluster_id) {

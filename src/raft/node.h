@@ -123,10 +123,22 @@ constexpr std::uint64_t recovery_count(std::uint64_t epoch) {
   return epoch >> kRecoveryCountShift;
 }
 
+// A server of the first Raft configuration of a cluster.
+struct InitialVoter {
+  std::string node_name;
+  std::string address;  // host:port
+  // Identifies the data directory that may still receive this configuration. 0: none may, because
+  // the server has stored it or was replaced.
+  std::uint64_t directory_id = 0;
+
+  bool operator==(const InitialVoter&) const = default;
+};
+
 struct Identity {
   std::string node_name;
   std::uint64_t cluster_id = 0;
   std::uint64_t recovery_epoch = 0;
+  std::vector<InitialVoter> initial_voters{};  // Empty once none of them has a directory_id.
 };
 
 struct Server {
@@ -236,6 +248,12 @@ class Node {
   // the same cluster again is Ok. Durable before the answer.
   virtual void found(OnDone done) = 0;
   virtual void adopt(std::uint64_t cluster_id, std::uint64_t recovery_epoch, OnDone done) = 0;
+  // Like found(), with all `voters` in the first configuration. This server must be one of them,
+  // and each of them must be given the same list. Ok if it already belongs to this cluster.
+  virtual void bootstrap(std::uint64_t cluster_id, std::vector<InitialVoter> voters,
+                         OnDone done) = 0;
+  // Durably clears the directory_id of this server in Identity::initial_voters.
+  virtual void settle_initial_voter(std::string node_name, OnDone done) = 0;
 
   // Changes of the group; the leader only (Unavailable elsewhere). They wait for each other, in the
   // order of the calls. An Ok answer means committed. Errors: Unavailable (lost leadership before
@@ -289,6 +307,7 @@ class Node {
   static constexpr int kEntriesInFlight = 1;
   static constexpr Duration kLinger = milliseconds(10);
   static constexpr Duration kSilence = seconds(4);  // Times Options::multiplier.
+  static constexpr std::size_t kMaxInitialVoters = 128;
   // Then Overloaded.
   static constexpr std::size_t kQueueLimitBytes = std::size_t{64} * 1024 * 1024;
   static constexpr std::size_t kWaitingChanges = 64;  // Of the group; likewise.

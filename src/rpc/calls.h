@@ -90,6 +90,9 @@ struct Adoption {
   std::uint64_t cluster_id = 0;
   std::uint64_t recovery_epoch = 0;
   std::string leader_name;
+  // During bootstrap: the first Raft configuration, which the server is to store. `leader_name` is
+  // then only the sender.
+  std::vector<raft::InitialVoter> voters{};
 };
 
 // Asks for the promise to let `candidate` found the cluster: given to one candidate at a time, and
@@ -97,6 +100,9 @@ struct Adoption {
 struct Founding {
   std::string candidate;
   std::vector<std::string> members;  // Names of all founders, sorted; the candidate among them.
+  // What the Adoption will carry. 0 and empty if the candidate bootstraps alone.
+  std::uint64_t cluster_id = 0;
+  std::vector<raft::InitialVoter> voters{};
 };
 
 // What a server reports about its data and its cluster. Servers exchange it to choose a survivor
@@ -183,6 +189,10 @@ class ServerService {
   virtual RaftConfiguration raft_configuration() = 0;
   // Conflict when the server is alive, or the quorum at risk, and it is not forced.
   virtual void remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) = 0;
+  // A live server asks the leader to remove it; never forwarded. See cluster/leave_queue.h.
+  virtual void request_leave(std::string /*node_name*/, OnDone done) {
+    done(fail(ErrorCode::Unavailable, std::string(kNotTheLeader)));
+  }
   // A dead node counts as left from now on, and gives up its vote.
   virtual void force_leave(std::string node_name, bool force, bool is_forwarded, OnDone done) = 0;
   // The log index up to which a read must wait so that it misses nothing that was acknowledged

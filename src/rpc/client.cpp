@@ -235,6 +235,13 @@ class GrpcClient final : public Client {
                 without_answer<Empty>(std::move(done)), forced(force));
   }
 
+  void request_leave(const std::string& address, std::string node_name, OnDone done) override {
+    cluster::RequestLeaveRequest message;
+    message.set_node_name(std::move(node_name));
+    call<Empty>(address, {Service::Cluster, "RequestLeave"}, std::move(message),
+                without_answer<Empty>(std::move(done)), {}, kRepeatableLimit);
+  }
+
   void force_leave(const std::string& address, std::string node_name, bool force,
                    OnDone done) override {
     cluster::ForceLeaveRequest message;
@@ -280,11 +287,22 @@ class GrpcClient final : public Client {
                 forced(force));
   }
 
+  template <class Message>
+  static void add_voters(const std::vector<raft::InitialVoter>& voters, Message* message) {
+    for (const raft::InitialVoter& voter : voters) {
+      cluster::InitialVoter* added = message->add_voters();
+      added->set_node_name(voter.node_name);
+      added->set_address(voter.address);
+      added->set_directory_id(voter.directory_id);
+    }
+  }
+
   void adopt(const std::string& address, Adoption adoption, OnDone done) override {
     cluster::AdoptRequest message;
     message.set_cluster_id(adoption.cluster_id);
     message.set_recovery_epoch(adoption.recovery_epoch);
     message.set_leader_name(std::move(adoption.leader_name));
+    add_voters(adoption.voters, &message);
     call<Empty>(address, {Service::Cluster, "Adopt"}, std::move(message),
                 without_answer<Empty>(std::move(done)), {}, kRepeatableLimit);
   }
@@ -293,6 +311,8 @@ class GrpcClient final : public Client {
     cluster::PromiseRequest message;
     message.set_candidate(std::move(founding.candidate));
     for (std::string& member : founding.members) message.add_members(std::move(member));
+    message.set_cluster_id(founding.cluster_id);
+    add_voters(founding.voters, &message);
     call<Empty>(address, {Service::Cluster, "Promise"}, std::move(message),
                 without_answer<Empty>(std::move(done)), {}, kRepeatableLimit);
   }

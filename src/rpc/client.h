@@ -99,6 +99,8 @@ class Client : public RunClient {
   using OnConfiguration = std::function<void(Result<RaftConfiguration>)>;
   virtual void raft_configuration(const std::string& address, OnConfiguration done) = 0;
   virtual void remove_peer(const std::string& address, std::string id, bool force, OnDone done) = 0;
+  // Unsupported from a leader of release 0.1.0.
+  virtual void request_leave(const std::string& address, std::string node_name, OnDone done) = 0;
   virtual void force_leave(const std::string& address, std::string node_name, bool force,
                            OnDone done) = 0;
   virtual void read_index(const std::string& address, ServerService::OnIndex done) = 0;

@@ -39,7 +39,7 @@ class FakeRecoveryClient final : public RecoveryClient {
   void rejoin(const std::string&, std::string, OnDone) override {}
 };
 
-class FakeClient final : public Client {
+class FakeClient : public Client {
  public:
   struct Run {
     std::string address;
@@ -52,6 +52,7 @@ class FakeClient final : public Client {
   std::deque<std::shared_ptr<Run>> runs;
   Calls adoptions;
   Calls promises;
+  Adoption last_adoption;
   Calls deletions;
   std::deque<std::pair<std::string, state::OnWritten>> writes;
   std::deque<std::pair<state::RunOptions, state::Control::OnRun>> manual_runs;
@@ -86,6 +87,7 @@ class FakeClient final : public Client {
     configurations.emplace_back(to, std::move(done));
   }
   void remove_peer(const std::string&, std::string, bool, OnDone) override {}
+  void request_leave(const std::string&, std::string, OnDone) override {}
   void force_leave(const std::string&, std::string, bool, OnDone) override {}
   void read_index(const std::string&, ServerService::OnIndex) override {}
   std::uint64_t answered_index() const override { return leader_index; }
@@ -94,7 +96,8 @@ class FakeClient final : public Client {
   }
   void transfer_leadership(const std::string&, std::string, OnDone) override {}
   void leave(const std::string&, bool, OnDone) override {}
-  void adopt(const std::string& to, Adoption, OnDone done) override {
+  void adopt(const std::string& to, Adoption adoption, OnDone done) override {
+    last_adoption = std::move(adoption);
     adoptions.emplace_back(to, std::move(done));
   }
   void promise(const std::string& to, Founding, OnDone done) override {

@@ -79,6 +79,14 @@ void set_outcome(const Result<model::Job>& stored, cluster::SetJobsResponse::Out
   outcome->set_error_text(stored.error().message);
 }
 
+template <class Message>
+std::vector<raft::InitialVoter> voters_of(const Message& message) {
+  std::vector<raft::InitialVoter> voters;
+  for (const auto& voter : message.voters())
+    voters.push_back({voter.node_name(), voter.address(), voter.directory_id()});
+  return voters;
+}
+
 }  // namespace
 
 Handlers::Handlers(TaskLoop& loop, const Server::Services& services)
@@ -341,7 +349,10 @@ void Handlers::set_execution(const CallPtr& call, const ByteBuffer& bytes) const
 void Handlers::promise(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::PromiseRequest>(call, bytes);
   if (!request) return;
-  Founding founding{request->candidate(), {request->members().begin(), request->members().end()}};
+  Founding founding{request->candidate(),
+                    {request->members().begin(), request->members().end()},
+                    request->cluster_id(),
+                    voters_of(*request)};
   on_loop(call, [call, founding = std::move(founding)](ServerService& server) {
     server.promise(founding, reply_empty(call));
   });
@@ -350,9 +361,18 @@ void Handlers::promise(const CallPtr& call, const ByteBuffer& bytes) const {
 void Handlers::adopt(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::AdoptRequest>(call, bytes);
   if (!request) return;
-  Adoption adoption{request->cluster_id(), request->recovery_epoch(), request->leader_name()};
+  Adoption adoption{request->cluster_id(), request->recovery_epoch(), request->leader_name(),
+                    voters_of(*request)};
   on_loop(call, [call, adoption = std::move(adoption)](ServerService& server) {
     server.adopt(adoption, reply_empty(call));
+  });
+}
+
+void Handlers::request_leave(const CallPtr& call, const ByteBuffer& bytes) const {
+  const auto request = parse<cluster::RequestLeaveRequest>(call, bytes);
+  if (!request) return;
+  on_loop(call, [call, name = request->node_name()](ServerService& server) {
+    server.request_leave(name, reply_empty(call));
   });
 }
 

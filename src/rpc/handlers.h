@@ -34,6 +34,7 @@ class Handlers {
 
   void promise(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void adopt(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void request_leave(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void submit(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void set_paused(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void force_leave(const CallPtr& call, const grpc::ByteBuffer& request) const;

@@ -160,6 +160,7 @@ constexpr std::array kDkronMethods{
 constexpr std::array kClusterMethods{
     MethodHandler{"Promise", &Handlers::promise},
     MethodHandler{"Adopt", &Handlers::adopt},
+    MethodHandler{"RequestLeave", &Handlers::request_leave},
     MethodHandler{"SetPaused", &Handlers::set_paused},
     MethodHandler{"TransferLeadership", &Handlers::transfer_leadership},
     MethodHandler{"ForceLeave", &Handlers::force_leave},

@@ -25,6 +25,11 @@ std::string who_is_silent(const std::vector<std::string>& nodes) {
 
 using rpc::OnDone;
 
+RpcService::RpcService(Services services)
+    : services_(std::move(services)),
+      leaves_(runner().loop, services_.raft, services_.peers, services_.client,
+              services_.own_name) {}
+
 void RpcService::find_job(std::string name, state::OnJob done) {
   auto shared =
       std::make_shared<state::OnJob>(telemetry::timed(services_.timings.get_job, std::move(done)));
@@ -143,6 +148,7 @@ rpc::RaftConfiguration RpcService::raft_configuration() {
 }
 
 void RpcService::adopt(rpc::Adoption adoption, OnDone done) {
+  if (!adoption.voters.empty()) return services_.founder.accept(adoption, std::move(done));
   services_.raft.adopt(
       adoption.cluster_id, adoption.recovery_epoch,
       [adoption, done = std::move(done)](const Result<void>& adopted) {

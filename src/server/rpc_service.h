@@ -11,6 +11,7 @@
 
 #include "cluster/founder.h"
 #include "cluster/hand_over.h"
+#include "cluster/leave_queue.h"
 #include "leader/leader.h"
 #include "node/own_runs.h"
 #include "recover/online/epoch_guard.h"
@@ -39,7 +40,7 @@ class RpcService final : public rpc::ServerService {
     std::function<state::ClusterVersion()> max_cluster_version;          // As advertised.
     std::function<Result<void>(const std::string& name)> forget_member;  // Gossip's force-leave.
   };
-  explicit RpcService(Services services) : services_(std::move(services)) {}
+  explicit RpcService(Services services);
 
   void together(const Task& writing) override { services_.raft.together(writing); }
   state::Control& control(bool is_forwarded) override {
@@ -53,6 +54,9 @@ class RpcService final : public rpc::ServerService {
                      OnUnwanted done) override;
   rpc::RaftConfiguration raft_configuration() override;
   void remove_peer(std::string id, bool force, bool is_forwarded, rpc::OnDone done) override;
+  void request_leave(std::string node_name, rpc::OnDone done) override {
+    leaves_.request(std::move(node_name), std::move(done));
+  }
   void force_leave(std::string node_name, bool force, bool is_forwarded, rpc::OnDone done) override;
   void read_index(bool is_forwarded, OnIndex done) override;
   std::uint64_t applied_index() const override;
@@ -77,6 +81,7 @@ class RpcService final : public rpc::ServerService {
   const runner::Services& runner() const { return services_.leader.runner_services(); }
 
   Services services_;
+  cluster::LeaveQueue leaves_;
 };
 
 }  // namespace dkron::server

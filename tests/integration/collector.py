@@ -101,10 +101,15 @@ class Collector:
             if kind == DATA:
                 bodies[number] = bodies.get(number, b"") + payload
             if kind in (DATA, HEADERS) and flags & END_STREAM:
-                self.spans.extend(read_spans(bodies.pop(number)[5:]))  # Behind the head of a gRPC message.
+                response = self.respond(bodies.pop(number)[5:])  # Behind the head of a gRPC message.
                 send(HEADERS, END_HEADERS, number, b"\x88" + literal(b"content-type", b"application/grpc"))
-                send(DATA, 0, number, b"\0\0\0\0\0")
+                send(DATA, 0, number, b"\0" + struct.pack(">I", len(response)) + response)
                 send(HEADERS, END_HEADERS | END_STREAM, number, literal(b"grpc-status", b"0"))
+
+    def respond(self, request):
+        """Returns the encoded response to one call."""
+        self.spans.extend(read_spans(request))
+        return b""
 
     def close(self):
         with contextlib.suppress(OSError):  # Closed before.

@@ -30,6 +30,7 @@ class Agents(ClusterTest):
         node = self.server("node1", f"--retry-join={s1.address}", "--tag=rack=7", "--datacenter=here").start()
         node.wait_log("Join LAN completed. Synced with 1 initial agents")
         s1.wait_members(alive("s1", "node1"))
+        eventually(lambda: "cluster_id" in s1.members()["node1"]["tags"], "the server advertises its cluster")
         shown = s1.members()["node1"]
         self.assertEqual(shown["addr"], node.gossip)
         self.assertEqual(shown["protocol"], {"min": 2, "max": 5, "version": 4})

@@ -22,6 +22,7 @@ class OldData(ServerTest):
         server = self.server().start()
         result = run_dkron("import", str(self.directory), "--api-addr", server.address, *more)
         self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("use a different encrypt key", result.stderr)
         return result.stdout, {job["name"]: job for job in server.get("/v1/jobs")}
 
     def refused(self, why):

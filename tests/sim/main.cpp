@@ -4,6 +4,7 @@
 //   --seed=S      that one only (or SEED=S in the environment)
 //   --seconds=T   random seeds for so long; without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
+//   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
 //   --raft        terms, roles and groups of the servers, on stderr
@@ -15,6 +16,7 @@
 #include <string>
 
 #include "base/log.h"
+#include "bootstrap_simulation.h"
 #include "report.h"
 #include "simulation.h"
 
@@ -27,6 +29,7 @@ struct Wish {
   std::uint64_t seconds = 0;
   std::uint64_t minutes = 10;
   std::string job;
+  bool bootstrap = false;
   bool twice = false;
   bool raft = false;
   bool verbose = false;
@@ -47,6 +50,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->verbose = true;
     } else if (std::strcmp(argv[i], "--raft") == 0) {
       wish->raft = true;
+    } else if (std::strcmp(argv[i], "--bootstrap") == 0) {
+      wish->bootstrap = true;
     } else if (std::strcmp(argv[i], "--twice") == 0) {
       wish->twice = true;
     } else if (std::strncmp(argv[i], "--job=", 6) == 0) {
@@ -57,7 +62,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--minutes", &wish->minutes)) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-                   "[--job=NAME] [--raft] [--verbose]\n");
+                   "[--bootstrap] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -76,9 +81,17 @@ Summary simulate(std::uint64_t seed, const Wish& wish) {
 }
 
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
-  name_simulation(seed, wish.minutes);
+  name_simulation(seed,
+                  wish.bootstrap ? "--bootstrap" : "--minutes=" + std::to_string(wish.minutes));
   std::printf("seed %llu ", static_cast<unsigned long long>(seed));
   std::fflush(stdout);
+  if (wish.bootstrap) {
+    const std::string story = simulate_bootstrap(seed);
+    std::printf("%s\n", story.c_str());
+    if (wish.twice && simulate_bootstrap(seed) != story)
+      fail_simulation("the same seed tells another history");
+    return;
+  }
   const Summary s = simulate(seed, wish);
   std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
               describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
@@ -100,6 +113,7 @@ int run_all(const Wish& wish) {
   for (; done == 0 || std::chrono::steady_clock::now() < until; ++done) {
     run(any_seed(), wish, &total);
   }
+  if (wish.bootstrap) return 0;
   std::printf("%llu seeds, %s of virtual time: %s\n", static_cast<unsigned long long>(done),
               format_duration(total.simulated).c_str(), describe(total).c_str());
   return 0;

@@ -68,17 +68,19 @@ raft::Options SimRaft::options() {
 
 raft::CoreSetup SimRaft::setup() {
   SimDisk& disk = around_.disk;
+  raft::CoreSetup setup;
+  setup.options = options();
+  setup.identity.node_name = around_.name;
+  if (!disk.identity && around_.starts_outside) return setup;
   if (!disk.identity) {
     disk.identity = raft::StoredIdentity{{around_.name, kClusterId, 0}, around_.is_founder};
   }
-  raft::CoreSetup setup;
   setup.begin =
       disk.identity->is_founding ? raft::CoreSetup::Begin::Found : raft::CoreSetup::Begin::Belong;
   setup.identity = disk.identity->identity;
   setup.acknowledged_index =
       std::max({disk.acknowledged, disk.committed, machine_.applied_index()});
   setup.committed_index = disk.committed;
-  setup.options = options();
   return setup;
 }
 

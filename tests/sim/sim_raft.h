@@ -42,6 +42,7 @@ class SimRaft final : public raft::CoreNode, public raft::Environment {
     std::function<void()> on_change;
     std::function<void(struct raft& raft)> on_turn;
     std::function<void(const std::vector<raft::Command>& commands)> on_confirmed;
+    bool starts_outside = false;  // With an empty disk, it belongs to no cluster.
   };
   SimRaft(Surroundings surroundings, raft::StateMachine& machine);
   ~SimRaft() override;
