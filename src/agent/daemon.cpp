@@ -39,7 +39,8 @@ Result<std::unique_ptr<Daemon>> open_server(net::Loop& loop, DaemonOptions optio
   // Known without the mark, which a full disk may have prevented.
   if (const auto* fence = std::get_if<recover::Fence>(&options.transition))
     return open<FencedDaemon>(loop, options, std::move(addresses), *fence);
-  if (const auto order = recover::find_common_order(data, options.config.node_name, addresses.rpc()))
+  if (const auto order =
+          recover::find_common_order(data, options.config.node_name, addresses.rpc()))
     return open<SurvivorDaemon>(loop, std::move(options), std::move(addresses), *order);
   if (std::string address = recover::address_to_join(data); !address.empty())
     options.config.retry_join.push_back(std::move(address));

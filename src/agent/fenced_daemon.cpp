@@ -92,12 +92,10 @@ Result<void> FencedDaemon::open_api() {
   meta.servers = configuration_;
   backend_.emplace(core_, *calls_, "fenced", std::move(meta));
   const config::Config& config = core_.config();
-  api::Services services{core_.loop(),      core_.request_workers(),
-                         system_clock(),    *calls_,
-                         index_,            *state_.store,
-                         core_.executors(), *backend_,
-                         *backend_,         *backend_,
-                         *backend_};
+  api::Services services{
+      core_.loop(),  core_.request_workers(), system_clock(), *calls_,   index_,
+      *state_.store, core_.executors(),       *backend_,      *backend_, *backend_,
+      *backend_};
   if (config.enable_prometheus) services.metrics = this;
   services.node_name = config.node_name;
   services.version = version();
@@ -140,9 +138,9 @@ void FencedDaemon::on_later_epoch(const rpc::Standing& later) {
     leader_seen_at_ = system_clock().steady();
     rejoin_ = {later.gossip_address};
   }
-  const bool has_moved = is_led && !std::ranges::equal(fence->servers, fence_.servers, {},
-                                                       &raft::Server::address,
-                                                       &raft::Server::address);
+  const bool has_moved =
+      is_led && !std::ranges::equal(fence->servers, fence_.servers, {}, &raft::Server::address,
+                                    &raft::Server::address);
   if (fence->epoch <= fence_.epoch && !has_moved) return;
   fence->own_address = fence_.own_address;
   fence_ = std::move(*fence);

@@ -106,9 +106,9 @@ class ServerDaemon final : public Daemon {
         core_, *replica_,
         [this](auto write, auto done) { writes_->for_clients().submit(write, std::move(done)); },
         [this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api});
-    parts_.emplace(LeaderParts::Services{
-        core_, *replica_, instruments_, *version_gate_, deliver_result(),
-        [this] { return locator_->is_stalled(); }, recovery_->guard});
+    parts_.emplace(
+        LeaderParts::Services{core_, *replica_, instruments_, *version_gate_, deliver_result(),
+                              [this] { return locator_->is_stalled(); }, recovery_->guard});
     leaderless_.emplace(cluster::Leaderless::Services{
         loop, system_clock(), raft, core_.peers(), name, [this](std::string why) {
           if (core_.peers().is_first_server(config().node_name))
@@ -130,8 +130,8 @@ class ServerDaemon final : public Daemon {
           founder_->stop();
           core_.membership().leave(Stop::Leave, [this, why] { core_.options().on_fatal(why); });
         }});
-    shutdown_.emplace(ServerShutdown::Services{
-        core_, *replica_, parts_->leader, *locator_, parts_->hand_over, *leaderless_, close_api});
+    shutdown_.emplace(ServerShutdown::Services{core_, *replica_, parts_->leader, *locator_,
+                                               parts_->hand_over, *leaderless_, close_api});
     return recovery_->guard.open();
   }
 
@@ -155,7 +155,8 @@ class ServerDaemon final : public Daemon {
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,
         writes_->for_forwarded(), writes_->for_clients(), core_.own_runs(), *founder_,
-        parts_->hand_over, recovery_->guard, core_.timings(), [this] { return core_.max_cluster_version(); },
+        parts_->hand_over, recovery_->guard, core_.timings(),
+        [this] { return core_.max_cluster_version(); },
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
     metrics_.emplace(
         ServerMetrics::Services{core_, instruments_, *replica_, parts_->leader, parts_->snapshots});

@@ -40,10 +40,10 @@ Result<void> SurvivorDaemon::open() {
                           report_.old_identity.cluster_id,
                           report_.old_identity.recovery_epoch};
   survivors_.emplace(own, order_.peers);
-  calls_.emplace(recover::WaitingCalls::Services{
-      own.node_name, [this] { return survivors_->waits_for(); },
-      [this](const rpc::Standing&) { return survivors_->own(); }, order_.peers,
-      report_.old_configuration});
+  calls_.emplace(
+      recover::WaitingCalls::Services{own.node_name, [this] { return survivors_->waits_for(); },
+                                      [this](const rpc::Standing&) { return survivors_->own(); },
+                                      order_.peers, report_.old_configuration});
   opened = core_.open_calls({&*calls_, &*calls_, nullptr, nullptr, nullptr});
   if (!opened) return opened;
   if (opened = open_api(); !opened) return opened;

@@ -39,9 +39,9 @@ std::set<std::string> live_dkron4_servers(const std::vector<model::Member>& memb
 
 std::string fenced_server_issue(const std::string& name) {
   return "server " + name +
-         " is fenced: it has data from before a recovery. See `dkron recover diff --server " + name +
-         "`, then run `dkron recover rejoin " + name + "`, or `dkron recover forget " + name +
-         "` if it is permanently gone";
+         " is fenced: it has data from before a recovery. See `dkron recover diff --server " +
+         name + "`, then run `dkron recover rejoin " + name + "`, or `dkron recover forget " +
+         name + "` if it is permanently gone";
 }
 
 }  // namespace

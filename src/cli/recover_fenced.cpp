@@ -28,7 +28,8 @@ constexpr Duration kCompareTimeout = minutes(2);
 Result<json::object> to_object(const std::string& body) {
   auto value = parse(body);
   if (!value) return fail(value.error());
-  if (!value->is_object()) return fail(ErrorCode::Corrupt, "the server's response is not an object");
+  if (!value->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not an object");
   return std::move(value->get_object());
 }
 
@@ -54,11 +55,13 @@ std::string diff_text(const json::object& diff) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& job : array_in(diff, "jobs")) {
     if (job.is_object())
-      rows.push_back({text_of(job.get_object(), "name"), difference_text(job.get_object(), server)});
+      rows.push_back(
+          {text_of(job.get_object(), "name"), difference_text(job.get_object(), server)});
   }
   const std::string rejoin = "`dkron recover rejoin " + server + "`";
   if (rows.empty())
-    return "The fenced server " + server + " and the cluster have the same jobs. Run " + rejoin + ".";
+    return "The fenced server " + server + " and the cluster have the same jobs. Run " + rejoin +
+           ".";
   std::string text = format_table({"JOB", "DIFFERENCE"}, rows);
   if (const std::string total = text_of(diff, "total"); total != std::to_string(rows.size()))
     text += "Only " + std::to_string(rows.size()) + " of " + total + " differences are shown.\n";
@@ -85,9 +88,10 @@ Result<int> run_merge(const Flags& flags) {
   if (jobs.empty()) return usage_error("expected the names of the jobs; see `dkron recover diff`");
   json::object request{{"jobs", json::array(jobs.begin(), jobs.end())}};
   if (flags.has("server")) request["server"] = flags.get("server", kMergeOptions);
-  const auto merged = client_of(flags)
-                          .call("POST", "/v1/recovery/merge", json::serialize(request), kCompareTimeout)
-                          .and_then(to_object);
+  const auto merged =
+      client_of(flags)
+          .call("POST", "/v1/recovery/merge", json::serialize(request), kCompareTimeout)
+          .and_then(to_object);
   if (!merged) return failed(merged.error());
   for (const std::string& job : jobs)
     print_line("Copied job " + job + " from " + text_of(*merged, "server") + " to the cluster.");
@@ -96,7 +100,8 @@ Result<int> run_merge(const Flags& flags) {
 
 bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
   print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
-  if (config::read_bool(flags.get("yes", kRejoinOptions)) || ::isatty(STDIN_FILENO) == 0) return true;
+  if (config::read_bool(flags.get("yes", kRejoinOptions)) || ::isatty(STDIN_FILENO) == 0)
+    return true;
   return says_yes("Jobs that you have not merged will not be in the cluster. Continue?");
 }
 
@@ -113,8 +118,8 @@ Result<int> rejoin_stopped(const Flags& flags) {
   if (auto owned = become_owner(*data); !owned) return fail(owned.error());
   const auto lock = lock_file(*data / "LOCK");
   if (!lock) {
-    return failed({lock.error().code,
-                   "use --api-addr, or stop the server first: " + lock.error().message});
+    return failed(
+        {lock.error().code, "use --api-addr, or stop the server first: " + lock.error().message});
   }
   if (recover::is_decided(*data)) {
     return fail(ErrorCode::Conflict,

@@ -43,16 +43,16 @@ Result<json::object> request_plan(const ApiClient& client) {
 
 Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused) {
   const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
-  const auto accepted = client.call(
-      "POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
-      json::serialize(json::object{{"id", text_of(plan, "id")}, {"paused", is_paused}}),
-      kPlanTimeout);
+  const auto accepted =
+      client.call("POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
+                  json::serialize(json::object{{"id", text_of(plan, "id")}, {"paused", is_paused}}),
+                  kPlanTimeout);
   if (!accepted) return failed(accepted.error());
   print_line("Recovering from " + chosen + "...");
   const auto leader = wait_for_leader(client);
   if (!leader) {
-    return failed({leader.error().code,
-                   leader.error().message + ". Check the log of " + chosen + " and `dkron status`"});
+    return failed({leader.error().code, leader.error().message + ". Check the log of " + chosen +
+                                            " and `dkron status`"});
   }
   print_line("Recovered the cluster from " + chosen + ". The leader is " + *leader + ".");
   if (is_paused) print_line("The scheduler is paused. Start it with `dkron scheduler resume`.");
@@ -105,15 +105,19 @@ Result<int> recover_online(const Flags& flags) {
   const ApiClient client = servers.pinned_to(servers.base_url());
   print_line(text_of(*plan, "text"));
   const bool is_paused = config::read_bool(flags.get("paused", kOnlineOptions));
-  if (is_paused) print_line("With --paused, no scheduled run starts until you resume the scheduler.");
+  if (is_paused)
+    print_line("With --paused, no scheduled run starts until you resume the scheduler.");
   if (config::read_bool(flags.get("dry-run", kOnlineOptions))) {
     print_line("\nThis was a dry run. Nothing was changed.");
     return 0;
   }
-  print_line("\nThe recovery is final. Lost servers that come back with their old data are fenced.");
-  if (config::read_bool(flags.get("yes", kOnlineOptions))) return apply_online(client, *plan, is_paused);
+  print_line(
+      "\nThe recovery is final. Lost servers that come back with their old data are fenced.");
+  if (config::read_bool(flags.get("yes", kOnlineOptions)))
+    return apply_online(client, *plan, is_paused);
   if (::isatty(STDIN_FILENO) == 0)
-    return failed({ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});
+    return failed(
+        {ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});
   if (says_yes("Recover the cluster now?")) return apply_online(client, *plan, is_paused);
   print_line("Nothing was changed.");
   return 1;

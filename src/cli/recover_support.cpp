@@ -47,8 +47,8 @@ bool is_harmless(const std::string& address, std::uint64_t overruled_epoch, cons
   bool is_expected = false;
   client->standing(address, {}, [&](const Result<rpc::Standing>& standing) {
     is_expected = standing && !standing->is_waiting &&
-               (standing->cluster_id == 0 ||
-                (overruled_epoch != 0 && standing->recovery_epoch == overruled_epoch));
+                  (standing->cluster_id == 0 ||
+                   (overruled_epoch != 0 && standing->recovery_epoch == overruled_epoch));
     loop.stop();
   });
   loop.run();
@@ -127,7 +127,8 @@ tl::unexpected<Error> failed(Error error) {
   return tl::unexpected<Error>(std::move(error));
 }
 
-Result<void> check_lost(const recover::Plan& plan, std::uint64_t overruled_epoch, const Flags& flags) {
+Result<void> check_lost(const recover::Plan& plan, std::uint64_t overruled_epoch,
+                        const Flags& flags) {
   for (const raft::Server& server : plan.lost) {
     if (!answers(server.address) || is_harmless(server.address, overruled_epoch, flags)) continue;
     return fail(ErrorCode::Conflict,

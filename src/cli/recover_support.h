@@ -17,8 +17,7 @@ inline constexpr Option kDataDir{
     "Data directory of the server.\n"
     "Defaults to the data-dir setting in the environment or the configuration file."};
 inline constexpr Option kRecoverPaused{
-    "paused", Type::Bool, "",
-    "Start with the scheduler paused, until `dkron scheduler resume`"};
+    "paused", Type::Bool, "", "Start with the scheduler paused, until `dkron scheduler resume`"};
 
 // From --data-dir, else as `dkron agent` with the same --config would have it.
 Result<Path> data_directory(const Flags& flags);

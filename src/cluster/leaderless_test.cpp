@@ -10,9 +10,7 @@ using namespace testing_support;
 
 class LeaderlessTest : public testing::Test {
  protected:
-  LeaderlessTest() {
-    peers_.apply(server("s1"));
-  }
+  LeaderlessTest() { peers_.apply(server("s1")); }
   void know_group() {
     for (const char* name : {"s1", "s2", "s3"})
       group_.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});

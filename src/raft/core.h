@@ -92,9 +92,7 @@ class Core {
   void stop(Stop how);
 
   // libraft's own; only between start() and the end.
-  struct raft& libraft() {
-    return raft_;
-  }
+  struct raft& libraft() { return raft_; }
 
  private:
   struct EntryRequest;

@@ -73,7 +73,8 @@ std::string describe_apart(const std::vector<Inspection>& reports) {
       std::to_string(common) + " of the old cluster.\n\n";
   for (const Inspection* report : shown) text += history_of(*report, common) + "\n";
   return text +
-         "What to do: Start both. The one with the later recovery epoch continues, and the other is "
+         "What to do: Start both. The one with the later recovery epoch continues, and the other "
+         "is "
          "fenced.\nThen use `dkron recover diff`, `merge` and `rejoin`.\n";
 }
 

@@ -24,7 +24,8 @@ Result<void> note_left_behind(const Path& raft_directory, const LeftBehind& left
 Result<LeftBehind> read_left_behind(const Path& raft_directory) {
   const Path file = list_in(raft_directory);
   const auto text = read_file(file, kPeersFileLimitBytes);
-  if (!text && text.error().code == ErrorCode::NotFound) return LeftBehind{.servers = {}, .is_final = true};
+  if (!text && text.error().code == ErrorCode::NotFound)
+    return LeftBehind{.servers = {}, .is_final = true};
   if (!text) return fail(text.error());
   const auto value = parse_json(*text);
   if (!value) return fail(value.error().code, file.string() + ": " + value.error().message);

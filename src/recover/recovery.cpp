@@ -65,8 +65,8 @@ std::uint64_t rank_of(std::uint64_t index) {
 
 // An overruled recovery has used the indexes of its own step, and the fences of runs must grow.
 std::uint64_t first_index_of(const Report& report) {
-  const std::uint64_t steps = raft::recovery_count(report.epoch) -
-                              raft::recovery_count(report.old_identity.recovery_epoch);
+  const std::uint64_t steps =
+      raft::recovery_count(report.epoch) - raft::recovery_count(report.old_identity.recovery_epoch);
   return report.kept_index + steps * kIndexStep;
 }
 
@@ -96,7 +96,8 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   if (order.is_paused)
     commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
   std::vector<raft::CommandView> views;
-  for (const raft::Command& one : commands) views.push_back({one.kind, one.version, 0, one.payload});
+  for (const raft::Command& one : commands)
+    views.push_back({one.kind, one.version, 0, one.payload});
   auto applied = (*machine)->apply(first_index_of(*report), views);
   if (!applied) return fail(applied.error());
   return (*machine)->take_snapshot();

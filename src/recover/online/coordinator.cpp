@@ -37,7 +37,8 @@ Result<rpc::Standing> find_fenced(const Survey& survey, std::string name) {
       best = server;
   }
   if (best) return *best;
-  return fail(ErrorCode::NotFound, "no fenced server " + (name.empty() ? "" : "named " + name + " ") +
+  return fail(ErrorCode::NotFound, "no fenced server " +
+                                       (name.empty() ? "" : "named " + name + " ") +
                                        "is reachable. Start it, or check `dkron status`");
 }
 
@@ -71,7 +72,8 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
   const auto reports =
       std::make_shared<Reports>(Reports{std::move(survey), std::move(done), survivors.size()});
   for (const rpc::Standing& server : survivors) {
-    const auto on_report = [this, reports, name = server.node_name](const Result<std::string>& text) {
+    const auto on_report = [this, reports,
+                            name = server.node_name](const Result<std::string>& text) {
       auto report = text.and_then([](const std::string& json) { return parse_report(json); });
       if (report) {
         reports->list.push_back(std::move(*report));
@@ -167,7 +169,8 @@ void Coordinator::diff(const std::string& server, std::function<void(Result<JobD
 void Coordinator::merge(const std::string& server, std::vector<std::string> jobs, OnServer done) {
   find_sides(server, [this, jobs = std::move(jobs), done = std::move(done)](Result<Sides> sides) {
     if (!sides) return done(fail(sides.error()));
-    compare(*sides, [this, jobs, done, leader = sides->leader_address](const Result<JobDiff>& diff) {
+    compare(*sides, [this, jobs, done,
+                     leader = sides->leader_address](const Result<JobDiff>& diff) {
       if (!diff) return done(fail(diff.error()));
       auto selected = select_for_merge(*diff, jobs);
       if (!selected) return done(fail(selected.error()));

@@ -63,7 +63,8 @@ std::vector<std::string> EpochGuard::history() const {
 }
 
 Instant EpochGuard::last_recovery() const {
-  return recoveries_.list().empty() ? Instant() : model::get_time(recoveries_.list().rbegin()->at());
+  return recoveries_.list().empty() ? Instant()
+                                    : model::get_time(recoveries_.list().rbegin()->at());
 }
 
 void EpochGuard::on_change(const state::StateReplaced&) {

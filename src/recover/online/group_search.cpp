@@ -23,7 +23,8 @@ void GroupSearch::ask_for_standing(const raft::Server& server, bool has_leader) 
                      if (server.node_name.empty()) found.name = "the server at " + server.address;
                      // The address may have gone to somebody who has nothing to do with us.
                      const bool is_other = answer ? answer->node_name != server.node_name &&
-                                           answer->cluster_id != self->own_.cluster_id : server.node_name.empty();
+                                                        answer->cluster_id != self->own_.cluster_id
+                                                  : server.node_name.empty();
                      found.standing.has_leader = has_leader;
                      if (!is_other) self->found_.push_back(std::move(found));
                      self->end_one();

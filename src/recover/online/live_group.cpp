@@ -133,9 +133,9 @@ std::string refusal_text(const FoundServer& led, const rpc::Standing& own, const
   const std::string backup = find_backup(data, led.standing.recovery_epoch);
   return "recovery refused: " + led.name +
          " has a leader: the pre-recovery cluster is running again. To rejoin it, " +
-         (backup.empty() ? ""
-                         : "replace raft/, store/ and identity.json with the copies in " + backup +
-                               ", or ") +
+         (backup.empty()
+              ? ""
+              : "replace raft/, store/ and identity.json with the copies in " + backup + ", or ") +
          rejoin + ". Then start this server again";
 }
 
@@ -196,7 +196,8 @@ Result<void> recover_before_start(const StartingServer& server) {
   const bool leaves_out_servers = !find_left_out(data, server.node_name).empty();
   std::error_code ignored;
   const bool has_peers_file = std::filesystem::exists(data / "raft" / "peers.json", ignored);
-  auto result = has_peers_file && !is_decided(data) ? check_before_recovery(server) : Result<void>();
+  auto result =
+      has_peers_file && !is_decided(data) ? check_before_recovery(server) : Result<void>();
   if (result) result = recover_at_start(data, server.node_name, server.rpc_address, system_clock());
   if (result) result = check_until_final(server, leaves_out_servers);
   return result ? check_not_outdated(data) : result;

@@ -99,7 +99,8 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   order.recovery_epoch = online.plan.recovery_epoch;
   order.last_index = online.plan.chosen.last_index;
   for (const rpc::Standing& server : survey.reachable) {
-    if (server.cluster_id != online.plan.cluster_id || server.recovery_epoch != order.recovery_epoch)
+    if (server.cluster_id != online.plan.cluster_id ||
+        server.recovery_epoch != order.recovery_epoch)
       continue;
     if (server.node_name == order.node_name) {
       online.chosen_address = server.address;
