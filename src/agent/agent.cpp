@@ -117,6 +117,7 @@ class Agent {
 
  private:
   Result<int> begin_anew(const rlimit& open_files);
+  std::unique_ptr<net::Loop> make_loop();
   // One daemon's life.
   Result<void> run_daemon(const config::Config& config);
   void on_signal(int signal);
@@ -129,7 +130,7 @@ class Agent {
   std::vector<std::string> command_line_;
   std::map<std::string, std::string> values_;  // Of the settings in use.
   std::optional<process::Reaper> reaper_;      // Runs of one daemon may go on under the next.
-  std::optional<net::Loop> loop_;              // Of daemon_, so that nothing reaches the next one.
+  std::unique_ptr<net::Loop> loop_;            // Of daemon_, so that nothing reaches the next one.
   std::unique_ptr<Daemon> daemon_;
   std::optional<config::Config> reloaded_;  // The last one, which a replacing daemon needs too.
   recover::Transition transition_;          // For the next daemon.
@@ -167,6 +168,7 @@ Result<int> Agent::run() {
   const rlimit open_files = raise_open_files_limit();
   reaper_ = std::move(*reaper);
   start_heap_decay();
+  loop_ = make_loop();
   do {
     is_replaced_ = false;
     if (auto ran = run_daemon(config); !ran) return fail(ran.error());
@@ -189,10 +191,14 @@ Result<int> Agent::begin_anew(const rlimit& open_files) {
   return fail_errno("/proc/self/exe", errno);
 }
 
+// From the first moment on: a signal during a long start is handled behind it.
+std::unique_ptr<net::Loop> Agent::make_loop() {
+  auto loop = std::make_unique<net::Loop>();
+  loop->on_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [this](int signal) { on_signal(signal); });
+  return loop;
+}
+
 Result<void> Agent::run_daemon(const config::Config& config) {
-  loop_.emplace();
-  // From the first moment on: a signal during a long start is handled behind it.
-  loop_->on_signals({SIGTERM, SIGINT, SIGHUP, SIGUSR1}, [this](int signal) { on_signal(signal); });
   const auto on_fatal = [this](const Error& error) {
     log::fatal("agent: Shutting down after a fatal error", {{"error", error}});
     exit_status_ = 1;
@@ -217,7 +223,10 @@ Result<void> Agent::run_daemon(const config::Config& config) {
     log::error("agent: Could not apply the reloaded configuration", {{"error", applied.error()}});
   log::info("agent: Listen for events");
   loop_->run();
+  // Made first, so that it receives the signals that arrive while this daemon is torn down.
+  std::unique_ptr<net::Loop> next = is_replaced_ && !is_stopping_ ? make_loop() : nullptr;
   daemon_.reset();
+  if (next != nullptr) loop_ = std::move(next);
   return {};
 }
 

@@ -75,7 +75,8 @@ Result<void> FencedDaemon::open_calls() {
   recovery_.emplace(OnlineRecovery::Services{
       core_, *state_.store, own,
       [this] { return recover::SurveyTargets{.other_servers = known_addresses()}; },
-      [this] { return way_to_rejoin(); }, [this] { return is_stopping_; }, [] {},
+      [] { return std::vector<store::FencedServer>(); }, [this] { return way_to_rejoin(); },
+      [this] { return is_stopping_; }, [] {},
       [this](Task closed) { http_->stop(std::move(closed)); }});
   calls_.emplace(recover::WaitingCalls::Services{
       own_.node_name, [this] { return describe(fence_); },
@@ -129,14 +130,16 @@ std::vector<std::string> FencedDaemon::known_addresses() const {
   return addresses;
 }
 
-void FencedDaemon::on_later_epoch(const rpc::Standing& later) {
+void FencedDaemon::on_later_epoch(rpc::Standing later) {
+  // After a failed reset, the next attempt is left to the operator.
+  later.resets_asker = later.resets_asker && core_.options().transition_error.empty();
   recover::Transition transition = recover::transition_for(own_, later, fence_.since);
   auto* fence = std::get_if<recover::Fence>(&transition);
   if (fence == nullptr) return static_cast<void>(recovery_->begin_transition(transition));
   const bool is_led = later.has_leader && fence->epoch >= fence_.epoch;
   if (is_led) {
     leader_seen_at_ = system_clock().steady();
-    rejoin_ = {later.gossip_address};
+    leader_gossip_address_ = later.gossip_address;
   }
   const bool has_moved =
       is_led && !std::ranges::equal(fence->servers, fence_.servers, {}, &raft::Server::address,
@@ -151,7 +154,7 @@ void FencedDaemon::on_later_epoch(const rpc::Standing& later) {
 std::optional<recover::Reset> FencedDaemon::way_to_rejoin() const {
   if (!leader_seen_at_ || system_clock().steady() - *leader_seen_at_ > kLeaderMemory)
     return std::nullopt;
-  return rejoin_;
+  return recover::Reset{leader_gossip_address_, fence_};
 }
 
 void FencedDaemon::warn() {

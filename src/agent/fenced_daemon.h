@@ -45,7 +45,7 @@ class FencedDaemon final : public Daemon, private api::MetricsBackend {
   rpc::Standing standing() const;
   rpc::Standing on_standing(const rpc::Standing& asker);
   std::vector<std::string> known_addresses() const;
-  void on_later_epoch(const rpc::Standing& later);
+  void on_later_epoch(rpc::Standing later);
   std::optional<recover::Reset> way_to_rejoin() const;
   void warn();
 
@@ -58,7 +58,7 @@ class FencedDaemon final : public Daemon, private api::MetricsBackend {
   recover::StateCopy state_;
   state::JobIndex index_;
   std::optional<Duration> leader_seen_at_;  // Steady time.
-  recover::Reset rejoin_;
+  std::string leader_gossip_address_;       // Of the server that reported the leader.
   bool is_stopping_ = false;
   std::optional<recover::EpochWatch> watch_;
   std::optional<OnlineRecovery> recovery_;

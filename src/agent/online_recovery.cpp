@@ -15,7 +15,7 @@ OnlineRecovery::OnlineRecovery(Services services)
       coordinator_({services_.core.loop(), system_clock(),
                     [this]() -> Workers& { return services_.core.request_workers(); },
                     services_.core.client(), local_, services_.standing, services_.targets,
-                    services_.core.options().transition_error}),
+                    services_.fenced_servers, services_.core.options().transition_error}),
       close_timer_(services_.core.loop().make_timer()) {}
 
 Result<void> OnlineRecovery::begin_transition(recover::Transition transition) {
@@ -24,6 +24,7 @@ Result<void> OnlineRecovery::begin_transition(recover::Transition transition) {
   const bool is_stopping = services_.is_stopping();
   if (!is_stopping) services_.halt();
   if (const auto* fence = std::get_if<recover::Fence>(&transition)) record(*fence);
+  if (const auto* reset = std::get_if<recover::Reset>(&transition)) record(reset->fence);
   if (is_stopping) return fail(ErrorCode::Conflict, name + " is shutting down");
   transition_ = std::move(transition);
   services_.core.own_runs().refuse_new();

@@ -22,6 +22,7 @@ class OnlineRecovery {
     const store::Store& store;
     std::function<rpc::Standing()> standing;
     std::function<recover::SurveyTargets()> targets;
+    std::function<std::vector<store::FencedServer>()> fenced_servers;
     std::function<std::optional<recover::Reset>()> way_to_rejoin;
     std::function<bool()> is_stopping;
     Task halt;  // When it returns, the server launches, votes and acknowledges no more.

@@ -82,8 +82,7 @@ class ServerDaemon final : public Daemon {
 
   Result<void> open_replica() {
     const Path& data = config().data_dir;
-    auto opened = recover::recover_before_start(
-        {data, config().node_name, core_.addresses().rpc(), core_.client_tls()});
+    auto opened = recover::recover_before_start(starting_server(core_));
     if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
     if (opened && !fence_) {
       joins_only_ = recover::joins_only(data);

@@ -60,4 +60,9 @@ void advertise_cluster(Core& core, server::Replica& replica) {
       });
 }
 
+recover::StartingServer starting_server(const Core& core) {
+  return {core.config().data_dir, core.config().node_name, core.addresses().rpc(),
+          core.client_tls(), std::holds_alternative<rpc::RecoveryOrder>(core.options().transition)};
+}
+
 }  // namespace dkron::agent

@@ -6,6 +6,7 @@
 
 #include "agent/core.h"
 #include "raft/node.h"
+#include "recover/online/live_group.h"
 #include "server/replica.h"
 
 namespace dkron::agent {
@@ -21,5 +22,7 @@ std::map<std::string, std::string> server_tags(const Core& core, const raft::Ide
 
 // From now on, refreshes the tags when the server joins a cluster or the cluster version changes.
 void advertise_cluster(Core& core, server::Replica& replica);
+
+recover::StartingServer starting_server(const Core& core);
 
 }  // namespace dkron::agent

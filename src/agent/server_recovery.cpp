@@ -58,7 +58,7 @@ ServerRecovery::ServerRecovery(const Services& services)
     : guard(guard_services(services, *this)),
       online({services.core, services.replica.store(), [this] { return guard.standing(); },
               [this, &core = services.core] { return survey_targets(core, guard); },
-              [] { return std::nullopt; }, services.is_stopping, services.halt,
-              services.close_api}) {}
+              [this] { return guard.fenced_servers(); }, [] { return std::nullopt; },
+              services.is_stopping, services.halt, services.close_api}) {}
 
 }  // namespace dkron::agent

@@ -1,6 +1,7 @@
 #include "agent/survivor_daemon.h"
 
 #include "agent/api_listener.h"
+#include "agent/server_options.h"
 #include "base/log.h"
 #include "recover/ingest.h"
 #include "recover/online/live_group.h"
@@ -52,8 +53,7 @@ Result<void> SurvivorDaemon::open() {
 }
 
 Result<void> SurvivorDaemon::prepare() {
-  const auto checked = recover::check_before_recovery(
-      {order_.data_directory, order_.node_name, core_.addresses().rpc(), core_.client_tls()});
+  const auto checked = recover::check_before_recovery(starting_server(core_));
   if (!checked) return checked;
   log::info("found peers.json file, recovering Raft configuration...",
             {{"file", (order_.data_directory / "raft" / "peers.json").string()}});

@@ -49,10 +49,12 @@ void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
   if (const auto drained = state::read_drained_nodes(reader)) {
     for (const store::DrainedNode& node : drained->list()) facts->drained_nodes.insert(node.name());
   }
-  if (const auto fenced = state::read_fenced_servers(reader)) {
-    for (const store::FencedServer& server : *fenced)
-      facts->fenced_servers.push_back(server.name());
-  }
+}
+
+void add_fencing(const recover::Coordinator& recovery, ClusterFacts* facts) {
+  facts->is_fenced = recovery.standing().fenced_by != 0;
+  for (const store::FencedServer& server : recovery.fenced_servers())
+    facts->fenced_servers.push_back(server.name());
 }
 
 }  // namespace
@@ -62,8 +64,7 @@ void Api::add_cluster_health_route() {
     services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
       ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
       facts.are_snapshots_failing = services_.snapshots.are_failing();
-      facts.is_fenced =
-          services_.recovery != nullptr && services_.recovery->standing().fenced_by != 0;
+      if (services_.recovery != nullptr) add_fencing(*services_.recovery, &facts);
       on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
         if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
           facts.last_snapshot = newest->written_at;

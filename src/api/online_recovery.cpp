@@ -8,7 +8,6 @@
 #include "api/write_options.h"
 #include "model/rows.h"
 #include "recover/online/coordinator.h"
-#include "state/views.h"
 
 namespace dkron::api {
 namespace {
@@ -116,19 +115,16 @@ void post_rejoin(Coordinator& coordinator, const ExchangePtr& exchange) {
   coordinator.rejoin(*server, respond_with_server(exchange));
 }
 
-void get_recovery(const Services& services, const ExchangePtr& exchange) {
-  const rpc::Standing own = services.recovery->standing();
-  const auto recorded = state::read_fenced_servers(services.store.reader());
-  if (!recorded) return exchange->error(recorded.error());
+void get_recovery(Coordinator& coordinator, const ExchangePtr& exchange) {
+  const rpc::Standing own = coordinator.standing();
   boost::json::array fenced_servers;
+  for (const store::FencedServer& server : coordinator.fenced_servers()) {
+    fenced_servers.push_back({{"name", server.name()},
+                              {"address", server.address()},
+                              {"since", format_rfc3339(model::get_time(server.since()))}});
+  }
   boost::json::array fenced_by;
-  if (own.fenced_by == 0) {
-    for (const store::FencedServer& server : *recorded) {
-      fenced_servers.push_back({{"name", server.name()},
-                                {"address", server.address()},
-                                {"since", format_rfc3339(model::get_time(server.since()))}});
-    }
-  } else {
+  if (own.fenced_by != 0) {
     for (const raft::Server& server : own.servers)
       fenced_by.push_back({{"name", server.node_name}, {"address", server.address}});
   }
@@ -139,7 +135,7 @@ void get_recovery(const Services& services, const ExchangePtr& exchange) {
                           {"fenced", own.fenced_by != 0},
                           {"fenced_by", std::move(fenced_by)},
                           {"fenced_servers", std::move(fenced_servers)},
-                          {"last_error", services.recovery->last_error()}}));
+                          {"last_error", coordinator.last_error()}}));
 }
 
 void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) {
@@ -162,8 +158,7 @@ void Api::add_online_recovery_routes() {
       exchange->error(409, "this server is recovering from a raft/peers.json file");
     });
   };
-  add(net::Method::Get, "/v1/recovery",
-      [this](Coordinator&, const ExchangePtr& exchange) { get_recovery(services_, exchange); });
+  add(net::Method::Get, "/v1/recovery", get_recovery);
   add(net::Method::Post, "/v1/recovery/plan", post_plan);
   add(net::Method::Post, "/v1/recovery/apply", post_apply);
   add(net::Method::Get, "/v1/recovery/diff", get_diff);

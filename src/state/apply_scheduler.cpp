@@ -23,7 +23,7 @@ Result<void> Applier::prepare_resume_scheduler(const PrepareContext& context,
 }
 
 Result<raft::Outcome> Applier::pause_scheduler(const store::PauseSchedulerCommand& command) {
-  // Only an offline recovery can get here at a lower version.
+  // Only a recovery can get here at a lower version.
   store::SetClusterVersionCommand version;
   version.set_version(requirement_of(Kind::PauseScheduler).version);
   if (auto raised = set_cluster_version(version); !raised) return raised;

@@ -16,7 +16,7 @@ namespace dkron::state {
 // Older pauses are forgotten; the ledger keeps the reason, but not who paused and when.
 inline constexpr int kPastPausesLimit = 16;
 
-// For an offline recovery, which applies it directly to the Machine. It also raises the cluster
+// For a recovery, which applies it directly to the Machine. It also raises the cluster
 // version to 3, so that no server that ignores the pause can use the state.
 raft::Command make_pause_command(Instant at, std::string by);
 

@@ -129,6 +129,7 @@ class OnlineRecovery(ClusterTest):
         survivor.start()
         cluster.wait_leader([survivor])
 
+        self.assertEqual(old[1].call("POST", "/v1/recovery/apply").status, 409)
         self.assertIn("undoes that recovery", self.succeed(old[1], "--yes"))
         wait_fenced([survivor])
         cluster.wait_leader(old)
@@ -173,6 +174,18 @@ class OnlineRecovery(ClusterTest):
         release.touch()
         (run,) = ahead.wait_finished("long")
         self.assertEqual((run["success"], run["output"]), (True, "done\n"))
+
+    def test_a_cluster_at_version_1_reports_a_fenced_server_too(self):
+        cluster = self.cluster(servers=3, arguments=["--max-cluster-version=1"]).start()
+        survivor, old, lost = cluster.servers
+        for node in (old, lost):
+            node.kill()
+        wait_no_leader([survivor])
+        self.succeed(survivor, "--yes")
+        wait_fenced([old.start()])
+        eventually(lambda: status(survivor).returncode == 1, "the cluster is degraded")
+        self.succeed(old, "rejoin")
+        eventually(lambda: status(survivor).returncode == 0, "the cluster is healthy")
 
     def test_a_rehearsal_on_a_copy_cannot_fence_production(self):
         for servers in (1, 3):

@@ -101,6 +101,11 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
                        "recovery refused: the survivors or their data have changed since plan " +
                            confirmation.plan_id + " was made. Make a new plan"));
     }
+    if (confirmation.plan_id.empty() && made->order.overruled_epoch != 0) {
+      return done(fail(ErrorCode::Conflict,
+                       "recovery refused: this server is fenced, so the plan undoes an earlier "
+                       "recovery. Review it with POST /v1/recovery/plan, and send its id"));
+    }
     made->order.is_paused = confirmation.is_paused;
     made->order.by = confirmation.by;
     const auto on_accepted = [made, done](const Result<void>& accepted) {

@@ -28,11 +28,14 @@ class Coordinator {
     rpc::RecoveryService& local;
     std::function<rpc::Standing()> standing;
     std::function<SurveyTargets()> targets;
+    std::function<std::vector<store::FencedServer>()> fenced_servers;
     std::string last_error{};  // Why the last transition of this process failed.
   };
   explicit Coordinator(Services services) : services_(std::move(services)) {}
 
   rpc::Standing standing() const { return services_.standing(); }
+  // That this server's cluster has fenced.
+  std::vector<store::FencedServer> fenced_servers() const { return services_.fenced_servers(); }
   const std::string& last_error() const { return services_.last_error; }
 
   using OnPlan = std::function<void(Result<OnlinePlan>)>;
@@ -40,7 +43,8 @@ class Coordinator {
   void plan(OnPlan done);
 
   struct Confirmation {
-    std::string plan_id;  // If not empty, Conflict unless the plan is still this one.
+    // Conflict unless the plan is still this one. Optional, except to undo a recovery.
+    std::string plan_id;
     bool is_paused = false;
     std::string by;
   };

@@ -136,23 +136,35 @@ bool EpochGuard::resets(const rpc::Standing& other) const {
 }
 
 // A read error here would also stop the state machine, which reports it.
-std::vector<store::FencedServer> EpochGuard::fenced_servers() const {
+std::vector<store::FencedServer> EpochGuard::recorded_servers() const {
   return state::read_fenced_servers(services_.store.reader())
       .value_or(std::vector<store::FencedServer>());
 }
 
+std::vector<store::FencedServer> EpochGuard::fenced_servers() const {
+  std::vector<store::FencedServer> servers = recorded_servers();
+  for (const auto& [address, unrecorded] : unrecorded_) {
+    const bool is_recorded =
+        std::ranges::count(servers, address, &store::FencedServer::address) > 0;
+    if (!is_recorded && services_.clock.steady() - unrecorded.seen_at < kUnrecordedMemory)
+      servers.push_back(unrecorded.server);
+  }
+  return servers;
+}
+
 void EpochGuard::record_if_fenced(const rpc::Standing& other) {
-  if (other.fenced_by == 0 || other.address.empty() || resets(other)) return;
+  if (other.fenced_by == 0 || other.address.empty()) return;
   const rpc::Standing own = standing();
   if (!own.has_leader || !is_superseded(other, own) || is_superseded(own, other)) return;
   const auto is_same = [&other](const store::FencedServer& server) {
     return server.name() == other.node_name && server.address() == other.address;
   };
-  if (std::ranges::any_of(fenced_servers(), is_same)) return;
+  if (std::ranges::any_of(recorded_servers(), is_same)) return;
   store::FencedServer server;
   server.set_name(other.node_name);
   server.set_address(other.address);
   server.set_recovery_epoch(other.recovery_epoch);
+  model::set_time(server.mutable_since(), services_.clock.wall());
   submit(server, false);
 }
 
@@ -161,9 +173,10 @@ void EpochGuard::record_if_fenced(const rpc::Standing& other) {
 void EpochGuard::forget_if_replaced(const std::string& address,
                                     const Result<rpc::Standing>& response) {
   const rpc::Standing own = standing();
-  if (own.leader_address != own.address) return;
   if (response && is_superseded(*response, own)) return;
-  for (const store::FencedServer& server : fenced_servers()) {
+  if (response) unrecorded_.erase(address);
+  if (own.leader_address != own.address) return;
+  for (const store::FencedServer& server : recorded_servers()) {
     if (server.address() != address) continue;
     const bool is_member = std::ranges::find(own.servers, server.name(),
                                              &raft::Server::node_name) != own.servers.end();
@@ -180,7 +193,15 @@ void EpochGuard::submit(const store::FencedServer& server, bool forget) {
       state::make_write(state::Kind::SetFencedServer, command),
       [this, server, forget](const Result<std::string>& written) {
         submitting_.erase(server.address());
-        if (!written || forget) return;  // After an error, the next request tries again.
+        if (forget) return;  // After an error, the next request tries again.
+        const bool was_logged = unrecorded_.contains(server.address());
+        if (written) {
+          unrecorded_.erase(server.address());
+        } else if (was_logged || unrecorded_.size() < kUnrecordedLimit) {
+          unrecorded_.try_emplace(server.address(), Unrecorded{server}).first->second.seen_at =
+              services_.clock.steady();
+        }
+        if (was_logged || (!written && !unrecorded_.contains(server.address()))) return;
         log::warning(
             "recovery: A server with data from before the recovery is fenced; see `dkron recover "
             "diff`",

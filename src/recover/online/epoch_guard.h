@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -26,6 +27,9 @@ bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server
 
 class EpochGuard {
  public:
+  static constexpr Duration kUnrecordedMemory = seconds(30);
+  static constexpr std::size_t kUnrecordedLimit = 32;
+
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
@@ -72,6 +76,7 @@ class EpochGuard {
   Result<void> read_history();
   std::vector<std::string> addresses_to_probe() const;
   bool resets(const rpc::Standing& other) const;
+  std::vector<store::FencedServer> recorded_servers() const;
   void record_if_fenced(const rpc::Standing& other);
   void forget_if_replaced(const std::string& address, const Result<rpc::Standing>& response);
   void submit(const store::FencedServer& server, bool forget);
@@ -82,6 +87,13 @@ class EpochGuard {
   std::vector<raft::Server> excluded_;  // By the recovery of this server.
   bool has_other_voters_ = false;
   std::set<std::string> submitting_;  // Addresses of fenced servers whose record is being changed.
+  // Fenced servers that the cluster refused to record, as it does below cluster version 3. They are
+  // reported until kUnrecordedMemory after they were last seen. By address.
+  struct Unrecorded {
+    store::FencedServer server;
+    Duration seen_at{0};
+  };
+  std::map<std::string, Unrecorded> unrecorded_;
 };
 
 }  // namespace dkron::recover

@@ -199,7 +199,7 @@ Result<void> recover_before_start(const StartingServer& server) {
   auto result =
       has_peers_file && !is_decided(data) ? check_before_recovery(server) : Result<void>();
   if (result) result = recover_at_start(data, server.node_name, server.rpc_address, system_clock());
-  if (result) result = check_until_final(server, leaves_out_servers);
+  if (result && !server.was_surveyed) result = check_until_final(server, leaves_out_servers);
   return result ? check_not_outdated(data) : result;
 }
 

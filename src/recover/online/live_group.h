@@ -19,6 +19,7 @@ struct StartingServer {
   std::string node_name;
   std::string rpc_address;
   rpc::Client::Options::Tls tls;
+  bool was_surveyed = false;  // An online recovery has asked the old servers a moment ago.
 };
 
 // Before a raft/peers.json is applied: checks the servers that it leaves out.

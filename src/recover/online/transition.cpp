@@ -36,11 +36,11 @@ Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path
 }  // namespace
 
 Transition transition_for(const rpc::Standing& own, const rpc::Standing& later, Instant now) {
-  if (later.resets_asker) return Reset{later.gossip_address};
   Fence fence{later.latest_epoch(), now, later.servers, own.address};
   // A server of release 0.1.0, or one that has just joined, lists no servers.
   if (fence.servers.empty() && later.fenced_by == 0)
     fence.servers = {{0, later.node_name, later.address, true}};
+  if (later.resets_asker) return Reset{later.gossip_address, fence};
   return fence;
 }
 

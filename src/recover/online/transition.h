@@ -16,6 +16,7 @@ namespace dkron::recover {
 // Back up the data, and join the cluster of that member as an empty server.
 struct Reset {
   std::string gossip_address;
+  Fence fence{};  // What the server is left with if the reset fails.
 };
 
 // Monostate: the data directory is ready as it is.
