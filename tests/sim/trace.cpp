@@ -64,6 +64,10 @@ Said read(const raft::Command& c) {
     case state::Kind::EraseRows:
     case state::Kind::Transaction:
     case state::Kind::SetClusterVersion:
+    case state::Kind::PauseScheduler:
+    case state::Kind::ResumeScheduler:
+    case state::Kind::SetNodeDrain:
+    case state::Kind::SetFencedServer:
     case state::Kind::InitCluster:
     case state::Kind::RecordRecovery:
     case state::Kind::SetPause: break;
