@@ -5,6 +5,8 @@
 //   --seconds=T   random seeds for so long; without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
+//   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
+//   --all         run the default simulation and those two with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
 //   --raft        terms, roles and groups of the servers, on stderr
@@ -17,6 +19,7 @@
 
 #include "base/log.h"
 #include "bootstrap_simulation.h"
+#include "fencing_simulation.h"
 #include "report.h"
 #include "simulation.h"
 
@@ -30,6 +33,8 @@ struct Wish {
   std::uint64_t minutes = 10;
   std::string job;
   bool bootstrap = false;
+  bool fencing = false;
+  bool all = false;
   bool twice = false;
   bool raft = false;
   bool verbose = false;
@@ -52,6 +57,10 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->raft = true;
     } else if (std::strcmp(argv[i], "--bootstrap") == 0) {
       wish->bootstrap = true;
+    } else if (std::strcmp(argv[i], "--fencing") == 0) {
+      wish->fencing = true;
+    } else if (std::strcmp(argv[i], "--all") == 0) {
+      wish->all = true;
     } else if (std::strcmp(argv[i], "--twice") == 0) {
       wish->twice = true;
     } else if (std::strncmp(argv[i], "--job=", 6) == 0) {
@@ -62,7 +71,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--minutes", &wish->minutes)) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-                   "[--bootstrap] [--job=NAME] [--raft] [--verbose]\n");
+                   "[--bootstrap] [--fencing] [--all] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -80,18 +89,29 @@ Summary simulate(std::uint64_t seed, const Wish& wish) {
   return simulation.run();
 }
 
-void run(std::uint64_t seed, const Wish& wish, Summary* total) {
-  name_simulation(seed,
-                  wish.bootstrap ? "--bootstrap" : "--minutes=" + std::to_string(wish.minutes));
+bool runs_default(const Wish& wish) {
+  return wish.all || (!wish.bootstrap && !wish.fencing);
+}
+
+void announce(std::uint64_t seed, const std::string& flags) {
+  name_simulation(seed, flags);
   std::printf("seed %llu ", static_cast<unsigned long long>(seed));
   std::fflush(stdout);
-  if (wish.bootstrap) {
-    const std::string story = simulate_bootstrap(seed);
-    std::printf("%s\n", story.c_str());
-    if (wish.twice && simulate_bootstrap(seed) != story)
-      fail_simulation("the same seed tells another history");
-    return;
-  }
+}
+
+void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
+                  std::string (*scenario)(std::uint64_t)) {
+  announce(seed, flag);
+  const std::string story = scenario(seed);
+  std::printf("%s\n", story.c_str());
+  if (wish.twice && scenario(seed) != story) fail_simulation("the same seed tells another history");
+}
+
+void run(std::uint64_t seed, const Wish& wish, Summary* total) {
+  if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
+  if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
+  if (!runs_default(wish)) return;
+  announce(seed, "--minutes=" + std::to_string(wish.minutes));
   const Summary s = simulate(seed, wish);
   std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
               describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
@@ -113,7 +133,7 @@ int run_all(const Wish& wish) {
   for (; done == 0 || std::chrono::steady_clock::now() < until; ++done) {
     run(any_seed(), wish, &total);
   }
-  if (wish.bootstrap) return 0;
+  if (!runs_default(wish)) return 0;
   std::printf("%llu seeds, %s of virtual time: %s\n", static_cast<unsigned long long>(done),
               format_duration(total.simulated).c_str(), describe(total).c_str());
   return 0;

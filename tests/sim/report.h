@@ -3,6 +3,10 @@
 
 #include <cstdint>
 #include <string>
+#include <type_traits>
+#include <utility>
+
+#include "base/error.h"
 
 namespace dkron::sim {
 
@@ -10,5 +14,12 @@ namespace dkron::sim {
 void name_simulation(std::uint64_t seed, std::string flags);
 // Prints what is wrong, and how to see it again; ends the program with status 1.
 [[noreturn]] void fail_simulation(const std::string& what);
+
+// The value of a step that only a bug can make fail.
+template <class T>
+T must(Result<T> result) {
+  if (!result) fail_simulation(result.error().message);
+  if constexpr (!std::is_void_v<T>) return std::move(*result);
+}
 
 }  // namespace dkron::sim

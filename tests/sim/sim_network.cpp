@@ -11,6 +11,7 @@ void SimNetwork::cut_both(const std::string& a, const std::string& b) {
 
 void SimNetwork::send(const std::string& from, const std::string& to,
                       std::shared_ptr<const Message> message) {
+  if (admits && !admits(from, to)) return;
   if (happens(random_, weather_.lost_permille)) return;
   const Link link{from, to};
   deliver_later(link, message);
@@ -24,6 +25,7 @@ void SimNetwork::deliver_later(const Link& link, const std::shared_ptr<const Mes
   time_.after(at - time_.now(), [this, link, message] {
     const auto receiver = receivers_.find(link.second);
     if (receiver == receivers_.end() || cut_.count(link) != 0) return;
+    if (admits && !admits(link.first, link.second)) return;
     ++delivered_;
     receiver->second->receive(message);
   });

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -47,6 +48,9 @@ class SimNetwork {
   SimNetwork(SimTime& time, Random& random) : time_(time), random_(random) {}
   SimNetwork(const SimNetwork&) = delete;
   SimNetwork& operator=(const SimNetwork&) = delete;
+
+  // If set, a message is dropped unless this holds when it is sent and when it arrives.
+  std::function<bool(const std::string& from, const std::string& to)> admits;
 
   void attach(const std::string& name, Receiver* receiver) { receivers_[name] = receiver; }
   void detach(const std::string& name) { receivers_.erase(name); }

@@ -38,12 +38,6 @@ std::string text(Instant t) {
   return t.is_zero() ? "never" : format_rfc3339(t);
 }
 
-template <class T>
-T must(Result<T> result) {
-  if (!result) fail_simulation("the witness cannot read: " + result.error().message);
-  return std::move(*result);
-}
-
 std::uint32_t count_rows(const store::Reader& reader, const std::string& prefix) {
   std::uint32_t count = 0;
   const auto scanned =

@@ -1,0 +1,91 @@
+// FencingProcess: what every process of the fencing simulation does, whether it is fenced or not.
+//
+// It sends and receives the requests of a recovery, and stands in for recover::Coordinator and
+// agent::OnlineRecovery. All decisions are made by the product's functions. One thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "fencing_host.h"
+#include "recover/online/survey.h"
+
+namespace dkron::sim {
+
+class FencingProcess : protected rpc::RecoveryClient {
+ public:
+  FencingProcess(FencingWorld& world, FencingHost& host);
+
+  virtual rpc::Standing standing() const = 0;
+  bool is_ending() const { return is_ending_; }
+
+  // The commands `dkron recover --yes` and `dkron recover rejoin`. A refusal changes nothing.
+  void recover_cluster();
+  void rejoin_cluster();
+
+ protected:
+  virtual rpc::Standing on_standing(const rpc::Standing& asker) = 0;
+  virtual recover::SurveyTargets survey_targets() const = 0;
+  virtual std::optional<recover::Reset> way_to_rejoin() const { return std::nullopt; }
+  virtual void halt() {}
+
+  // For what transition_for() has decided about a server with a later epoch.
+  void give_way(const recover::Transition& transition);
+  void record_fence(const recover::Fence& fence);
+
+  // Runs `handle(process, respond)` at that address. A cut link drops the request or the response.
+  template <class T, class Handler>
+  void call(const std::string& address, Duration timeout, std::function<void(Result<T>)> done,
+            Handler handle);
+
+  FencingWorld& world_;
+  FencingHost& host_;
+  SimLoop loop_;
+
+ private:
+  void plan(const recover::Survey& survey, const InspectedSurvivors& survivors);
+  InspectedSurvivor inspect_self() const;
+  void begin_transition(const recover::Transition& transition);
+
+  void probe(const std::string& address, const rpc::Standing& own, Duration timeout,
+             std::function<void(Result<rpc::Standing>)> done) override;
+  void survey(const std::string& address, Duration timeout,
+              std::function<void(Result<std::vector<rpc::Standing>>)> done) override;
+  // Only recover::Coordinator sends these.
+  void inspect(const std::string&, rpc::OnReport) override {}
+  void recover(const std::string&, const rpc::RecoveryOrder&, rpc::OnDone) override {}
+  void list_jobs(const std::string&, std::string, rpc::OnJobPage) override {}
+  void rejoin(const std::string&, std::string, rpc::OnDone) override {}
+
+  bool is_ending_ = false;
+  std::uint64_t resetting_epoch_ = 0;  // Of the last response that asked this server to reset.
+};
+
+template <class T, class Handler>
+void FencingProcess::call(const std::string& address, Duration timeout,
+                          std::function<void(Result<T>)> done, Handler handle) {
+  FencingWorld& world = world_;
+  const FencingHost& from = host_;
+  const FencingHost& to = world.host_at(address);
+  const auto pending = std::make_shared<decltype(done)>(std::move(done));
+  const auto finish = [pending](const Result<T>& result) {
+    if (const auto first = std::exchange(*pending, nullptr)) first(result);
+  };
+  loop_.post_after(timeout, [finish] { finish(fail(ErrorCode::OutcomeUnknown, "timed out")); });
+  const auto respond = [&world, &from, &to, finish, post = loop_.poster()](Result<T> result) {
+    world.time.after(world.any(world.rpc_delay), [&world, &from, &to, finish, post, result] {
+      if (world.network.is_open(to.name(), from.name())) post([=] { finish(result); });
+    });
+  };
+  world.time.after(world.any(world.rpc_delay), [&world, &from, &to, handle, respond] {
+    if (!world.network.is_open_both(from.name(), to.name())) return;
+    if (to.process() == nullptr) return respond(fail(ErrorCode::Unavailable, "connection refused"));
+    handle(*to.process(), respond);
+  });
+}
+
+}  // namespace dkron::sim
