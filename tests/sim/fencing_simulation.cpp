@@ -160,11 +160,13 @@ void FencingSimulation::settle() {
   is_settling_ = true;
   heal();
   pass(seconds(8));  // The operator's last commands finish.
-  // Some servers of an earlier epoch never return.
+  // Some servers of an earlier epoch stay down for now.
   for (auto& [name, host] : world_.hosts) {
     if (!host.epoch() || host.epoch() == world_.witness.latest_epoch() || !one_in(4)) start(host);
   }
   wait_for([this] { return has_one_side(); }, "the servers do not settle on the latest epoch");
+  // A fenced server finds the leader only through the servers that it knows.
+  for (auto& [name, host] : world_.hosts) start(host);
   const std::size_t before = world_.witness.writes_of_latest_epoch().size();
   wait_for(
       [this, before] {
@@ -173,7 +175,7 @@ void FencingSimulation::settle() {
         }
         return world_.witness.writes_of_latest_epoch().size() > before && is_complete();
       },
-      "not all running servers become voters that have every write of the latest epoch");
+      "not all servers become voters that have every write of the latest epoch");
 }
 
 bool FencingSimulation::has_one_side() {
@@ -189,7 +191,6 @@ bool FencingSimulation::has_one_side() {
 
 bool FencingSimulation::is_complete() {
   return has_one_side() && std::ranges::all_of(world_.hosts, [this](const auto& entry) {
-           if (entry.second.is_down()) return true;
            const RaftProcess* process = entry.second.raft_process();
            const auto is_its_vote = [&entry](const raft::Server& server) {
              return server.is_voter && server.node_name == entry.first;
