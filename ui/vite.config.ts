@@ -7,6 +7,7 @@ export default defineConfig({
   esbuild: { jsx: 'automatic', legalComments: 'none' },
   build: {
     target: 'es2022',
+    minify: 'terser', // 3 KiB smaller than esbuild, which the limit in pack.mjs needs.
     modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
