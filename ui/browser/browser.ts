@@ -98,3 +98,22 @@ export async function finish(visited: Visit) {
   expect(visited.faults).toEqual([]);
   await visited.close();
 }
+
+/** Checks accessibility, and that neither the page nor a dialog is wider than a phone. */
+export async function checkLook(page: Page, name: string) {
+  const size = page.viewportSize()!;
+  await screenshot(page, name);
+  expect(await violations(page)).toEqual([]);
+  await page.setViewportSize({ width: 375, height: 812 });
+  await screenshot(page, `${name}-phone`);
+  expect(await overflow(page), `${name} is too wide for a phone`).toBe(0);
+  await page.setViewportSize(size);
+}
+
+/** By how many pixels the page or an open dialog scrolls sideways. */
+export const overflow = (page: Page) =>
+  page.evaluate(() =>
+    Math.max(
+      ...[...document.querySelectorAll('html, dialog')].map((box) => box.scrollWidth - box.clientWidth),
+    ),
+  );

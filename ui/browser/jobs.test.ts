@@ -370,16 +370,16 @@ test('settings of the page hold, also after a reload', async () => {
 test('a pause of changes is told on every page, and why nothing can be saved', async () => {
   const seen = await open('/cluster');
   const { page } = seen;
-  await page.getByRole('button', { name: 'Pause changes' }).click();
-  await page.getByRole('status').getByText('Job changes are paused.').waitFor();
+  await page.getByRole('button', { name: 'Turn on read-only mode' }).click();
+  await page.getByRole('status').getByText('Read-only mode is on.').waitFor();
   await page.goto(`${server.address}/ui/#/jobs/create`);
   await page.getByLabel('Name', { exact: true }).fill('too-late');
   await page.getByRole('button', { name: 'Manual' }).click();
   await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('alert').getByText('New job submissions are currently paused').waitFor();
-  await page.getByRole('link', { name: 'Resume' }).click();
-  await page.getByRole('button', { name: 'Resume changes' }).click();
-  await page.getByText('Job changes are paused.').waitFor({ state: 'detached' });
+  await page.getByRole('link', { name: 'Turn off' }).click();
+  await page.getByRole('button', { name: 'Turn off read-only mode' }).click();
+  await page.getByText('Read-only mode is on.').waitFor({ state: 'detached' });
   await finish(seen);
 });
 

@@ -1,7 +1,7 @@
 // Two servers need each other. When one is gone, the page says so, and what to do.
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { finish, launch, screenshot, violations, visit } from './browser';
+import { afterAll, beforeAll, test } from 'vitest';
+import { checkLook, finish, launch, screenshot, visit } from './browser';
 import { Server } from './server';
 
 const [first, second] = [new Server('server1', 2), new Server('server2', 2)];
@@ -39,13 +39,21 @@ test('without a leader the page names who is missing and the way back', async ()
   await page.getByText('No leader: no new runs can start.').waitFor();
   await page.getByText('Start the missing server, if possible').waitFor();
   await page.getByText('Start server2 with its existing data, at any address.').waitFor();
-  await page.getByText(/dkron recover --data-dir \S+data/).waitFor();
-  await screenshot(page, 'no-leader');
-  expect(await violations(page)).toEqual([]);
+  await checkLook(page, 'no-leader');
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
   await page.getByRole('heading', { level: 1, name: 'No leader: quorum lost' }).waitFor();
   await screenshot(page, 'no-leader-overview');
+
+  // The missing server returns while the operator reads the plan.
+  await page.getByRole('link', { name: 'What to do', exact: true }).click();
+  await page.getByRole('button', { name: 'Plan a recovery …' }).click();
+  await page.getByLabel('permanently lost').check();
   await second.start(first);
   await page.getByText('No leader: no new runs can start.').waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Recover from server1' }).click();
+  await page
+    .getByRole('dialog')
+    .getByText(/^recovery refused: .* nothing to recover$/)
+    .waitFor();
   await finish(seen);
 });

@@ -11,6 +11,9 @@ import { takeAddress } from './address';
 const BINARY =
   process.env.DKRON_BINARY ?? fileURLToPath(new URL('../../build/release/dkron', import.meta.url));
 const START_MS = 30_000;
+const ANY_PORTS = { http: 0, gossip: 0, rpc: 0 };
+/** For a server that reopens its ports when it recovers or rejoins. No other test uses its address. */
+export const FIXED_PORTS = { http: 18080, gossip: 18946, rpc: 16868 };
 
 export class Server {
   address = '';
@@ -22,6 +25,7 @@ export class Server {
   constructor(
     readonly name = 'node1',
     private readonly servers = 1,
+    private readonly ports = ANY_PORTS,
   ) {}
 
   /** Resolves when the server answers; without `join` it waits for the others. */
@@ -35,10 +39,10 @@ export class Server {
         `--bootstrap-expect=${this.servers}`,
         `--node-name=${this.name}`,
         `--data-dir=${join(this.directory, 'data')}`,
-        `--bind-addr=${this.ip}:0`,
-        `--advertise-addr=${this.ip}:0`,
-        `--http-addr=${this.ip}:${this.port}`,
-        '--rpc-port=0',
+        `--bind-addr=${this.ip}:${this.ports.gossip}`,
+        `--advertise-addr=${this.ip}:${this.ports.gossip}`,
+        `--http-addr=${this.ip}:${this.port || this.ports.http}`,
+        `--rpc-port=${this.ports.rpc}`,
         '--enable-prometheus',
         '--profile=local',
         ...(peer ? [`--retry-join=${peer.ip}:${await peer.gossipPort()}`] : []),

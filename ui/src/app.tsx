@@ -1,17 +1,16 @@
 // The frame around all pages, and which address shows which page.
 import { Component, type ReactNode, useEffect, useRef, useState } from 'react';
 import { Link, NavLink, Navigate, Route, Routes, useLocation } from 'react-router-dom';
-import { connectionSince, useConnection } from './api/live';
-import { useBusy, usePause, useReadiness } from './api/queries';
+import { useConnection } from './api/live';
+import { useBusy } from './api/queries';
 import { useIsRefused } from './api/token';
+import { Banners } from './parts/banners';
 import { Icon, type IconName, Logo } from './parts/icon';
 import { Overlays } from './parts/overlay';
 import { Palette } from './parts/palette';
+import { ResumeDialog } from './parts/resume-dialog';
 import { RunDialogs } from './parts/run-dialog';
-import { useNow } from './parts/time';
-import { noLeaderReason } from './lib/leaderless';
 import { useScrollMemory } from './lib/scroll';
-import { formatClock, formatDuration } from './lib/time';
 import { BusyPage } from './pages/busy';
 import { CalendarsPage } from './pages/calendars';
 import { ClusterPage } from './pages/cluster';
@@ -23,49 +22,6 @@ import { SettingsPage } from './pages/settings';
 import { SignInPage } from './pages/sign-in';
 
 const isMac = /Mac|iPhone|iPad/.test(navigator.userAgent);
-
-function Lost() {
-  useNow();
-  const since = connectionSince();
-  return (
-    <div className="banner error" role="alert">
-      <Icon name="alert" />
-      <span>
-        <strong>No connection</strong> since {formatClock(new Date(since))} (
-        {formatDuration(Date.now() - since)}). The data shown may be stale. Reconnecting …
-      </span>
-    </div>
-  );
-}
-
-function Banners() {
-  const connection = useConnection();
-  const ready = useReadiness().data;
-  const isPaused = usePause().data?.paused;
-  if (connection === 'lost') return <Lost />;
-  return (
-    <>
-      {ready && !ready.leader && (
-        <div className="banner error" role="alert">
-          <Icon name="alert" />
-          <span>
-            <strong>No leader: no new runs can start.</strong> {noLeaderReason(ready)}
-          </span>
-          <Link to="/cluster">What to do</Link>
-        </div>
-      )}
-      {isPaused && (
-        <div className="banner warning" role="status">
-          <Icon name="alert" />
-          <span>
-            <strong>Job changes are paused.</strong> Jobs keep running, but you cannot create or edit them.
-          </span>
-          <Link to="/cluster">Resume</Link>
-        </div>
-      )}
-    </>
-  );
-}
 
 function Place({
   to,
@@ -171,6 +127,15 @@ const Pages = () => (
   </Routes>
 );
 
+/** Keeps --top at the height of the bar and its banners, so that sticky headers stay below them. */
+function publishHeight(top: HTMLDivElement) {
+  const observer = new ResizeObserver(() =>
+    document.documentElement.style.setProperty('--top', `${top.offsetHeight}px`),
+  );
+  observer.observe(top);
+  return () => observer.disconnect();
+}
+
 export function App() {
   const [hasPalette, setPalette] = useState(false);
   const { pathname } = useLocation();
@@ -207,7 +172,7 @@ export function App() {
       <button type="button" className="skip" onClick={() => main.current?.focus()}>
         Skip to content
       </button>
-      <div className="top">
+      <div className="top" ref={publishHeight}>
         <Header openPalette={() => setPalette(true)} />
         <Banners />
       </div>
@@ -216,6 +181,7 @@ export function App() {
       </main>
       {hasPalette && <Palette onClose={() => setPalette(false)} />}
       <RunDialogs />
+      <ResumeDialog />
       <Overlays />
     </>
   );

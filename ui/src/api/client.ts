@@ -159,6 +159,11 @@ export async function change<T>(
   };
 }
 
+/** For requests that work without a leader. After `change`, reads would wait for one. */
+export async function post<T>(path: string, body?: unknown): Promise<T> {
+  return (await checked(path, { method: 'POST', ...encode(body) })).json();
+}
+
 /** Whether the server knows an address; asks without doing anything. */
 export async function isKnown(path: string): Promise<boolean> {
   return (await send(path, { method: 'OPTIONS' })).ok;

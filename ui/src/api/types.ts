@@ -131,6 +131,7 @@ export interface Peers {
   why_no_leader: string;
   servers: {
     node: string;
+    address?: string;
     state: 'leader' | 'follower';
     voter: boolean;
     lag_entries?: number;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { noLeaderReason, noLeaderTitle } from './leaderless';
+import { noLeaderReason, noLeaderTitle, whyNoWrites } from './leaderless';
 
 test.each([
   ['no leader: quorum lost (1 of 3 voters reachable, 2 required)', 'No leader: quorum lost'],
@@ -11,4 +11,14 @@ test('the reason is a sentence without the prefix', () => {
   expect(noLeaderReason({ issues: ['no leader: quorum lost. Start s2'] })).toBe('Quorum lost. Start s2.');
   expect(noLeaderReason({ issues: ['no leader'] })).toBe('');
   expect(noLeaderReason({})).toBe('');
+});
+
+test('writes are unavailable without a leader and on a fenced server', () => {
+  const ready = { status: 'not ready', leader: '', raft_state: 'follower' };
+  const fenced = { ...ready, raft_state: 'fenced' };
+  expect(whyNoWrites(undefined)).toBe('');
+  expect(whyNoWrites({ ...ready, leader: 's1' })).toBe('');
+  expect(whyNoWrites(ready)).toBe('Unavailable: the cluster has no leader');
+  expect(whyNoWrites(fenced)).toBe('Unavailable: this server is fenced');
+  expect(noLeaderTitle(fenced)).toBe('This server is fenced');
 });

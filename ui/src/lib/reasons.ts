@@ -26,6 +26,14 @@ const REASONS: Record<string, Reason> = {
     title: 'No node matched',
     text: 'No live node had the job’s tags. Compare them with the node tags on the Cluster page.',
   },
+  drained: {
+    title: 'Every matching node was drained',
+    text: 'Drained nodes get no new runs. Undrain one on the Cluster page.',
+  },
+  paused: {
+    title: 'The scheduler was paused',
+    text: 'This time was skipped when the scheduler was resumed.',
+  },
   'outside window': {
     title: 'Too old to catch up',
     text: 'The run could not be launched within the job’s missed-run window, for example during an outage.',
@@ -54,10 +62,18 @@ const REASONS: Record<string, Reason> = {
 
 export function explainRow(row: LedgerRow): Reason {
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
+  if (row.outcome === 'pending')
+    return {
+      title: 'Waiting for the paused scheduler',
+      text: 'Resuming the scheduler decides whether it runs.',
+    };
   if (row.outcome === 'late')
     return {
       title: 'Launched late',
-      text: 'The run was launched more than five seconds after its scheduled time.',
+      text:
+        row.reason === 'paused'
+          ? 'The run was launched when the scheduler was resumed.'
+          : 'The run was launched more than five seconds after its scheduled time.',
     };
   if (row.blocked_by_job)
     return {
@@ -69,6 +85,6 @@ export function explainRow(row: LedgerRow): Reason {
 
 /** Nobody wanted it: something was in the way. */
 export const isMissed = (reason: string) =>
-  ['outside window', 'superseded', 'policy skip', 'overload', 'no target'].includes(reason);
+  ['outside window', 'superseded', 'policy skip', 'overload', 'no target', 'drained'].includes(reason);
 
 export const reasonTitle = (reason: string) => REASONS[reason]?.title ?? reason;

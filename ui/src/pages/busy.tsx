@@ -8,6 +8,7 @@ import { Icon, StateIcon } from '../parts/icon';
 import { Moment, Took } from '../parts/time';
 import { runAddress } from './job/overview';
 import { jobAddress } from '../parts/palette';
+import { WriteButton } from '../parts/write-button';
 
 const SHOWN = 500;
 
@@ -24,9 +25,9 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
         </h2>
         {isGone && <span className="failures">unreachable</span>}
         {node && runs.length > 1 && canCancel && (
-          <button type="button" className="small danger-text" onClick={() => void actions.cancelNode(node)}>
+          <WriteButton className="small danger-text" onClick={() => void actions.cancelNode(node)}>
             Cancel all on {node}
-          </button>
+          </WriteButton>
         )}
       </header>
       <table>
@@ -66,8 +67,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
                   Output
                 </Link>
                 {canCancel && (
-                  <button
-                    type="button"
+                  <WriteButton
                     className="small danger-text"
                     aria-label={`Cancel ${run.job_name}`}
                     disabled={cancelled.includes(run.id)}
@@ -75,7 +75,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
                   >
                     <Icon name="stop" size={14} />
                     {cancelled.includes(run.id) ? 'Canceling …' : 'Cancel'}
-                  </button>
+                  </WriteButton>
                 )}
               </td>
             </tr>

@@ -15,6 +15,7 @@ import { Icon } from '../parts/icon';
 import { ask, Dialog, tell } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { When } from '../parts/time';
+import { WriteButton } from '../parts/write-button';
 
 const SHOWN_JOBS = 20;
 const SHOWN_DAYS = 3;
@@ -130,22 +131,17 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
         </div>
         <footer>
           {calendar && (
-            <button
-              type="button"
-              className="danger-text"
-              disabled={calendar.jobs > 0}
-              onClick={() => void remove()}
-            >
+            <WriteButton className="danger-text" disabled={calendar.jobs > 0} onClick={() => void remove()}>
               Delete
-            </button>
+            </WriteButton>
           )}
           <span className="spring" />
           <button type="button" onClick={onClose}>
             Back
           </button>
-          <button type="submit" className="primary" disabled={name === '' || isTaken}>
+          <WriteButton type="submit" className="primary" disabled={name === '' || isTaken}>
             Save
-          </button>
+          </WriteButton>
         </footer>
       </form>
     </Dialog>
@@ -166,10 +162,10 @@ export function CalendarsPage() {
           <h1>Calendars</h1>
         </div>
         <span className="spring" />
-        <button type="button" className="primary" onClick={() => setOpened('')}>
+        <WriteButton className="primary" onClick={() => setOpened('')}>
           <Icon name="plus" size={16} />
           New calendar
-        </button>
+        </WriteButton>
       </header>
       {calendars.isError && (
         <div className="notice error" role="alert">

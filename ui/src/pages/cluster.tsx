@@ -1,4 +1,5 @@
 // The servers and agents, what each holds, and what to do when too many are gone.
+import { useState } from 'react';
 import { Fact } from '../parts/fact';
 import { isMissing } from '../api/client';
 import {
@@ -11,15 +12,19 @@ import {
   useRecoveryReport,
 } from '../api/queries';
 import { formatCount } from '../lib/count';
-import { noLeaderTitle } from '../lib/leaderless';
+import { isFenced, noLeaderTitle } from '../lib/leaderless';
 import { formatDuration } from '../lib/time';
 import { useActions } from '../parts/actions';
 import { Download } from '../parts/download';
 import { Icon, StateIcon } from '../parts/icon';
 import { Moment, When } from '../parts/time';
+import { WriteButton } from '../parts/write-button';
+import { Fenced } from './cluster/fenced';
 import { RestoreButton, VerifyButton } from './cluster/files';
+import { Health, Scheduler } from './cluster/health';
 import { LeaveButton } from './cluster/leave';
 import { Members } from './cluster/members';
+import { RecoveryDialog } from './cluster/recovery-dialog';
 import { RecoveryGuide } from './cluster/recovery-guide';
 
 /** What this server knows of the log: how far behind it is, and what it would bring into a recovery. */
@@ -77,6 +82,7 @@ function Data() {
 function Backup() {
   const metrics = useMetrics().data;
   const age = metrics?.sum('dkron_snapshot_age_seconds');
+  const isStale = useReadiness().data?.leader === '';
   return (
     <section className="card">
       <header>
@@ -98,8 +104,15 @@ function Backup() {
           )}
         </p>
       )}
+      {isStale && (
+        <p className="note">Without a leader, the snapshot has this server’s data, which may be stale.</p>
+      )}
       <div className="row">
-        <Download className="button" path="v1/snapshot" name="dkron.snapshot">
+        <Download
+          className="button"
+          path={`v1/snapshot${isStale ? '?stale=true' : ''}`}
+          name="dkron.snapshot"
+        >
           <Icon name="download" size={16} />
           Download snapshot
         </Download>
@@ -142,7 +155,7 @@ function Keyring() {
   );
 }
 
-function Pause() {
+function Maintenance() {
   const paused = usePause().data?.paused ?? false;
   const actions = useActions();
   return (
@@ -152,17 +165,13 @@ function Pause() {
       </header>
       <p>
         {paused
-          ? 'Jobs keep running, but you cannot create or edit them.'
-          : 'Pause changes to prevent jobs from being created or edited. Jobs keep running.'}
+          ? 'In read-only mode, jobs keep running, but you cannot create or edit them.'
+          : 'Read-only mode prevents jobs from being created or edited. Jobs keep running on schedule.'}
       </p>
       <div className="row">
-        <button
-          type="button"
-          className={paused ? 'primary' : ''}
-          onClick={() => void actions.setPaused(!paused)}
-        >
-          {paused ? 'Resume changes' : 'Pause changes'}
-        </button>
+        <WriteButton className={paused ? 'primary' : ''} onClick={() => void actions.setPaused(!paused)}>
+          Turn {paused ? 'off' : 'on'} read-only mode
+        </WriteButton>
         <LeaveButton />
       </div>
     </section>
@@ -195,6 +204,7 @@ function Recoveries() {
 }
 
 export function ClusterPage() {
+  const [isRecovering, setRecovering] = useState(false);
   const ready = useReadiness().data;
   const members = useMembers().data ?? [];
   const servers = members.filter((member) => member.Tags.server === 'true');
@@ -216,16 +226,22 @@ export function ClusterPage() {
         </span>
       </header>
       <div className="stack">
-        {ready && !ready.leader && <RecoveryGuide ready={ready} members={members} />}
+        {ready && !ready.leader && !isFenced(ready) && (
+          <RecoveryGuide ready={ready} members={members} onRecover={() => setRecovering(true)} />
+        )}
+        <Fenced onUndo={() => setRecovering(true)} />
+        {ready?.leader && <Health />}
         <Members />
         <div className="cards">
-          <Data />
+          <Scheduler />
+          <Maintenance />
           <Backup />
-          <Pause />
+          <Data />
           <Keyring />
         </div>
         <Recoveries />
       </div>
+      {isRecovering && <RecoveryDialog onClose={() => setRecovering(false)} />}
     </div>
   );
 }

@@ -20,6 +20,7 @@ import { messageOf } from '../parts/actions';
 import { Diff } from '../parts/diff';
 import { ask, Dialog, tell } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
+import { writeBlock, WriteButton } from '../parts/write-button';
 import { JsonEditor } from './edit/json-editor';
 import { Sections } from './edit/sections';
 
@@ -53,6 +54,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
     return () => window.removeEventListener('beforeunload', warn);
   }, [isChanged]);
 
+  const block = writeBlock.use();
   const put = (next: string) => {
     setText(next);
     setProblem('');
@@ -148,14 +150,15 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
           {!problem && (isChanged ? 'Unsaved changes are kept in this tab.' : isNew ? '' : 'No changes.')}
         </span>
         <span className="spring" />
+        {block && <span className="error-text">{block}</span>}
         {isChanged && (
           <button type="button" onClick={() => void discard()}>
             Discard
           </button>
         )}
-        <button type="submit" className="primary" disabled={!isReady || isSaving}>
+        <WriteButton type="submit" className="primary" disabled={!isReady || isSaving}>
           {isSaving ? 'Saving …' : isNew ? 'Create job' : 'Review and save'}
-        </button>
+        </WriteButton>
       </div>
       {isReviewing && (
         <Dialog title="Review changes" wide onClose={() => setReviewing(false)}>
@@ -166,15 +169,9 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
             <button type="button" onClick={() => setReviewing(false)}>
               Back
             </button>
-            <button
-              type="button"
-              className="primary"
-              data-focus
-              disabled={isSaving}
-              onClick={() => void save()}
-            >
+            <WriteButton className="primary" data-focus disabled={isSaving} onClick={() => void save()}>
               Save
-            </button>
+            </WriteButton>
           </footer>
         </Dialog>
       )}

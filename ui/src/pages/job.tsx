@@ -11,6 +11,7 @@ import { Icon, type IconName, StateBadge } from '../parts/icon';
 import { Menu, type MenuItem } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
+import { WriteButton } from '../parts/write-button';
 import { JobForm } from './edit';
 import { useJobState } from './jobs/row';
 import { Dependencies } from './job/dependencies';
@@ -42,6 +43,7 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
     text,
     action,
     isDangerous,
+    isWrite: true,
   });
   const items = [
     ...(hasInputs(job)
@@ -59,13 +61,13 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
   ];
   return (
     <div className="job-actions">
-      <button type="button" className="primary" onClick={() => start(job)}>
+      <WriteButton className="primary" onClick={() => start(job)}>
         <Icon name="play" size={16} />
         {hasInputs(job) ? 'Run …' : 'Run now'}
-      </button>
-      <button type="button" onClick={() => void actions.setDisabled(job.name, !job.disabled)}>
+      </WriteButton>
+      <WriteButton onClick={() => void actions.setDisabled(job.name, !job.disabled)}>
         {job.disabled ? 'Enable' : 'Disable'}
-      </button>
+      </WriteButton>
       <Menu label="More actions" className="square" items={items}>
         <Icon name="more" />
       </Menu>

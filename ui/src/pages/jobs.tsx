@@ -9,6 +9,7 @@ import { messageOf } from '../parts/actions';
 import { exportJobs } from '../parts/export';
 import { Icon } from '../parts/icon';
 import { Menu, tell } from '../parts/overlay';
+import { WriteButton } from '../parts/write-button';
 import { FilterChips, SearchField } from './jobs/filters';
 import { Selection, SelectionBar } from './jobs/selection';
 import { Head, PAGE, Rows } from './jobs/table';
@@ -64,10 +65,10 @@ export function JobsPage() {
         >
           <Icon name="more" />
         </Menu>
-        <button type="button" className="primary" onClick={() => navigate('/jobs/create')}>
+        <WriteButton className="primary" onClick={() => navigate('/jobs/create')}>
           <Icon name="plus" size={16} />
           New job
-        </button>
+        </WriteButton>
       </header>
       <FilterChips filter={filter} choose={go} />
       <div

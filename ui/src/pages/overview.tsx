@@ -1,5 +1,6 @@
 // How things are, at a glance: one sentence, then what needs somebody, then what goes on.
 import { Link } from 'react-router-dom';
+import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
 import { useJobCount, useJobs, useMembers, useReadiness } from '../api/queries';
@@ -55,12 +56,14 @@ function useHeadline(
   late: number,
   total: number | undefined,
   loss: ReturnType<typeof describeLoss>,
+  isPaused: boolean,
 ): { state: State; text: string } {
   const connection = useConnection();
   const ready = useReadiness().data;
   if (connection === 'lost') return { state: 'lost', text: 'The server is unreachable' };
   if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
   if (loss) return { state: 'failed', text: loss.title };
+  if (isPaused) return { state: 'late', text: 'Scheduled runs are paused' };
   if (late > 0)
     return {
       state: 'late',
@@ -92,12 +95,13 @@ export function Overview() {
   // Without an answer nobody knows what has become of them; without a leader nothing comes.
   const isLost = useConnection() === 'lost';
   const isLed = useReadiness().data?.leader !== '';
-  const due = (!isLost && dueSoon) || [];
+  const isPaused = !!useHealth().data?.scheduler_paused;
+  const due = (!isLost && !isPaused && dueSoon) || [];
   const late = due.filter((job) => isLate(job, now));
   const total = counts.includes(undefined) ? undefined : counts.reduce((sum, value) => sum! + value!, 0);
   const failing = (counts[1] ?? 0) + (counts[2] ?? 0);
   const loss = describeLoss(useMembers().data ?? []);
-  const headline = useHeadline(failing, late.length, total, loss);
+  const headline = useHeadline(failing, late.length, total, loss, isPaused);
   const next = due.find((job) => !isLate(job, now));
   return (
     <div className="page overview">
@@ -134,7 +138,7 @@ export function Overview() {
         </div>
         <div className="stack">
           <Running />
-          <Coming due={due.filter((job) => !isLate(job, now))} isLed={isLed} />
+          <Coming due={due.filter((job) => !isLate(job, now))} isLed={isLed} isPaused={isPaused} />
           <Nodes />
         </div>
       </div>

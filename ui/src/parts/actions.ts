@@ -1,4 +1,5 @@
 // What people do to jobs and runs. Each tells how it went, with the server's own words when it failed.
+import type { ReactNode } from 'react';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { change, isKnown, jobPath } from '../api/client';
 import type { Job, RunInputs } from '../api/types';
@@ -41,12 +42,14 @@ export function useActions() {
   /** The same for what cannot be taken back. */
   const confirmed = async (
     title: string,
-    text: string,
+    text: ReactNode,
     action: string,
     ...[work, done, failed]: Parameters<typeof attempt>
   ) => (await ask({ title, text, action, isDangerous: true })) && attempt(work, done, failed);
 
   return {
+    attempt,
+    confirmed,
     run: (name: string, inputs?: RunInputs, respectsOthers = false) =>
       attempt(
         () => start(jobPath(name, `/run${respectsOthers ? '?respect_concurrency=true' : ''}`), inputs),
@@ -116,8 +119,8 @@ export function useActions() {
     setPaused: (paused: boolean) =>
       attempt(
         () => change('POST', paused ? 'v1/pause' : 'v1/unpause'),
-        paused ? 'Job changes were paused.' : 'Job changes were resumed.',
-        `Job changes were not ${paused ? 'paused' : 'resumed'}:`,
+        `Read-only mode was turned ${paused ? 'on' : 'off'}.`,
+        `Read-only mode was not turned ${paused ? 'on' : 'off'}:`,
       ),
   };
 }

@@ -159,6 +159,25 @@ export function Switch(props: {
   );
 }
 
+export function Check(props: {
+  value: boolean;
+  onChange: (value: boolean) => void;
+  disabled?: boolean;
+  children: ReactNode;
+}) {
+  return (
+    <label className="check-field">
+      <input
+        type="checkbox"
+        checked={props.value}
+        disabled={props.disabled}
+        onChange={(event) => props.onChange(event.target.checked)}
+      />
+      <span>{props.children}</span>
+    </label>
+  );
+}
+
 function Options<T extends string>(props: {
   label: string;
   type: 'radio' | 'checkbox';

@@ -2,6 +2,7 @@
 import { type ReactNode, useEffect, useId, useRef, useState } from 'react';
 import { makeStore } from '../lib/store';
 import { Icon, type IconName } from './icon';
+import { writeBlock } from './write-button';
 
 /** The browser's own dialog: it keeps the focus inside and closes by Escape. The focus begins at the element
     with `data-focus`, and goes back to where it was. */
@@ -152,7 +153,7 @@ export function Drop({ label, button, className = 'quiet square', kind, children
   const root = useRef<HTMLDivElement>(null);
   const panel = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (isOpen) (panel.current?.querySelector('button') ?? panel.current)?.focus();
+    if (isOpen) (panel.current?.querySelector<HTMLElement>('button:enabled') ?? panel.current)?.focus();
   }, [isOpen]);
   const close = () => {
     setOpen(false);
@@ -161,10 +162,10 @@ export function Drop({ label, button, className = 'quiet square', kind, children
   const move = (event: React.KeyboardEvent) => {
     if (event.key === 'Escape') close();
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    const buttons = [...(panel.current?.querySelectorAll('button') ?? [])];
+    const buttons = [...(panel.current?.querySelectorAll<HTMLElement>('button:enabled') ?? [])];
     if (!step || buttons.length === 0) return;
     event.preventDefault();
-    const index = buttons.indexOf(document.activeElement as HTMLButtonElement);
+    const index = buttons.indexOf(document.activeElement as HTMLElement);
     buttons[(index + step + buttons.length) % buttons.length]?.focus();
   };
   return (
@@ -205,6 +206,7 @@ export interface MenuItem {
   text: string;
   action: () => void;
   isDangerous?: boolean;
+  isWrite?: boolean; // Disabled while the server rejects writes.
 }
 
 export function Menu({
@@ -217,6 +219,7 @@ export function Menu({
   children: ReactNode;
   className?: string;
 }) {
+  const block = writeBlock.use();
   return (
     <Drop {...rest} kind="menu" button={children}>
       {(close) =>
@@ -226,6 +229,8 @@ export function Menu({
             type="button"
             role="menuitem"
             className={item.isDangerous ? 'dangerous' : ''}
+            disabled={item.isWrite && !!block}
+            title={(item.isWrite && block) || undefined}
             onClick={() => {
               close();
               item.action();

@@ -9,6 +9,7 @@ import { jobState } from '../lib/status';
 import { Icon, type IconName, StateIcon } from './icon';
 import { Dialog } from './overlay';
 import { useStart } from './run-dialog';
+import { writeBlock } from './write-button';
 
 export const jobAddress = (name: string, tab = '') =>
   `/jobs/${encodeURIComponent(name)}/show${tab && `/${tab}`}`;
@@ -19,6 +20,7 @@ interface Entry {
   note: string;
   icon: React.ReactNode;
   action: () => void;
+  isWrite?: boolean;
 }
 
 function useCommands(): Entry[] {
@@ -39,7 +41,7 @@ function useCommands(): Entry[] {
   return [
     ...(job && whole
       ? [
-          entry('play', `Run ${job} now`, 'Action', () => start(whole)),
+          { ...entry('play', `Run ${job} now`, 'Action', () => start(whole)), isWrite: true },
           go('jobs', `Output of ${job}`, jobAddress(job, 'executions')),
           go('edit', `Settings of ${job}`, jobAddress(job, 'settings')),
         ]
@@ -79,6 +81,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
     note: job.displayname ? job.name : 'Job',
     icon: toRun ? <Icon name="play" /> : <StateIcon state={jobState(job, { now: Date.now() })} />,
     action: () => (toRun ? start(job) : navigate(jobAddress(job.name))),
+    isWrite: !!toRun,
   }));
   if (owned > 0 && jobs.length === 0)
     found.push({
@@ -90,6 +93,13 @@ export function Palette({ onClose }: { onClose: () => void }) {
     });
   const entries = text ? [...found, ...commands] : [...commands.slice(0, 9), ...found.slice(0, 4)];
   const index = Math.min(chosen, entries.length - 1);
+  const block = writeBlock.use();
+  const isBlocked = (entry?: Entry) => !!entry?.isWrite && !!block;
+  const choose = (entry?: Entry) => {
+    if (isBlocked(entry)) return;
+    onClose();
+    entry?.action();
+  };
 
   useEffect(() => {
     document.getElementById(`palette-${index}`)?.scrollIntoView({ block: 'nearest' });
@@ -102,8 +112,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
       setChosen((index + step + entries.length) % Math.max(1, entries.length));
     } else if (event.key === 'Enter') {
       event.preventDefault();
-      onClose();
-      entries[index]?.action();
+      choose(entries[index]);
     }
   };
   return (
@@ -136,14 +145,12 @@ export function Palette({ onClose }: { onClose: () => void }) {
               role="option"
               aria-selected={i === index}
               onMouseMove={() => setChosen(i)}
-              onClick={() => {
-                onClose();
-                entry.action();
-              }}
+              aria-disabled={isBlocked(entry)}
+              onClick={() => choose(entry)}
             >
               {entry.icon}
               <span>{entry.text}</span>
-              <small>{entry.note}</small>
+              <small>{isBlocked(entry) ? block : entry.note}</small>
             </li>
           ))}
           {entries.length === 0 && (

@@ -9,6 +9,7 @@ import { useActions } from './actions';
 import { PairsField, Select, Switch, TextField } from './fields';
 import { Icon } from './icon';
 import { Dialog } from './overlay';
+import { WriteButton } from './write-button';
 
 interface Asked {
   job: Job;
@@ -136,10 +137,10 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
           <button type="button" onClick={onClose}>
             Back
           </button>
-          <button type="submit" className="primary" data-focus={(isDeclared && !first) || undefined}>
+          <WriteButton type="submit" className="primary" data-focus={(isDeclared && !first) || undefined}>
             <Icon name="play" size={16} />
             Run
-          </button>
+          </WriteButton>
         </footer>
       </form>
     </Dialog>

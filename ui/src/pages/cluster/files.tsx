@@ -1,7 +1,7 @@
 // Files that the page gives to the server: jobs to load, snapshots to check.
 import { type ReactNode, useRef, useState } from 'react';
 import { useQueryClient } from '@tanstack/react-query';
-import { change } from '../../api/client';
+import { change, post } from '../../api/client';
 import type { SnapshotVerdict } from '../../api/types';
 import { formatCount } from '../../lib/count';
 import { messageOf, useKnown } from '../../parts/actions';
@@ -9,10 +9,17 @@ import { Fact } from '../../parts/fact';
 import { StateIcon } from '../../parts/icon';
 import { ask, Dialog, tell } from '../../parts/overlay';
 import { Moment, When } from '../../parts/time';
+import { WriteButton } from '../../parts/write-button';
 
-function FileButton(props: { accept: string; onFile: (file: File) => Promise<void>; children: ReactNode }) {
+function FileButton(props: {
+  accept: string;
+  onFile: (file: File) => Promise<void>;
+  isWrite?: boolean;
+  children: ReactNode;
+}) {
   const input = useRef<HTMLInputElement>(null);
   const [isBusy, setIsBusy] = useState(false);
+  const Button = props.isWrite ? WriteButton : 'button';
   const take = async (file: File) => {
     setIsBusy(true);
     await props.onFile(file);
@@ -30,9 +37,9 @@ function FileButton(props: { accept: string; onFile: (file: File) => Promise<voi
           target.value = '';
         }}
       />
-      <button type="button" disabled={isBusy} onClick={() => input.current?.click()}>
+      <Button type="button" disabled={isBusy} onClick={() => input.current?.click()}>
         {props.children}
-      </button>
+      </Button>
     </>
   );
 }
@@ -66,7 +73,7 @@ export function RestoreButton() {
     void client.invalidateQueries();
   };
   return (
-    <FileButton accept="application/json,.json" onFile={restore}>
+    <FileButton accept="application/json,.json" onFile={restore} isWrite>
       Import jobs
     </FileButton>
   );
@@ -110,8 +117,8 @@ export function VerifyButton() {
   const [shown, setShown] = useState<{ file: string; verdict: SnapshotVerdict } | null>(null);
   const verify = async (file: File) => {
     try {
-      const { value } = await change<SnapshotVerdict>('POST', 'v1/snapshot/verify', file);
-      setShown({ file: file.name, verdict: value });
+      const verdict = await post<SnapshotVerdict>('v1/snapshot/verify', file);
+      setShown({ file: file.name, verdict });
     } catch (error) {
       tell(`Could not verify ${file.name}: ${messageOf(error)}`, true);
     }

@@ -3,6 +3,7 @@ import { change } from '../../api/client';
 import { useStatus } from '../../api/queries';
 import { messageOf } from '../../parts/actions';
 import { ask, tell } from '../../parts/overlay';
+import { WriteButton } from '../../parts/write-button';
 
 export function LeaveButton() {
   const name = useStatus().data?.agent.name ?? 'this server';
@@ -22,8 +23,8 @@ export function LeaveButton() {
     }
   };
   return (
-    <button type="button" className="danger-text" onClick={() => void leave()}>
+    <WriteButton className="danger-text" onClick={() => void leave()}>
       Leave the cluster
-    </button>
+    </WriteButton>
   );
 }

@@ -1,9 +1,16 @@
 // All nodes, in a table.
-import { useMembers, usePeers, useReadiness, useRecoveryReport, useStatus } from '../../api/queries';
-import type { Member, Peers, Readiness } from '../../api/types';
+import { useHealth } from '../../api/cluster';
+import { useMembers, usePeers, useReadiness, useStatus } from '../../api/queries';
+import type { Peers } from '../../api/types';
 import { formatCount } from '../../lib/count';
+import { listNodes, type Node } from '../../lib/nodes';
 import { describePeer } from '../../lib/peers';
+import type { State } from '../../lib/status';
 import { StateIcon } from '../../parts/icon';
+import { NodeActions, TransferButton } from './node-actions';
+
+const COLUMNS = ['Name', 'Role', 'State', 'Replication', 'Address', 'Region', 'Version', 'Tags', 'Actions'];
+const STATES: Record<string, State> = { alive: 'success', left: 'disabled', unknown: 'lost' };
 
 const HIDDEN_TAGS = new Set([
   'server',
@@ -21,98 +28,87 @@ const HIDDEN_TAGS = new Set([
   'dkron_cv',
 ]);
 
-function MemberRow({
-  member,
-  ready,
-  own,
-  voters,
-  peers,
-}: {
-  member: Member;
-  ready?: Readiness;
-  own?: string;
-  voters: Set<string>;
-  peers?: Peers;
-}) {
-  const isServer = member.Tags.server === 'true';
-  const role =
-    member.Name === ready?.leader
-      ? 'Leader'
-      : isServer
-        ? voters.size > 0 && !voters.has(member.Name)
-          ? 'Server (non-voter)'
-          : 'Server'
-        : 'Agent';
-  const tags = Object.entries(member.Tags).filter(([name]) => !HIDDEN_TAGS.has(name));
-  const isAlive = member.statusText === 'alive';
+function roleOf({ name, member, peer }: Node, leader?: string, peers?: Peers): string {
+  if (name === leader) return 'Leader';
+  if (!peer && member?.Tags.server !== 'true') return member ? 'Agent' : '';
+  return peers?.servers.length && !peer?.voter ? 'Server (non-voter)' : 'Server';
+}
+
+function NodeRow({ node, leader, own, peers }: { node: Node; leader?: string; own?: string; peers?: Peers }) {
+  const { name, member } = node;
+  const { rpc_addr, region, dc, version } = member?.Tags ?? {};
+  const tags = Object.entries(member?.Tags ?? {}).filter(([tag]) => !HIDDEN_TAGS.has(tag));
+  const status = member?.statusText ?? 'unknown';
   return (
     <tr>
       <td>
         <span className="with-icon">
-          <StateIcon
-            state={isAlive ? 'success' : member.statusText === 'left' ? 'disabled' : 'failed'}
-            label={false}
-          />
-          <strong>{member.Name}</strong>
-          {member.Name === own && <small className="soft">(this server)</small>}
+          <StateIcon state={STATES[status] ?? 'failed'} label={false} />
+          <strong>{name}</strong>
+          {name === own && <small className="soft">(this server)</small>}
         </span>
       </td>
-      <td>{role}</td>
+      <td>{roleOf(node, leader, peers)}</td>
       <td>
-        {member.refused ? <span className="error-text">rejected: {member.refused}</span> : member.statusText}
+        {member?.refused ? <span className="error-text">rejected: {member.refused}</span> : status}{' '}
+        {node.isDrained && <mark>drained</mark>}
       </td>
-      <td>{isServer && describePeer(peers, member.Name)}</td>
-      <td className="mono soft">{member.Tags.rpc_addr ?? `${member.Addr}:${member.Port}`}</td>
+      <td>{node.peer && describePeer(peers, name)}</td>
+      <td className="mono soft">
+        {rpc_addr ?? (member ? `${member.Addr}:${member.Port}` : node.peer?.address)}
+      </td>
       <td>
-        {member.Tags.region}
-        {member.Tags.dc && ` · ${member.Tags.dc}`}
+        {region}
+        {dc && ` · ${dc}`}
       </td>
-      <td>{member.Tags.version}</td>
+      <td>{version}</td>
       <td className="tags">
-        {tags.map(([name, value]) => (
-          <code key={name}>
-            {name}: {value}
+        {tags.map(([tag, value]) => (
+          <code key={tag}>
+            {tag}: {value}
           </code>
         ))}
+      </td>
+      <td className="actions">
+        <NodeActions node={node} isOwn={name === own} />
       </td>
     </tr>
   );
 }
 
 export function Members() {
-  const members = useMembers().data ?? [];
-  const ready = useReadiness().data;
+  const members = useMembers().data;
+  const leader = useReadiness().data?.leader;
   const peers = usePeers().data;
   const own = useStatus().data?.agent.name;
-  const report = useRecoveryReport().data;
-  const voters = new Set(report?.servers.filter((server) => server.voter).map((server) => server.id));
+  const drained = useHealth().data?.drained_nodes ?? [];
+  const nodes = members ? listNodes(members, peers?.servers ?? [], drained) : [];
   return (
     <section className="card">
       <header>
-        <h2>Nodes</h2>
-        <span className="soft">{formatCount(members.length)}</span>
+        <h2>
+          Nodes <span className="soft">{formatCount(nodes.length)}</span>
+        </h2>
+        {leader && <TransferButton nodes={nodes} leader={leader} />}
       </header>
       <div className="scroll" tabIndex={0} role="group" aria-label="Nodes">
-        <table>
+        <table className="node-table">
           <thead>
             <tr>
-              {['Name', 'Role', 'State', 'Replication', 'Address', 'Region', 'Version', 'Tags'].map(
-                (text) => (
-                  <th key={text} scope="col">
-                    {text}
-                  </th>
-                ),
-              )}
+              {COLUMNS.map((text) => (
+                <th key={text} scope="col">
+                  {text}
+                </th>
+              ))}
             </tr>
           </thead>
           <tbody>
-            {members.slice(0, 500).map((member) => (
-              <MemberRow
-                key={member.id}
-                member={member}
-                ready={ready}
+            {nodes.slice(0, 500).map((node) => (
+              <NodeRow
+                key={`${node.name} ${node.member?.Addr}`}
+                node={node}
+                leader={leader}
                 own={own}
-                voters={voters}
                 peers={peers}
               />
             ))}

@@ -1,27 +1,19 @@
 // What to do without a leader, with the names of this cluster in it (docs/operations/outage-recovery.md).
-import { useQuery } from '@tanstack/react-query';
-import { get } from '../../api/client';
 import { useRecoveryReport } from '../../api/queries';
 import type { Member, Readiness } from '../../api/types';
 import { noLeaderReason, noLeaderTitle } from '../../lib/leaderless';
 import { StateIcon } from '../../parts/icon';
 
-/** The data directory, where the server was started with one; otherwise the command finds it by itself. */
-function useDataDirectory(): string {
-  const cmdline =
-    useQuery({
-      queryKey: ['cmdline'],
-      queryFn: () => get<{ cmdline?: string[] }>('debug/vars'),
-      staleTime: Infinity,
-    }).data?.cmdline ?? [];
-  const index = cmdline.findIndex((word) => word.startsWith('--data-dir'));
-  const value = cmdline[index]?.split('=')[1] ?? (index >= 0 ? cmdline[index + 1] : undefined);
-  return value ?? '';
-}
-
-export function RecoveryGuide({ ready, members }: { ready: Readiness; members: Member[] }) {
+export function RecoveryGuide({
+  ready,
+  members,
+  onRecover,
+}: {
+  ready: Readiness;
+  members: Member[];
+  onRecover: () => void;
+}) {
   const { data: report } = useRecoveryReport();
-  const directory = useDataDirectory();
   const voters = report?.servers.filter((server) => server.voter) ?? [];
   const isAlive = (name: string) =>
     members.some((member) => member.Name === name && member.statusText === 'alive');
@@ -29,6 +21,14 @@ export function RecoveryGuide({ ready, members }: { ready: Readiness; members: M
   const there = voters.filter((server) => isAlive(server.id));
   const needed = Math.floor(voters.length / 2) + 1;
   const names = (list: typeof voters) => list.map((server) => server.id).join(', ');
+  const isQuorumLost = missing.length > 0 && there.length < needed;
+  const planButton = (
+    <div className="row">
+      <button type="button" onClick={onRecover}>
+        Plan a recovery …
+      </button>
+    </div>
+  );
   return (
     <section className="card guide">
       <header>
@@ -62,7 +62,8 @@ export function RecoveryGuide({ ready, members }: { ready: Readiness; members: M
           each other at the addresses above.
         </p>
       )}
-      {missing.length > 0 && there.length < needed && (
+      {!isQuorumLost && planButton}
+      {isQuorumLost && (
         <ol className="steps">
           <li>
             <h3>Start the missing {missing.length > 1 ? 'servers' : 'server'}, if possible</h3>
@@ -78,15 +79,11 @@ export function RecoveryGuide({ ready, members }: { ready: Readiness; members: M
           <li>
             <h3>Recover only if {missing.length > 1 ? 'their' : 'its'} data is permanently lost</h3>
             <p>
-              Stop dkron on {names(there) || 'every surviving server'}, and make sure that {names(missing)}{' '}
-              cannot restart. Then run these commands on{' '}
-              {there.length > 1 ? 'one survivor' : names(there) || 'a survivor'}:
+              A recovery continues from the survivor with the most recent data, and needs no shell or restart.
+              It is final, so first make sure that {names(missing)} {missing.length > 1 ? 'are' : 'is'} not
+              only cut off by the network. You review a plan before anything changes.
             </p>
-            <pre>{`systemctl stop dkron\nrunuser -u dkron -- dkron recover${directory && ` --data-dir ${directory}`}\nsystemctl start dkron`}</pre>
-            <p>
-              <code>dkron recover</code> shows what would be kept and lost, and asks for confirmation before
-              it changes anything. It keeps a copy of the data that it replaces.
-            </p>
+            {planButton}
           </li>
           <li>
             <h3>Never delete a data directory to fix an outage</h3>

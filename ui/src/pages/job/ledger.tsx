@@ -50,7 +50,7 @@ function Row({ row, job, run }: { row: LedgerRow; job: Job; run?: string }) {
   const state =
     row.outcome === 'launched'
       ? 'success'
-      : row.outcome === 'late'
+      : row.outcome === 'late' || row.outcome === 'pending'
         ? 'late'
         : row.outcome === 'missed'
           ? 'missed'

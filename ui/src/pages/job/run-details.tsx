@@ -10,6 +10,7 @@ import { Output } from '../../parts/output';
 import { jobAddress } from '../../parts/palette';
 import { askRun } from '../../parts/run-dialog';
 import { Moment, Took, When } from '../../parts/time';
+import { WriteButton } from '../../parts/write-button';
 import { runAddress } from './overview';
 
 /** Why it ran: its due time, an earlier run, or somebody. */
@@ -70,18 +71,15 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
   };
   return (
     <div className="row">
-      <button
-        type="button"
+      <WriteButton
         title="Run the current job definition with the same inputs and scheduled time"
         onClick={() => void replay()}
       >
         <Icon name="again" size={14} />
         Replay
-      </button>
+      </WriteButton>
       {execution.inputs && (
-        <button type="button" onClick={() => askRun(job, execution.inputs)}>
-          Edit and run …
-        </button>
+        <WriteButton onClick={() => askRun(job, execution.inputs)}>Edit and run …</WriteButton>
       )}
     </div>
   );
@@ -100,15 +98,14 @@ export function RunDetails({ job, execution }: { job: Job; execution: Execution 
         <Facts job={job} execution={execution} />
         {!goesOn && <Again job={job} execution={execution} />}
         {goesOn && canCancel && (
-          <button
-            type="button"
+          <WriteButton
             className="danger-text"
             disabled={isEnding}
             onClick={() => void actions.cancel(job.name, execution.id)}
           >
             <Icon name="stop" size={14} />
             {isEnding ? 'Canceling …' : execution.retry_at ? 'Cancel retries' : 'Cancel'}
-          </button>
+          </WriteButton>
         )}
       </header>
       {execution.inputs && <Given {...execution.inputs} />}

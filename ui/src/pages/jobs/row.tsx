@@ -14,6 +14,7 @@ import { Drop, Menu } from '../../parts/overlay';
 import { jobAddress } from '../../parts/palette';
 import { useStart } from '../../parts/run-dialog';
 import { useNow, When } from '../../parts/time';
+import { WriteButton } from '../../parts/write-button';
 import { Selection } from './selection';
 
 /** What the list does not tell: whether the newest instant was missed, lost runs. For rows in sight only. */
@@ -123,15 +124,14 @@ export const JobRow = memo(function JobRow({
         )}
       </div>
       <div role="cell" className="row-actions">
-        <button
-          type="button"
+        <WriteButton
           className="quiet square"
           title="Run now"
           aria-label={`Run ${job.name} now`}
           onClick={() => start(job)}
         >
           <Icon name="play" size={16} />
-        </button>
+        </WriteButton>
         <Menu
           label={`More actions for ${job.name}`}
           items={[
@@ -139,14 +139,22 @@ export const JobRow = memo(function JobRow({
             {
               icon: 'copy',
               text: 'Clone',
+              isWrite: true,
               action: () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`),
             },
             {
               icon: 'power',
+              isWrite: true,
               text: job.disabled ? 'Enable' : 'Disable',
               action: () => void actions.setDisabled(job.name, !job.disabled),
             },
-            { icon: 'trash', text: 'Delete', isDangerous: true, action: () => void actions.remove(job.name) },
+            {
+              icon: 'trash',
+              text: 'Delete',
+              isDangerous: true,
+              isWrite: true,
+              action: () => void actions.remove(job.name),
+            },
           ]}
         >
           <Icon name="more" size={16} />

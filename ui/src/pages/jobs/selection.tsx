@@ -6,6 +6,7 @@ import { messageOf } from '../../parts/actions';
 import { type BulkAction, namesOf, runBulk } from '../../parts/bulk';
 import { Icon, type IconName } from '../../parts/icon';
 import { ask, tell } from '../../parts/overlay';
+import { WriteButton } from '../../parts/write-button';
 
 /** Either the names, or all jobs that match the filter but for the names. */
 export class Selection {
@@ -119,15 +120,14 @@ export function SelectionBar(props: {
           )}
           <span className="spring" />
           {ACTIONS.map(([action, icon, text]) => (
-            <button
+            <WriteButton
               key={action}
-              type="button"
               className={action === 'delete' ? 'danger-text' : ''}
               onClick={() => void start(action, text)}
             >
               <Icon name={icon} size={16} />
               {text}
-            </button>
+            </WriteButton>
           ))}
           <button
             type="button"

@@ -8,10 +8,12 @@ import { formatCount } from '../../lib/count';
 import type { describeLoss } from '../../lib/peers';
 import { filterAddress, MISSED } from '../../lib/filter';
 import { isRunning, jobState } from '../../lib/status';
+import { isFailing, listTroubles } from '../../lib/troubles';
 import { Icon, StateIcon } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
+import { WriteButton } from '../../parts/write-button';
 import { runAddress } from '../job/overview';
 
 /** The last line that a run wrote says most often why it failed. */
@@ -40,7 +42,8 @@ function Missed({ job }: { job: Job }) {
 function Trouble({ job, now }: { job: Job; now: number }) {
   const start = useStart();
   const last = useExecutions(job.name, 2, 400).data?.rows.find((run) => !isRunning(run));
-  const state = jobState(job, { now, last });
+  // A failing job shows its failure even if it is also late.
+  const state = jobState(isFailing(job) ? { ...job, next: '' } : job, { now, last });
   return (
     <li>
       <StateIcon state={state} />
@@ -62,10 +65,10 @@ function Trouble({ job, now }: { job: Job; now: number }) {
           <When at={job.last_error} />
         )}
       </span>
-      <button type="button" className="small" aria-label={`Run ${job.name} again`} onClick={() => start(job)}>
+      <WriteButton className="small" aria-label={`Run ${job.name} again`} onClick={() => start(job)}>
         <Icon name="play" size={14} />
         Run
-      </button>
+      </WriteButton>
     </li>
   );
 }
@@ -105,7 +108,7 @@ export function Attention({
   total: number;
   now: number;
 }) {
-  const { shown, hold } = useHeld([...(late ?? []).slice(0, 5), ...(failing ?? [])].slice(0, 9));
+  const { shown, hold } = useHeld(listTroubles(late ?? [], failing ?? []));
   const isCalm = shown.length === 0 && !loss && !missed?.total;
   return (
     <section className="card">

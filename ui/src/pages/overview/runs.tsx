@@ -49,7 +49,7 @@ export function Running() {
   );
 }
 
-export function Coming({ due, isLed }: { due: Job[]; isLed: boolean }) {
+export function Coming({ due, isLed, isPaused }: { due: Job[]; isLed: boolean; isPaused: boolean }) {
   const zone = useZone();
   const outlook = useOutlook(60).data;
   const next = due.slice(0, 5);
@@ -58,14 +58,16 @@ export function Coming({ due, isLed }: { due: Job[]; isLed: boolean }) {
   const peak = load.indexOf(Math.max(...load));
   const total = Math.round(load.reduce((sum, value) => sum + value, 0));
   const isEstimate = !!outlook && outlook.sampled < outlook.total;
-  if (!isLed)
+  if (!isLed || isPaused)
     return (
       <section className="card">
         <header>
           <h2>Next hour</h2>
         </header>
         <p className="calm">
-          No runs can start until a leader is elected. See the Cluster page for what to do.
+          {isLed
+            ? 'No scheduled runs start until the scheduler is resumed.'
+            : 'No runs can start without a leader. See the Cluster page for what to do.'}
         </p>
       </section>
     );

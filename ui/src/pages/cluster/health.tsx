@@ -1,0 +1,72 @@
+// The cluster's health as `dkron status` reports it, and the scheduler's state.
+import { change } from '../../api/client';
+import { useHealth } from '../../api/cluster';
+import { countOf } from '../../lib/count';
+import { useActions } from '../../parts/actions';
+import { StateIcon } from '../../parts/icon';
+import { askResume } from '../../parts/resume-dialog';
+import { WriteButton } from '../../parts/write-button';
+
+export function Health() {
+  const health = useHealth().data;
+  if (!health || health.status === 'no_leader') return null;
+  const isHealthy = health.status === 'healthy';
+  const tolerance = health.failure_tolerance;
+  return (
+    <section className="card">
+      <header>
+        <h2>
+          <StateIcon state={isHealthy ? 'success' : 'partial'} label={false} />
+          {isHealthy ? 'Healthy' : 'Degraded'}
+        </h2>
+      </header>
+      <p>
+        Failure tolerance: {tolerance}.{' '}
+        {tolerance > 0
+          ? `The cluster keeps quorum if ${countOf(tolerance, 'voter fails', 'voters fail')}.`
+          : 'The cluster loses quorum if a voter fails.'}
+      </p>
+      {health.issues.map((issue) => (
+        <p key={issue} className="note error">
+          Issue: {issue}
+        </p>
+      ))}
+      {health.warnings.map((warning) => (
+        <p key={warning} className="note">
+          Warning: {warning}
+        </p>
+      ))}
+    </section>
+  );
+}
+
+export function Scheduler() {
+  const isPaused = useHealth().data?.scheduler_paused;
+  const { confirmed } = useActions();
+  const pause = () =>
+    confirmed(
+      'Pause the scheduler?',
+      'No scheduled run starts anywhere in the cluster until you resume it. Running jobs, their retries and their dependent jobs continue.',
+      'Pause scheduler',
+      () => change('POST', 'v1/scheduler/pause'),
+      'The scheduler was paused.',
+      'The scheduler was not paused:',
+    );
+  return (
+    <section className="card">
+      <header>
+        <h2>Scheduler</h2>
+      </header>
+      <p>
+        {isPaused
+          ? 'Scheduled times wait until you resume the scheduler.'
+          : 'Pause the scheduler to stop all scheduled runs. You can still edit jobs and run them manually.'}
+      </p>
+      <div className="row">
+        <WriteButton className={isPaused ? 'primary' : ''} onClick={isPaused ? askResume : pause}>
+          {isPaused ? 'Resume scheduler …' : 'Pause scheduler …'}
+        </WriteButton>
+      </div>
+    </section>
+  );
+}

@@ -1,0 +1,89 @@
+// What a recovery plan keeps, loses and launches.
+import type { RecoveryPlan } from '../../api/cluster';
+import { describeFollower, interruptedJobs, uncertainChanges, undoesRecovery } from '../../lib/recovery';
+import { formatDuration } from '../../lib/time';
+import { DueJobs } from '../../parts/due-jobs';
+import { Fact } from '../../parts/fact';
+import { ShortList } from '../../parts/short-list';
+import { Moment } from '../../parts/time';
+
+function Outlook({ outlook }: Pick<RecoveryPlan, 'outlook'>) {
+  const running = outlook?.due_jobs.filter((job) => job.runs > 0) ?? [];
+  return (
+    <section>
+      <h3>Jobs that are due when scheduling starts</h3>
+      {outlook ? (
+        <DueJobs jobs={outlook.due_jobs} total={outlook.due_total} />
+      ) : (
+        <p className="note">Unknown. To check them first, start with the scheduler paused.</p>
+      )}
+      {running.length > 0 && (
+        <p className="note">
+          {running.some((job) => job.one_off) && <strong>A one-off job might run a second time. </strong>}
+          The lost servers may have run these jobs already. Runs that a reachable node remembers are not
+          repeated. To decide later, start with the scheduler paused.
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Listing({ title, text, items }: { title: string; text: string; items: string[] }) {
+  if (items.length === 0) return null;
+  return (
+    <section>
+      <h3>{title}</h3>
+      <p className="soft">{text}</p>
+      <ShortList items={items} className="names mono" />
+    </section>
+  );
+}
+
+export function Plan({ plan }: { plan: RecoveryPlan }) {
+  const { chosen, others, stale_seconds: stale } = plan;
+  return (
+    <>
+      {undoesRecovery(plan) && (
+        <p className="note error">
+          <strong>This plan undoes a recovery.</strong> It fences the servers that continued. Their later
+          changes are lost unless you merge them afterwards.
+        </p>
+      )}
+      <dl className="facts narrow">
+        <Fact name="Lost servers">{plan.lost.map((server) => server.id).join(', ') || 'None'}</Fact>
+        <Fact name="Chosen survivor">
+          <strong>{chosen.node}</strong> has the most recent data and becomes the leader.
+        </Fact>
+        {chosen.mends && <Fact name="Repairs">{chosen.mends}</Fact>}
+        {others.length > 0 && (
+          <Fact name="Followers">
+            These survivors are reset and copy the state from {chosen.node}:
+            <ShortList items={others.map((other) => describeFollower(plan, other))} />
+          </Fact>
+        )}
+        <Fact name="Staleness">
+          {stale === undefined ? (
+            'Unknown.'
+          ) : (
+            <>
+              <strong>Up to {formatDuration(stale * 1000)}.</strong> {chosen.node} received its last change at{' '}
+              <Moment at={chosen.news_at} />.
+            </>
+          )}{' '}
+          Changes that did not reach a survivor are lost.
+        </Fact>
+      </dl>
+      <Outlook outlook={plan.outlook} />
+      <Listing
+        title="Jobs that were running on a lost server"
+        text="Those with retries might run a second time."
+        items={interruptedJobs(plan)}
+      />
+      <Listing
+        title="Uncertain changes"
+        text="These changes may not have been committed. They are kept."
+        items={uncertainChanges(plan)}
+      />
+    </>
+  );
+}

@@ -1,0 +1,101 @@
+// The guided recovery: plan, confirmation, progress, and what to do next.
+import { useState } from 'react';
+import { useQuery } from '@tanstack/react-query';
+import { post } from '../../api/client';
+import type { RecoveryPlan } from '../../api/cluster';
+import { undoesRecovery } from '../../lib/recovery';
+import { Check } from '../../parts/fields';
+import { Dialog } from '../../parts/overlay';
+import { Plan } from './plan';
+import { Failure, Progress, useTransition } from './transition';
+
+function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }) {
+  return (
+    <ol className="steps">
+      <li>
+        {isPaused
+          ? 'Check your jobs, and then resume the scheduler. No scheduled runs start until you do.'
+          : 'Check your jobs. The latest changes before the outage may be missing.'}
+      </li>
+      <li>
+        {undoesRecovery(plan)
+          ? 'The servers of the undone recovery are fenced. Merge the jobs that you need, and let them rejoin.'
+          : 'Add new servers with empty data directories. An old server that starts with its data is fenced.'}
+      </li>
+      <li>
+        When everything works, delete <code>recovery.backup-*</code> in each survivor’s data directory.
+      </li>
+    </ol>
+  );
+}
+
+export function RecoveryDialog({ onClose }: { onClose: () => void }) {
+  // The plan must not change while the operator reads it. The server refuses one that is out of date.
+  const planning = useQuery({
+    queryKey: ['recovery-plan'],
+    queryFn: () => post<RecoveryPlan>('v1/recovery/plan'),
+    staleTime: 'static',
+    refetchInterval: false,
+    retry: false,
+    gcTime: 0,
+  });
+  const apply = useTransition('v1/recovery/apply');
+  const [isPaused, setPaused] = useState(false);
+  const [isConfirmed, setConfirmed] = useState(false);
+  const error = planning.isFetching ? null : (apply.error ?? planning.error);
+  const plan = planning.isFetching || error ? undefined : planning.data;
+  const planAgain = () => {
+    apply.reset();
+    setConfirmed(false);
+    void planning.refetch();
+  };
+  return (
+    <Dialog title="Recover the cluster" wide onClose={() => apply.isPending || onClose()}>
+      <div className="dialog-body stack">
+        {planning.isFetching && <Progress>Inspecting the surviving servers. This changes nothing.</Progress>}
+        <Failure error={error} />
+        {plan && apply.isIdle && (
+          <>
+            <Plan plan={plan} />
+            <Check value={isPaused} onChange={setPaused}>
+              Start with the scheduler paused
+            </Check>
+            <Check value={isConfirmed} onChange={setConfirmed}>
+              {undoesRecovery(plan)
+                ? 'I want to fence the recovered cluster and continue with the older data.'
+                : 'The missing servers are permanently lost, and not only cut off by the network. I understand that a recovery is final.'}
+            </Check>
+          </>
+        )}
+        {plan && !apply.isIdle && (
+          <Progress isDone={apply.isSuccess}>
+            {apply.isSuccess
+              ? `The cluster was recovered. The leader is ${apply.data}.`
+              : `Recovering from ${plan.chosen.node}. This server is unreachable for a moment …`}
+          </Progress>
+        )}
+        {plan && apply.isSuccess && <NextSteps plan={plan} isPaused={isPaused} />}
+      </div>
+      <footer>
+        <button type="button" disabled={apply.isPending} onClick={onClose}>
+          {apply.isSuccess ? 'Done' : 'Back'}
+        </button>
+        {error && (
+          <button type="button" onClick={planAgain}>
+            Make a new plan
+          </button>
+        )}
+        {plan && apply.isIdle && (
+          <button
+            type="button"
+            className="danger"
+            disabled={!isConfirmed}
+            onClick={() => apply.mutate({ id: plan.id, paused: isPaused })}
+          >
+            Recover from {plan.chosen.node}
+          </button>
+        )}
+      </footer>
+    </Dialog>
+  );
+}

@@ -1,0 +1,68 @@
+// Resumes a paused scheduler, after showing which jobs will run.
+import { useState } from 'react';
+import { change } from '../api/client';
+import { useScheduler } from '../api/cluster';
+import { makeStore } from '../lib/store';
+import { useActions } from './actions';
+import { DueJobs } from './due-jobs';
+import { Choice } from './fields';
+import { Dialog } from './overlay';
+import { Moment } from './time';
+import { WriteButton } from './write-button';
+
+const isOpen = makeStore(false);
+export const askResume = () => isOpen.set(true);
+const close = () => isOpen.set(false);
+
+function Resume() {
+  const { data: status, error } = useScheduler();
+  const [missed, setMissed] = useState<'policy' | 'skip'>('policy');
+  const { attempt } = useActions();
+  const resume = () => {
+    close();
+    void attempt(
+      () => change('POST', `v1/scheduler/resume?missed=${missed}`),
+      'The scheduler was resumed.',
+      'The scheduler was not resumed:',
+    );
+  };
+  return (
+    <Dialog title="Resume the scheduler?" onClose={close}>
+      <div className="dialog-body stack">
+        {status?.paused ? (
+          <>
+            <p>
+              Paused since <Moment at={status.since} />
+              {status.by && ` by ${status.by}`}.
+            </p>
+            <Choice
+              label="Scheduled times that are due"
+              value={missed}
+              onChange={setMissed}
+              options={[
+                ['policy', 'Apply each job’s missed-run policy'],
+                ['skip', 'Skip all'],
+              ]}
+            />
+            <DueJobs jobs={status.due_jobs ?? []} skipsAll={missed === 'skip'} />
+            {missed === 'skip' && status.due_jobs?.some((job) => job.one_off) && (
+              <p className="note">A one-off job that is skipped will never run.</p>
+            )}
+          </>
+        ) : (
+          <p>{status ? 'The scheduler is already running.' : (error?.message ?? 'Loading …')}</p>
+        )}
+      </div>
+      <footer>
+        <button type="button" data-focus onClick={close}>
+          Back
+        </button>
+        <WriteButton className="primary" disabled={!status?.paused} onClick={resume}>
+          Resume scheduler
+        </WriteButton>
+      </footer>
+    </Dialog>
+  );
+}
+
+export const ResumeDialog = () => isOpen.use() && <Resume />;
