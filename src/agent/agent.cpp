@@ -134,6 +134,7 @@ class Agent {
   std::unique_ptr<Daemon> daemon_;
   std::optional<config::Config> reloaded_;  // The last one, which a replacing daemon needs too.
   recover::Transition transition_;          // For the next daemon.
+  std::shared_ptr<ChosenPorts> ports_ = std::make_shared<ChosenPorts>();
   bool is_replaced_ = false;
   bool begins_anew_ = false;
   bool is_stopping_ = false;
@@ -216,7 +217,7 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   auto daemon = Daemon::start(
       *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
                [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
-               [this] { return values_; }, std::exchange(transition_, {})});
+               [this] { return values_; }, std::exchange(transition_, {}), ports_});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
   if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)

@@ -22,6 +22,7 @@ Result<std::unique_ptr<net::HttpServer>> listen_for_api(Core& core, api::Api& ap
     log::error("api: Error starting HTTP server", {{"error", http.error()}});
     return fail(http.error().code, "");
   }
+  core.options().ports->http = (*http)->port();
   log::info("api: Running HTTP server",
             {{"address", config::join_host_port(address.host, (*http)->port())}});
   return http;

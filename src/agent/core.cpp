@@ -156,6 +156,7 @@ Result<void> Core::open_port() {
                 "agent: Error listening on the RPC port: " + port.error().message);
   }
   port_ = std::move(*port);
+  options_.ports->rpc = port_->port();
   if (addresses_.rpc_port == 0) addresses_.rpc_port = port_->port();
   return {};
 }

@@ -65,6 +65,9 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
     return fail(known.error());
   auto addresses = resolve_addresses(options.config);
   if (!addresses) return fail(addresses.error());
+  if (addresses->http.port == 0) addresses->http.port = options.ports->http;
+  if (options.config.rpc_port == 0) options.config.rpc_port = options.ports->rpc;
+  if (addresses->rpc_port == 0) addresses->rpc_port = options.ports->rpc;
   for (const std::string& warning : addresses->warnings) log::warning("agent: " + warning);
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());

@@ -5,6 +5,7 @@
 // Lives on the main loop's thread, which its caller runs.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -19,6 +20,12 @@
 #include "recover/online/transition.h"
 
 namespace dkron::agent {
+
+// The ports that the system chose for a setting of 0. The next daemon of the process keeps them.
+struct ChosenPorts {
+  std::uint16_t http = 0;
+  std::uint16_t rpc = 0;
+};
 
 struct DaemonOptions {
   config::Config config;
@@ -35,6 +42,7 @@ struct DaemonOptions {
   std::function<bool()> is_urged;
   std::function<std::map<std::string, std::string>()> settings;  // See config::Loaded::values.
   recover::Transition transition{};  // That the previous daemon of this process asked for.
+  std::shared_ptr<ChosenPorts> ports = std::make_shared<ChosenPorts>();
   std::string transition_error{};    // Set by start(): why that failed.
 };
 

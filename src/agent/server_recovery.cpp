@@ -35,7 +35,7 @@ recover::EpochGuard::Services guard_services(const ServerRecovery::Services& ser
       .client = core.client().recovery(),
       .data_directory = core.config().data_dir,
       .rpc_address = core.addresses().rpc(),
-      .gossip_address = config::join_host_port(gossip.host, gossip.port),
+      .gossip_address = gossip.port == 0 ? "" : config::join_host_port(gossip.host, gossip.port),
       .address_of =
           [&core](const raft::Server& server) {
             return core.peers().rpc_address(server.node_name, server.address);

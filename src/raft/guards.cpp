@@ -364,6 +364,8 @@ int Guards::send(struct raft_io* io, struct raft_io_send* request,
   if (message->type != RAFT_INSTALL_SNAPSHOT) {
     return original_.send(io, request, message, cb);
   }
+  const auto& newest = static_cast<const struct raft*>(io->data)->trail.snapshot;
+  if (message->install_snapshot.last_term != newest.term) return RAFT_NOCONNECTION;
   struct raft_message fresh = *message;
   fresh.server_address = find_address(io, message->server_id);
   if (fresh.server_address == nullptr) return RAFT_NOCONNECTION;

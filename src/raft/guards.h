@@ -37,7 +37,9 @@
 //   send           One InstallSnapshot per follower at a time, and at most one a second: libraft
 //                  otherwise sends the payload again and again to a follower that is busy storing
 //                  it. Its address is read anew: libraft has let go of it when the group changed
-//                  since it decided to send.
+//                  since it decided to send. It is dropped, to be sent again, if a snapshot of a
+//                  later term was stored meanwhile: libraft would pair the new index with the old
+//                  term, and the follower would abort at the next entry.
 //   snapshot_put   Tells Core whether its snapshot reached the disk, which libraft keeps to
 //   itself.
 //

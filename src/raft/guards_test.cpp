@@ -428,6 +428,14 @@ TEST_F(GuardsTest, a_snapshot_goes_to_the_address_of_the_present_group) {
   fake.sent_callback(fake.sent, 0);
 }
 
+TEST_F(GuardsTest, a_snapshot_with_an_older_term_than_the_stored_one_is_not_sent) {
+  install(0);
+  Voters group(raft_.configuration, {2});
+  raft_.trail.snapshot.term = 3;
+  EXPECT_EQ(send_snapshot(2), RAFT_NOCONNECTION);
+  EXPECT_EQ(fake.sends, 0);
+}
+
 TEST_F(GuardsTest, a_snapshot_that_arrives_during_an_own_one_is_dropped) {
   install(0);
   const auto receive = [](struct raft_io*, struct raft_message*) { ++fake.received; };

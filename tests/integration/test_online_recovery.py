@@ -178,6 +178,10 @@ class OnlineRecovery(ClusterTest):
     def test_a_cluster_at_version_1_reports_a_fenced_server_too(self):
         cluster = self.cluster(servers=3, arguments=["--max-cluster-version=1"]).start()
         survivor, old, lost = cluster.servers
+        self.assertEqual(survivor.stop(), 0)
+        survivor.arguments.append(f"--http-addr={survivor.ip}:0")  # The port must survive the recovery.
+        survivor.launch()
+        survivor.address = "http://" + survivor.wait_log(r'Running HTTP server" address="([^"]+)"')[1]
         for node in (old, lost):
             node.kill()
         wait_no_leader([survivor])

@@ -40,14 +40,19 @@ void EpochWatch::probe(const std::string& address) {
   const rpc::Standing own = services_.standing();
   if (own.cluster_id == 0 || address.empty() || address == own.address) return;
   if (open_.size() >= kOpenProbesLimit || !open_.insert(address).second) return;
-  services_.client.probe(address, own, kTimeout, [this, address](Result<rpc::Standing> response) {
-    open_.erase(address);
-    // It stays required, so that a server that is being fenced never counts as checked.
-    if (response && is_superseded(services_.standing(), *response))
-      return services_.on_superseded(*response);
-    required_.erase(address);
-    services_.on_response(address, response);
-  });
+  services_.client.probe(address, own, kTimeout,
+                         [this, address, index = own.last_index](Result<rpc::Standing> response) {
+                           open_.erase(address);
+                           // The response judged the log as it was when the request was sent.
+                           if (response && services_.standing().last_index != index)
+                             response->resets_asker = false;
+                           // It stays required, so that a server that is being fenced never counts
+                           // as checked.
+                           if (response && is_superseded(services_.standing(), *response))
+                             return services_.on_superseded(*response);
+                           required_.erase(address);
+                           services_.on_response(address, response);
+                         });
 }
 
 }  // namespace dkron::recover

@@ -31,9 +31,13 @@ class EpochWatchTest : public testing::Test {
   runner::testing_support::ManualLoop loop_{clock_};
   rpc::Standing own_ = server("s1", 5);
   std::vector<std::uint64_t> superseded_by_;
-  EpochWatch watch_{
-      {loop_, client_, [this] { return own_; }, [] { return std::vector<std::string>(); },
-       [this](const rpc::Standing& later) { superseded_by_.push_back(later.latest_epoch()); }}};
+  bool is_reset_ = false;
+  EpochWatch watch_{{loop_, client_, [this] { return own_; },
+                     [] { return std::vector<std::string>(); },
+                     [this](const rpc::Standing& later) {
+                       superseded_by_.push_back(later.latest_epoch());
+                       is_reset_ = later.resets_asker;
+                     }}};
 };
 
 TEST_F(EpochWatchTest, has_checked_once_every_known_server_was_tried) {
@@ -81,6 +85,18 @@ TEST_F(EpochWatchTest, other_clusters_and_waiting_survivors_fence_nobody) {
   respond(foreign);
   respond(waiting);
   EXPECT_TRUE(superseded_by_.empty());
+}
+
+TEST_F(EpochWatchTest, a_server_whose_log_grew_during_the_request_is_not_reset) {
+  rpc::Standing recovered = server("s2", 6);
+  recovered.resets_asker = true;
+  watch_.start({"s2"});
+  ++own_.last_index;
+  respond(recovered);
+  EXPECT_FALSE(is_reset_);
+  watch_.on_hint("s2");
+  respond(recovered);
+  EXPECT_TRUE(is_reset_);
 }
 
 TEST_F(EpochWatchTest, hints_are_limited) {
