@@ -176,12 +176,13 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
   return {};
 }
 
-Result<void> Core::join() {
+Result<void> Core::join(std::set<std::string> lost) {
   auto membership = membership_options(config(), addresses_, tags());
   if (!membership) return fail(membership.error());
   cluster::Membership::Handlers events{[this](const gossip::MemberEvent& e) { on_member_event(e); },
                                        options_.on_fatal, network_.on_later_recovery,
                                        network_.cluster_version};
+  membership->lost = std::move(lost);
   membership->gossip.observer = &gossip_instruments_;
   auto started = cluster::Membership::start(loop_, *workers_, system_clock(),
                                             std::move(*membership), std::move(events));

@@ -68,7 +68,8 @@ class Core {
     rpc::RecoveryService* recovery = nullptr;
   };
   Result<void> open_calls(NetworkHooks hooks);
-  Result<void> join();
+  // `lost` names members that a recovery has excluded, so that nothing waits for them.
+  Result<void> join(std::set<std::string> lost = {});
   // The highest cluster version that this node advertises.
   state::ClusterVersion max_cluster_version() const;
 

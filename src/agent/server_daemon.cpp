@@ -170,7 +170,7 @@ class ServerDaemon final : public Daemon {
          [this] { metrics_->refresh_server_gauges(); },
          [this](const auto& address) { recovery_->guard.on_later_epoch(address); },
          [this] { return replica_->cluster_version(); }, &recovery_->online.service()});
-    return opened ? core_.join() : opened;
+    return opened ? core_.join(recovery_->lost_servers(core_)) : opened;
   }
 
   Result<void> open_api() {

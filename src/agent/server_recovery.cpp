@@ -61,4 +61,9 @@ ServerRecovery::ServerRecovery(const Services& services)
               [this] { return guard.fenced_servers(); }, [] { return std::nullopt; },
               services.is_stopping, services.halt, services.close_api}) {}
 
+std::set<std::string> ServerRecovery::lost_servers(const Core& core) const {
+  const bool is_online = std::holds_alternative<rpc::RecoveryOrder>(core.options().transition);
+  return is_online ? guard.lost_servers() : std::set<std::string>();
+}
+
 }  // namespace dkron::agent

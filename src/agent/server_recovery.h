@@ -3,6 +3,8 @@
 #pragma once
 
 #include <functional>
+#include <set>
+#include <string>
 
 #include "agent/online_recovery.h"
 #include "recover/online/epoch_guard.h"
@@ -21,6 +23,9 @@ struct ServerRecovery {
     std::function<void(Task closed)> close_api;
   };
   explicit ServerRecovery(const Services& services);
+
+  // Empty unless this daemon is the result of an online recovery, which knows its followers.
+  std::set<std::string> lost_servers(const Core& core) const;
 
   recover::EpochGuard guard;
   OnlineRecovery online;

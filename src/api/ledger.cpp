@@ -19,6 +19,7 @@ namespace {
 using store::LedgerRow;
 
 constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
+constexpr Duration kLongestOutage = hours(24);
 
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_pending) return "pending";
@@ -162,6 +163,22 @@ std::string explain(const LedgerEntry& entry, Instant at, const store::Scheduler
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
 
+// The state does not know how long before a recovery its survivor had stopped receiving changes.
+std::string recovery_caveat(const LedgerEntry& entry, Instant at,
+                            const store::Recoveries& recoveries) {
+  if (entry.is_pending || entry.row.outcome() != LedgerRow::MISSED ||
+      entry.row.reason() == LedgerRow::RESTORED)
+    return {};
+  for (const store::Recovery& recovery : recoveries.list()) {
+    const Instant recovered_at = model::get_time(recovery.at());
+    if (recovered_at < at || recovered_at - at > kLongestOutage) continue;
+    return " However, the cluster was recovered from an outage at " +
+           format_rfc3339(recovered_at.floor_seconds()) +
+           ", and a server that was lost may have run it without leaving a record.";
+  }
+  return {};
+}
+
 // A range says nothing of the times between its instants.
 bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
   return at == model::get_time(row.first()) || at == model::get_time(row.last()) ||
@@ -185,7 +202,9 @@ Result<std::string> explanation_json(const store::Reader& reader, const model::J
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
   Result<std::string> text;
   if (entry) {
-    text = explain(*entry, at, *scheduler);
+    const auto recoveries = state::read_recoveries(reader);
+    if (!recoveries) return fail(recoveries.error());
+    text = explain(*entry, at, *scheduler) + recovery_caveat(*entry, at, *recoveries);
   } else if (job.is_child() && at <= now) {
     text = explain_child(reader, job, at);
   } else {

@@ -60,6 +60,15 @@ class LedgerRoutes : public testing_support::ApiTest {
   std::uint64_t uid_ = 0;
 };
 
+TEST_F(LedgerRoutes, a_time_that_was_missed_before_a_recovery_may_have_run) {
+  miss(0, 9, store::LedgerRow::SUPERSEDED);
+  store::RecordRecoveryCommand command;
+  model::set_time(command.mutable_recovery()->mutable_at(), at(kStart + 5));
+  ASSERT_EQ(bench_.apply(state::Kind::RecordRecovery, command).code, ErrorCode::Ok);
+  EXPECT_NE(explain(4, "text").find("may have run it"), std::string::npos);
+  EXPECT_EQ(explain(6, "text").find("may have run it"), std::string::npos);
+}
+
 TEST_F(LedgerRoutes, a_recalled_run_is_launched_and_splits_the_range_that_covers_it) {
   recall(3);
   recall(9);

@@ -1,5 +1,6 @@
 // `dkron recover diff`, `merge`, `rejoin` and `forget`: what to do about a fenced server.
 #include <unistd.h>
+#include <algorithm>
 
 #include <array>
 #include <boost/json.hpp>
@@ -65,8 +66,11 @@ std::string diff_text(const json::object& diff) {
   std::string text = format_table({"JOB", "DIFFERENCE"}, rows);
   if (const std::string total = text_of(diff, "total"); total != std::to_string(rows.size()))
     text += "Only " + std::to_string(rows.size()) + " of " + total + " differences are shown.\n";
-  return text + "\nA job that is only on " + server +
-         " may have been deleted from the cluster on purpose.\nCopy the jobs that you need with "
+  if (std::ranges::any_of(rows, [&](const auto& row) { return row[1] == "only on " + server; }))
+    text +=
+        "\nA job that is only on " + server + " may have been deleted from the cluster on purpose.";
+  return text +
+         "\nCopy the jobs that you need with "
          "`dkron recover merge JOB...`, and then run " +
          rejoin + ".";
 }
@@ -99,10 +103,11 @@ Result<int> run_merge(const Flags& flags) {
 }
 
 bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
-  print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
   if (config::read_bool(flags.get("yes", kRejoinOptions)) || ::isatty(STDIN_FILENO) == 0)
     return true;
-  return says_yes("Jobs that you have not merged will not be in the cluster. Continue?");
+  return says_yes(
+      "Move the data of " + server +
+      " to a backup directory? Jobs that you have not merged will not be in the cluster.");
 }
 
 Result<int> rejoin_stopped(const Flags& flags) {
@@ -148,6 +153,7 @@ Result<int> run_rejoin(const Flags& flags) {
   const auto accepted =
       client.call("POST", "/v1/recovery/rejoin", json::serialize(json::object{{"server", server}}));
   if (!accepted) return failed(accepted.error());
+  print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
   if (server != node || !is_true(*status, "fenced")) {
     print_line(server + " is rejoining the cluster. Follow its progress with `dkron status`.");
     return 0;
@@ -164,7 +170,8 @@ Result<int> run_forget(const Flags& flags) {
   const auto done =
       client_of(flags).call("DELETE", "/v1/recovery/fenced/" + net::encode_segment(server));
   if (!done) return failed(done.error());
-  print_line("Removed the warning about " + server + ". It returns if that server is seen again.");
+  print_line("Removed the warning about " + server +
+             ". It returns if that server is still running, or starts again.");
   return 0;
 }
 

@@ -90,8 +90,9 @@ std::string members_table(const json::array& members) {
         found != nullptr && found->is_object() ? found->as_object() : json::object();
     const std::string host = text_of(*member, "Addr");
     const bool is_ipv6 = host.find(':') != std::string::npos;
-    rows.push_back({text_of(*member, "Name"),
-                    (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port"),
+    const std::string address =
+        (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port");
+    rows.push_back({text_of(*member, "Name"), host.empty() ? "-" : address,
                     text_of(*member, "statusText"), is_true(tags, "server") ? "server" : "agent",
                     text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
   }

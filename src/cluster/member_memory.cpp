@@ -25,12 +25,12 @@ std::unique_ptr<MemberMemory> MemberMemory::open(TaskLoop& loop, Workers& worker
       new MemberMemory(loop, workers, snapshot ? std::move(*snapshot) : nullptr));
 }
 
-std::vector<gossip::Endpoint> MemberMemory::remembered(const std::string& own_name) const {
+std::vector<gossip::Endpoint> MemberMemory::remembered(const std::set<std::string>& except) const {
   std::vector<gossip::Endpoint> endpoints;
   for (const auto& [name, address] : restored_.alive) {
     const auto parts = config::split_host_port(address, 0);
     const auto ip = parts ? gossip::Ip::parse(parts->host) : std::nullopt;
-    if (name != own_name && ip && parts->port != 0) endpoints.push_back({*ip, parts->port});
+    if (!except.contains(name) && ip && parts->port != 0) endpoints.push_back({*ip, parts->port});
   }
   return endpoints;
 }

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,8 @@ class MemberMemory {
   // a memory.
   static std::unique_ptr<MemberMemory> open(TaskLoop& loop, Workers& workers, const Path& path);
 
-  // Who was alive, but for `own_name`, in no particular order.
-  std::vector<gossip::Endpoint> remembered(const std::string& own_name) const;
+  // The members that were alive, in no particular order.
+  std::vector<gossip::Endpoint> remembered(const std::set<std::string>& except) const;
   gossip::Serf::Clocks clocks() const;
 
   void record(const gossip::MemberEvent& event, const gossip::Serf::Clocks& clocks);

@@ -125,7 +125,8 @@ Result<std::unique_ptr<Membership>> Membership::start(net::Loop& loop, net::Work
   events.on_member_event = [self](const gossip::MemberEvent& event) { self->on_event(event); };
   self->memory_ = MemberMemory::open(loop, workers, options.memory_file);
   options.gossip.clocks = self->memory_->clocks();
-  options.join.remembered = self->memory_->remembered(options.gossip.serf.name);
+  options.lost.insert(options.gossip.serf.name);
+  options.join.remembered = self->memory_->remembered(options.lost);
   self->others_before_ = options.join.remembered.size();
   events.on_name_lost = [self](const gossip::Endpoint& rival) {
     self->handlers_.on_fatal({ErrorCode::Conflict, "another node is already using the name \"" +

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,7 @@ class Membership {
     gossip::Service::Options gossip;
     JoinOptions join;
     Path memory_file;
+    std::set<std::string> lost{};  // Remembered members that are not expected back.
   };
   struct Handlers {
     std::function<void(const gossip::MemberEvent&)> on_event;

@@ -39,26 +39,27 @@ Result<rpc::Standing> find_fenced(const Survey& survey, std::string name) {
   if (best) return *best;
   return fail(ErrorCode::NotFound, "no fenced server " +
                                        (name.empty() ? "" : "named " + name + " ") +
-                                       "is reachable. Start it, or check `dkron status`");
+                                       "is reachable. `dkron status` lists the fenced servers");
 }
 
 }  // namespace
 
-void Coordinator::survey(bool asks_members, std::function<void(Survey)> done) {
+void Coordinator::survey_servers(std::function<void(Survey)> done) {
   SurveyTargets targets = services_.targets();
-  if (!asks_members) targets.members.clear();
+  targets.members.clear();
   take_survey(services_.client.recovery(), standing(), targets, std::move(done));
 }
 
 // ---- Recovery
 
-void Coordinator::plan(OnPlan done) {
-  const bool needs_members = !standing().has_leader;
-  survey(needs_members, [this, done = std::move(done)](Survey found) {
-    const auto survivors = find_survivors(found);
-    if (!survivors) return done(fail(survivors.error()));
-    inspect(std::move(found), *survivors, done);
-  });
+void Coordinator::plan(SurveyTargets targets, OnPlan done) {
+  if (standing().has_leader) targets.members.clear();
+  take_survey(services_.client.recovery(), standing(), targets,
+              [this, done = std::move(done)](Survey found) {
+                const auto survivors = find_survivors(found);
+                if (!survivors) return done(fail(survivors.error()));
+                inspect(std::move(found), *survivors, done);
+              });
 }
 
 void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survivors, OnPlan done) {
@@ -93,8 +94,14 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
 }
 
 void Coordinator::apply(Confirmation confirmation, OnPlan done) {
-  plan([this, confirmation = std::move(confirmation),
-        done = std::move(done)](Result<OnlinePlan> made) {
+  SurveyTargets targets = services_.targets();
+  // A survivor that misses the short timeout changes the plan's id, so it cannot go unnoticed.
+  if (!confirmation.plan_id.empty()) {
+    std::ranges::move(targets.live_servers, std::back_inserter(targets.other_servers));
+    targets.live_servers.clear();
+  }
+  plan(std::move(targets), [this, confirmation = std::move(confirmation),
+                            done = std::move(done)](Result<OnlinePlan> made) {
     if (!made) return done(std::move(made));
     if (!confirmation.plan_id.empty() && confirmation.plan_id != made->plan.id) {
       return done(fail(ErrorCode::Conflict,
@@ -119,7 +126,7 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
 // ---- Fenced servers
 
 void Coordinator::find_sides(const std::string& server, std::function<void(Result<Sides>)> done) {
-  survey(false, [server, done = std::move(done)](const Survey& found) {
+  survey_servers([server, done = std::move(done)](const Survey& found) {
     const auto fenced = find_fenced(found, server);
     if (!fenced) return done(fail(fenced.error()));
     const rpc::Standing* latest = nullptr;
@@ -196,7 +203,7 @@ void Coordinator::rejoin(const std::string& server, OnServer done) {
                          " is not fenced. Name the fenced server, or send the request to it; "
                          "`dkron status` lists them"));
   }
-  survey(false, [this, server, done = std::move(done)](const Survey& found) {
+  survey_servers([this, server, done = std::move(done)](const Survey& found) {
     const auto fenced = find_fenced(found, server);
     if (!fenced) return done(fail(fenced.error()));
     const auto on_accepted = [done, name = fenced->node_name](const Result<void>& accepted) {

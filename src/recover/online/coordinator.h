@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -40,7 +41,7 @@ class Coordinator {
 
   using OnPlan = std::function<void(Result<OnlinePlan>)>;
   // Changes nothing. Conflict: the recovery is refused.
-  void plan(OnPlan done);
+  void plan(OnPlan done) { plan(services_.targets(), std::move(done)); }
 
   struct Confirmation {
     // Conflict unless the plan is still this one. Optional, except to undo a recovery.
@@ -67,7 +68,8 @@ class Coordinator {
   };
   using OnJobs = std::function<void(Result<std::vector<model::Job>>)>;
 
-  void survey(bool asks_members, std::function<void(Survey)> done);
+  void plan(SurveyTargets targets, OnPlan done);
+  void survey_servers(std::function<void(Survey)> done);
   void inspect(Survey survey, const std::vector<rpc::Standing>& survivors, OnPlan done);
   void find_sides(const std::string& server, std::function<void(Result<Sides>)> done);
   void compare(const Sides& sides, std::function<void(Result<JobDiff>)> done);

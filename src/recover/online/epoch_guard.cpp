@@ -55,6 +55,15 @@ void EpochGuard::start() {
   watch_.start(known);
 }
 
+std::set<std::string> EpochGuard::lost_servers() const {
+  std::set<std::string> names;
+  if (recoveries_.list().empty()) return names;
+  for (const raft::Server& server : excluded_) names.insert(server.node_name);
+  for (const auto& follower : recoveries_.list().rbegin()->followers())
+    names.erase(follower.name());
+  return names;
+}
+
 std::vector<std::string> EpochGuard::history() const {
   std::vector<std::string> sentences;
   for (const store::Recovery& recovery : recoveries_.list())

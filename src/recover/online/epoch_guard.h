@@ -67,6 +67,8 @@ class EpochGuard {
   // Whether this server has tried to reach the servers that it knows. It must not lead before.
   bool has_checked() const { return watch_.has_checked(); }
   std::vector<store::FencedServer> fenced_servers() const;
+  // Of the servers that this server's recovery excluded, those that do not follow it.
+  std::set<std::string> lost_servers() const;
   // One sentence for each recovery that the state has been through, oldest first.
   std::vector<std::string> history() const;
   // Zero if the cluster was never recovered.

@@ -34,6 +34,11 @@ std::vector<std::string> differing_fields(const model::Job& a, const model::Job&
   return {names.begin(), names.end()};
 }
 
+const JobDifference* find_difference(const JobDiff& diff, const std::string& name) {
+  const auto found = std::ranges::lower_bound(diff.differences, name, {}, &JobDifference::name);
+  return found != diff.differences.end() && found->name == name ? &*found : nullptr;
+}
+
 // Each job is taken out of `waiting` before its parents are visited, so a cycle ends.
 void add_after_parents(const std::string& name, std::map<std::string, model::Job>* waiting,
                        std::vector<model::Job>* ordered) {
@@ -79,11 +84,11 @@ Result<std::vector<model::Job>> select_for_merge(const JobDiff& diff,
                                                  const std::vector<std::string>& names) {
   std::map<std::string, model::Job> waiting;
   for (const std::string& name : names) {
-    const auto found = std::ranges::lower_bound(diff.differences, name, {}, &JobDifference::name);
-    if (found == diff.differences.end() || found->name != name) {
-      return fail(ErrorCode::NotFound, "job \"" + name + "\" does not differ between " +
-                                           diff.fenced_server +
-                                           " and the cluster. Nothing was merged");
+    const JobDifference* found = find_difference(diff, name);
+    if (found == nullptr) {
+      return fail(ErrorCode::NotFound,
+                  "job \"" + name + "\" does not differ between " + diff.fenced_server +
+                      " and the cluster, or neither has it. Nothing was merged");
     }
     if (!found->fenced) {
       return fail(ErrorCode::InvalidArgument,
@@ -92,6 +97,15 @@ Result<std::vector<model::Job>> select_for_merge(const JobDiff& diff,
                       "merged");
     }
     waiting[name] = *found->fenced;
+  }
+  for (const auto& [name, job] : waiting) {
+    for (const std::string& parent : job.all_parents()) {
+      const JobDifference* found = find_difference(diff, parent);
+      if (found == nullptr || found->cluster || waiting.contains(parent)) continue;
+      return fail(ErrorCode::InvalidArgument,
+                  "job \"" + name + "\" runs after \"" + parent +
+                      "\", which the cluster does not have. Merge both. Nothing was merged");
+    }
   }
   std::vector<model::Job> ordered;
   for (const std::string& name : names) add_after_parents(name, &waiting, &ordered);

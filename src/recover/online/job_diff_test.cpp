@@ -43,6 +43,7 @@ TEST(JobDiff, a_merge_puts_parents_first_and_refuses_what_it_cannot_copy) {
   ASSERT_EQ(jobs->size(), 2U);
   EXPECT_EQ(jobs->front().name, "parent");
   EXPECT_EQ(select_for_merge(diff, {"child", "typo"}).error().code, ErrorCode::NotFound);
+  EXPECT_EQ(select_for_merge(diff, {"child"}).error().code, ErrorCode::InvalidArgument);
   EXPECT_EQ(select_for_merge(diff, {"newer"}).error().code, ErrorCode::InvalidArgument);
 }
 
