@@ -61,7 +61,8 @@ class Core {
     std::function<void(const std::string& member)> on_peer_change;
     std::function<void()> refresh_metrics{};  // Those of this kind of node; may be null.
     // Servers only; see cluster::Membership::Handlers.
-    std::function<void(const std::string& rpc_address)> on_later_recovery = [](const auto&) {};
+    decltype(cluster::Membership::Handlers::on_later_recovery) on_later_recovery =
+        [](const auto&, const auto&) {};
     std::function<state::ClusterVersion()> cluster_version = [] {
       return state::kFirstClusterVersion;
     };

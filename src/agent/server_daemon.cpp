@@ -168,7 +168,7 @@ class ServerDaemon final : public Daemon {
          },
          [this](const std::string& name) { on_peer_change(name); },
          [this] { metrics_->refresh_server_gauges(); },
-         [this](const auto& address) { recovery_->guard.on_later_epoch(address); },
+         std::bind_front(&recover::EpochGuard::on_later_epoch, &recovery_->guard),
          [this] { return replica_->cluster_version(); }, &recovery_->online.service()});
     return opened ? core_.join(recovery_->lost_servers(core_)) : opened;
   }

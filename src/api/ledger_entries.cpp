@@ -64,7 +64,11 @@ class LedgerCorrector {
       }
       add_parts_without_run(entry, &entries);
       const auto [begin, end] = runs_within(row);
-      for (auto run = begin; run != end; ++run) entries.push_back(launched(*run));
+      for (auto run = begin; run != end; ++run) {
+        entries.push_back(launched(*run));
+        // The reason still shows that the run is known only from its node.
+        if (row.reason() == LedgerRow::RESTORED) entries.back().row.set_reason(row.reason());
+      }
     }
     std::ranges::stable_sort(entries, std::greater<>(),
                              [](const LedgerEntry& entry) { return get_time(entry.row.last()); });

@@ -186,7 +186,7 @@ Result<gossip::Standing> Membership::accept(const std::string& name, const gossi
     // This server might lead others of its time, and launch what the cluster launches as well.
     const bool is_ours = tag_of(own_tags_, kClusterIdTag) == tag_of(tags, kClusterIdTag);
     if (is_ours && epoch_of(own_tags_) < epoch_of(tags))
-      handlers_.on_later_recovery(tag_of(tags, "rpc_addr"));
+      handlers_.on_later_recovery(name, tag_of(tags, "rpc_addr"));
   }
   return checked;
 }

@@ -52,7 +52,8 @@ class Membership {
     std::function<void(const gossip::MemberEvent&)> on_event;
     std::function<void(Error)> on_fatal;  // Cannot go on: the name is taken, joining was given up.
     // The tags of the member at this address claim a later recovery epoch than this server's.
-    std::function<void(const std::string& rpc_address)> on_later_recovery;
+    std::function<void(const std::string& member, const std::string& rpc_address)>
+        on_later_recovery;
     // The committed cluster version. Servers that do not support it are refused.
     std::function<state::ClusterVersion()> cluster_version;
   };

@@ -106,6 +106,8 @@ DIFFERENCES = [
     Difference("the key is all that is printed, for \"$(dkron keygen)\" (cli 10.4)",
                named("keygen", "keygen 0", "keygen 1"),
                lambda e: e.update(stdout="<base64-key>\n", stderr="")),
+    Difference("there is a command with a similar name", named("unknown", "args: nope"),
+               replaced('for "dkron"\n', 'for "dkron"\n\nDid you mean this?\n\tnode\n\n')),
     Difference("no command ignores an argument: keygen", named("keygen", "keygen extra argument"),
                with_error('unexpected argument "x": `dkron keygen` takes no arguments'), True),
     Difference("no command ignores an argument: version", named("version", "version extra argument"),

@@ -48,7 +48,9 @@ def check_canceled(checks, canceled):
     for cancel in canceled:
         run = books.runs.get(cancel.group)
         checks.test.assertIsNotNone(run, cancel)
-        checks.test.assertEqual(run[-1].get("status"), "cancelled", run)
+        # The leader may have given up on the node before the request to cancel arrived.
+        if "the node did not start the run within" not in run[-1]["output"]:
+            checks.test.assertEqual(run[-1].get("status"), "cancelled", run)
     late = [m for run, m in marks.items() for c in canceled if run[0] == c.group and m.end and m.end > c.at + 10]
     checks.test.assertEqual(late, [], "canceled processes that went on")
 

@@ -41,6 +41,7 @@ class RunsOfLostServers(ClusterTest):
             self.assertEqual(run["scheduled_at"], at.removeprefix("@at "))
             outcome, = eventually(lambda: survivor.ledger(name), f"the outcome of {name}")
             self.assertEqual((outcome["scheduled_at"], outcome["reason"]), (at.removeprefix("@at "), "restored"))
+            self.assertIn(outcome["outcome"], ("launched", "late"))
             self.assertEqual(trace.read_text(), "run\n")
 
 

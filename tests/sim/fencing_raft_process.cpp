@@ -162,7 +162,7 @@ void RaftProcess::read_tags(const FencingHost& other) {
       }
       if (looks_for(name) || process->looks_for(host_.name())) {
         rejected_at_[name] = world_.time.now();
-        if (other.epoch() > host_.epoch()) guard_.on_later_epoch(SimRaft::address_of(name));
+        if (other.epoch() > host_.epoch()) guard_.on_later_epoch(name, SimRaft::address_of(name));
       }
     }
     if (!members_.contains(name) || world_.time.now() < other.failure_noticed_at) return;

@@ -24,6 +24,7 @@ EpochGuard::EpochGuard(Services services)
                 services_.on_transition(transition_for(standing(), later, services_.clock.wall()));
               },
               [this](const std::string& address, const Result<rpc::Standing>& response) {
+                report_unverified(address, response);
                 if (response) record_if_fenced(*response);
                 forget_if_replaced(address, response);
               }}) {}
@@ -86,6 +87,23 @@ void EpochGuard::on_raft_change() {
   if (voters <= 1 || std::exchange(has_other_voters_, true)) return;
   services_.workers.try_post(
       [raft_directory = services_.data_directory / "raft"] { forget_left_behind(raft_directory); });
+}
+
+void EpochGuard::on_later_epoch(const std::string& member, const std::string& rpc_address) {
+  if (rpc_address.empty()) return;
+  if (claims_.size() < EpochWatch::kOpenProbesLimit) claims_[rpc_address] = member;
+  watch_.on_hint(rpc_address);
+}
+
+void EpochGuard::report_unverified(const std::string& address,
+                                   const Result<rpc::Standing>& response) {
+  const auto claim = claims_.extract(address);
+  if (claim.empty()) return;
+  log::warning(
+      "agent: Could not verify the member's newer recovery epoch",
+      {{"member", claim.mapped()},
+       {"address", address},
+       {"reason", response ? "its response does not match its tags" : response.error().message}});
 }
 
 rpc::Standing EpochGuard::standing() const {

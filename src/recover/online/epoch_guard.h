@@ -59,7 +59,7 @@ class EpochGuard {
   void on_raft_change();
   void on_change(const state::StateReplaced& change);
   // The gossip tags of the member at this address claim a later recovery epoch.
-  void on_later_epoch(const std::string& rpc_address) { watch_.on_hint(rpc_address); }
+  void on_later_epoch(const std::string& member, const std::string& rpc_address);
   // Another server has sent its standing; returns this server's.
   rpc::Standing on_standing(const rpc::Standing& other);
 
@@ -79,6 +79,7 @@ class EpochGuard {
   std::vector<std::string> addresses_to_probe() const;
   bool resets(const rpc::Standing& other) const;
   std::vector<store::FencedServer> recorded_servers() const;
+  void report_unverified(const std::string& address, const Result<rpc::Standing>& response);
   void record_if_fenced(const rpc::Standing& other);
   void forget_if_replaced(const std::string& address, const Result<rpc::Standing>& response);
   void submit(const store::FencedServer& server, bool forget);
@@ -87,6 +88,7 @@ class EpochGuard {
   store::Recoveries recoveries_;
   EpochWatch watch_;
   std::vector<raft::Server> excluded_;  // By the recovery of this server.
+  std::map<std::string, std::string> claims_;  // Members whose tags are being verified, by address.
   bool has_other_voters_ = false;
   std::set<std::string> submitting_;  // Addresses of fenced servers whose record is being changed.
   // Fenced servers that the cluster refused to record, as it does below cluster version 3. They are
