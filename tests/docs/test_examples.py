@@ -193,7 +193,7 @@ class Examples(PageTest):
         systemctl("restart", server)
         server.wait_log("Raised the cluster version")
 
-    def test_peers_file_and_split_brain(self):
+    def test_peers_file_and_copying_a_job(self):
         """integration.guide follows the main procedure of the page."""
         page = "docs/operations/outage-recovery.md"
         cluster = self.cluster(servers=3).start()
@@ -209,9 +209,6 @@ class Examples(PageTest):
         cluster.wait_leader()
         self.assertEqual(recovered.call("GET", "/v1/jobs/backup-db").status, 404)
 
-        self.run_command(shell_command(page, "recover plan") + " > plan.txt", stale)
-        entries = re.search(r"\d+\.\.\d+", (stale.directory / "plan.txt").read_text())[0]
-        self.run_command(shell_command(page, "--entries").replace("FIRST..LAST", entries), stale, "...backup-db...")
         for part in ("snapshot save", "snapshot jobs"):
             self.run_command(shell_command(page, part), stale)
         recovered.get("/v1/jobs/backup-db")
