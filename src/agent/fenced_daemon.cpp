@@ -124,6 +124,7 @@ rpc::Standing FencedDaemon::on_standing(const rpc::Standing& asker) {
 
 std::vector<std::string> FencedDaemon::known_addresses() const {
   std::vector<std::string> addresses;
+  addresses.reserve(fence_.servers.size() + configuration_.size() + callers_.size());
   for (const raft::Server& server : fence_.servers) addresses.push_back(server.address);
   for (const raft::Server& server : configuration_) addresses.push_back(server.address);
   addresses.insert(addresses.end(), callers_.begin(), callers_.end());

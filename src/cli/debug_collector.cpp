@@ -98,7 +98,7 @@ void mask_process_variables(json::value* variables) {
 
 // The error page of a proxy may repeat the request's credentials, so only dkron's text is kept.
 std::string describe_status(const net::FetchResult& response) {
-  const std::string status = "status " + std::to_string(response.status);
+  std::string status = "status " + std::to_string(response.status);
   if (net::find_header(response.headers, "X-Whom").empty()) return status;
   return status + ": " + response.body.substr(0, kReasonLimitBytes);
 }

@@ -1,6 +1,7 @@
 // What the commands of `dkron recover` share.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 dkron_library(rpc
   SOURCES channels.cpp client.cpp client_call.cpp client_run.cpp grpc_setup.cpp handlers.cpp
-          job_writes.cpp recovery_client.cpp recovery_handlers.cpp run_messages.cpp run_stream.cpp
+          handler_support.cpp job_writes.cpp recovery_client.cpp recovery_handlers.cpp run_messages.cpp run_stream.cpp
           server.cpp server_call.cpp standing.cpp status.cpp trace_exporter.cpp
           version_1_writes.cpp write_options.cpp
   DEPS dkron_model dkron_net dkron_state dkron_services dkron_telemetry gRPC::grpc++_reflection absl::synchronization)

@@ -4,6 +4,7 @@
 // no port: the listener of the process (net::Port) sees by the first byte what a connection is for.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 

@@ -60,7 +60,7 @@ TEST(SchedulerPause, lets_manual_runs_and_their_children_start) {
 
 TEST(SchedulerPause, keeps_a_limited_history) {
   Bench bench;
-  for (int i = 0; i <= kPastPausesLimit; ++i) {
+  for (std::int64_t i = 0; i <= kPastPausesLimit; ++i) {
     bench.pause(10 * i);
     bench.resume(10 * i + 5);
   }

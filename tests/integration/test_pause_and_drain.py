@@ -66,7 +66,8 @@ class PauseAndDrain(ClusterTest):
 
         self.dkron(server, "node", "undrain", worker.name)
         eventually(lambda: server.ledger("pinned")[0]["outcome"] == "launched", "the job runs again")
-        self.assertIn("node nobody not found", run_dkron("node", "drain", "nobody", "--api-addr", server.address).stderr)
+        unknown = run_dkron("node", "drain", "nobody", "--api-addr", server.address)
+        self.assertIn("node nobody not found", unknown.stderr)
 
 
 if __name__ == "__main__":

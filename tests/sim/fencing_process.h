@@ -4,6 +4,7 @@
 // agent::OnlineRecovery. All decisions are made by the product's functions. One thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>

@@ -39,7 +39,8 @@ BANNED = [
     (re.compile(r"using namespace std;"), "using namespace std"),
     (re.compile(r"\b(TODO|FIXME|XXX)\b"), "a promise instead of code"),
 ]
-# A benchmark lets time pass; nothing else does.
+# A benchmark lets time pass. Otherwise only blocking code that polls another process may sleep.
+POLLERS = ("live_group.cpp", "recover_online.cpp")
 SLEEP = re.compile(r"std::this_thread::sleep|\busleep\(|\bsleep_for\b")
 SCRIPT_SLEEP = re.compile(r"""time\.sleep|\[\s*["']sleep["']""")
 FORK = re.compile(r"(?<![_a-zA-Z])v?fork\(\)")
@@ -69,7 +70,7 @@ def check_source(path, problems):
         for pattern, what in BANNED:
             if pattern.search(line):
                 problems.append(f"{where}: {what}")
-        if SLEEP.search(line) and "bench" not in relative.parts:
+        if SLEEP.search(line) and "bench" not in relative.parts and relative.name not in POLLERS:
             problems.append(f"{where}: sleeping")
         if WALL_CLOCK.search(line) and relative.name != "clock.cpp":
             problems.append(f"{where}: reads the wall clock outside base/clock.cpp")
