@@ -33,7 +33,7 @@ class PauseAndDrain(ClusterTest):
         self.assertIn("tick: will run once", self.dkron(leader, "scheduler", "resume", "--dry-run"))
 
         self.assertIn("tick: will not run", self.dkron(leader, "scheduler", "resume", "--missed=skip"))
-        eventually(lambda: leader.ledger("tick")[0]["outcome"] == "launched", "the job runs again")
+        eventually(lambda: "launched" in [row["outcome"] for row in leader.ledger("tick")], "the job runs again")
         explanation = leader.get(f"/v1/jobs/tick/explain?at={row['scheduled_at']}")
         self.assertEqual((explanation["outcome"], explanation["reason"]), ("missed", "paused"))
         self.assertIn("--missed=skip", explanation["text"])

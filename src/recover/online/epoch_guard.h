@@ -87,7 +87,7 @@ class EpochGuard {
   Services services_;
   store::Recoveries recoveries_;
   EpochWatch watch_;
-  std::vector<raft::Server> excluded_;  // By the recovery of this server.
+  std::vector<raft::Server> excluded_;         // By the recovery of this server.
   std::map<std::string, std::string> claims_;  // Members whose tags are being verified, by address.
   bool has_other_voters_ = false;
   std::set<std::string> submitting_;  // Addresses of fenced servers whose record is being changed.

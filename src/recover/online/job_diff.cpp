@@ -39,6 +39,11 @@ const JobDifference* find_difference(const JobDiff& diff, const std::string& nam
   return found != diff.differences.end() && found->name == name ? &*found : nullptr;
 }
 
+tl::unexpected<Error> missing_parent(const std::string& job, const std::string& parent) {
+  return invalid("job \"" + job + "\" runs after \"" + parent +
+                 "\", which the cluster does not have. Merge both. Nothing was merged");
+}
+
 // Each job is taken out of `waiting` before its parents are visited, so a cycle ends.
 void add_after_parents(const std::string& name, std::map<std::string, model::Job>* waiting,
                        std::vector<model::Job>* ordered) {
@@ -102,9 +107,7 @@ Result<std::vector<model::Job>> select_for_merge(const JobDiff& diff,
     for (const std::string& parent : job.all_parents()) {
       const JobDifference* found = find_difference(diff, parent);
       if (found == nullptr || found->cluster || waiting.contains(parent)) continue;
-      return fail(ErrorCode::InvalidArgument,
-                  "job \"" + name + "\" runs after \"" + parent +
-                      "\", which the cluster does not have. Merge both. Nothing was merged");
+      return missing_parent(name, parent);
     }
   }
   std::vector<model::Job> ordered;
