@@ -2,10 +2,13 @@
 // the others on (implements state::Control). Main loop's thread.
 #pragma once
 
+#include <cstddef>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/task_loop.h"
 #include "cluster/version_gate.h"
 #include "state/command_table.h"
 #include "state/control.h"
@@ -14,7 +17,14 @@ namespace dkron::server {
 
 class GatedControl final : public state::Control {
  public:
-  GatedControl(state::Control& next, const cluster::VersionGate& gate) : next_(next), gate_(gate) {}
+  // A new cluster raises its version moments after it is ready, so a write that needs the new
+  // version waits for that instead of failing. Beyond these limits it is refused.
+  static constexpr Duration kRaisePoll = milliseconds(50);
+  static constexpr int kRaisePolls = 40;
+  static constexpr std::size_t kWaitingLimit = 64;
+
+  GatedControl(TaskLoop& loop, state::Control& next, const cluster::VersionGate& gate)
+      : next_(next), gate_(gate), timer_(loop.make_timer()) {}
 
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override {
     if (admits(state::requirement_to_save(job), done))
@@ -27,8 +37,7 @@ class GatedControl final : public state::Control {
     if (admits(highest, done)) next_.restore_jobs(std::move(jobs), repeatable, std::move(done));
   }
   void submit(state::Write write, state::OnWritten done) override {
-    if (admits(state::requirement_of(write.kind), done))
-      next_.submit(std::move(write), std::move(done));
+    submit_or_wait({std::move(write), std::move(done)});
   }
   void restore(state::RestoreStep step, state::OnDone done) override {
     if (admits(state::requirement_of(step), done)) next_.restore(std::move(step), std::move(done));
@@ -56,6 +65,25 @@ class GatedControl final : public state::Control {
   std::string leader_name() const override { return next_.leader_name(); }
 
  private:
+  struct Waiting {
+    state::Write write;
+    state::OnWritten done;
+    int polls = 0;
+  };
+
+  void submit_or_wait(Waiting request) {
+    const Result<void> allowed = gate_.check(state::requirement_of(request.write.kind));
+    if (allowed) return next_.submit(std::move(request.write), std::move(request.done));
+    if (allowed.error().code != ErrorCode::Unavailable || request.polls++ == kRaisePolls ||
+        waiting_.size() == kWaitingLimit)
+      return request.done(fail(allowed.error()));
+    waiting_.push_back(std::move(request));
+    if (waiting_.size() > 1) return;
+    timer_->start(kRaisePoll, [this] {
+      for (Waiting& next : std::exchange(waiting_, {})) submit_or_wait(std::move(next));
+    });
+  }
+
   // Responds with the refusal itself.
   template <class Done>
   bool admits(const state::Requirement& requirement, const Done& done) const {
@@ -66,6 +94,8 @@ class GatedControl final : public state::Control {
 
   state::Control& next_;
   const cluster::VersionGate& gate_;
+  std::vector<Waiting> waiting_;
+  std::unique_ptr<Timer> timer_;
 };
 
 }  // namespace dkron::server

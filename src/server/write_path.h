@@ -34,7 +34,7 @@ class WritePath {
   };
   explicit WritePath(Services services)
       : timed_(services.leader, services.timings),
-        local_(timed_, services.gate),
+        local_(services.loop, timed_, services.gate),
         forwarding_({services.loop, services.clock, local_, services.client,
                      std::bind_front(&LeaderLocator::leader_address, &services.locator),
                      std::move(services.is_leader_near),
@@ -43,7 +43,7 @@ class WritePath {
                      std::bind_front(&leader::LeaderControl::check_may_wait, &services.leader),
                      std::bind_front(&leader::LeaderControl::wait_for_run, &services.leader),
                      std::move(services.is_replicating)}),
-        entry_(forwarding_, services.gate) {}
+        entry_(services.loop, forwarding_, services.gate) {}
 
   state::Control& for_clients() { return entry_; }
   // For writes that another server has forwarded: they are done here or not at all.

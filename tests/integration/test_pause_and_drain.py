@@ -13,13 +13,9 @@ class PauseAndDrain(ClusterTest):
         self.assertEqual(result.returncode, 0, result.stderr)
         return result.stdout
 
-    def wait_version(self, server):
-        eventually(lambda: server.get("/v1/cluster/version")["cluster_version"] >= 3, "the cluster version rises")
-
     def test_a_pause_survives_a_failover_and_the_resume_skips_what_was_due(self):
         cluster = self.cluster(servers=3, arguments=["--enable-prometheus"]).start()
         leader, follower = cluster.wait_leader(), cluster.followers()[0]
-        self.wait_version(follower)
         self.assertIn("Paused the scheduler", self.dkron(follower, "scheduler", "pause"))
         follower.set_job("tick", schedule="@every 1s", tags={"role": "dkron:1"})
         self.assertIn("Warning: the scheduler has been paused", self.dkron(follower, "status"))
@@ -43,7 +39,6 @@ class PauseAndDrain(ClusterTest):
         cluster = self.cluster_with_worker(servers=1)
         server = cluster["server1"]
         worker = next(node for node in cluster.nodes.values() if not node.is_server)
-        self.wait_version(server)
         fifo = cluster.directory / "go"
         os.mkfifo(fifo)
         server.set_job("long", f"cat {fifo}", tags={"kind": "worker"})
