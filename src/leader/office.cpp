@@ -104,7 +104,7 @@ void Office::enter(std::size_t open_runs) {
   is_held_ = true;
   log::info("dkron: cluster leadership acquired");
   if (may_launch_) {
-    const std::size_t overdue = services_.launcher.start(std::move(decided_));
+    const std::size_t overdue = services_.launcher.start(decided_);
     log::info("agent: Starting scheduler", {{"jobs", services_.runner.index.size()},
                                             {"open_runs", open_runs},
                                             {"overdue_jobs", overdue}});

@@ -63,6 +63,7 @@ void RunRecall::on_peer_change(const std::string& name) {
                         !peer->rpc_address.empty() && name != services_.own.node;
   if (!is_asking_ || !can_tell || !asked_.insert(name).second) return;
   ++unanswered_;
+  if (done_ == nullptr) services_.launcher.await_reports(kPatience);
   to_ask_.push_back(name);
   if (to_ask_.size() == 1) turn_timer_->start(Duration(0), [this] { ask_next(); });
 }
@@ -92,7 +93,11 @@ void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
   } else {
     log::info("dkron: Could not list a node's runs", {{"node", node}, {"error", runs.error()}});
   }
-  if (done_ == nullptr) return restore([] {});
+  if (done_ == nullptr) {
+    services_.launcher.add_decided(std::exchange(decided_, {}).jobs);
+    if (unanswered_ == 0) services_.launcher.await_reports(Duration(0));
+    return restore([] {});
+  }
   if (unanswered_ == 0) finish();
 }
 

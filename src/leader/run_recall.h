@@ -5,8 +5,8 @@
 // launches anything, and takes into the state what that does not know, under the number that its
 // node has for it. Its node, which is then told to run it, answers with what it has: it goes on, or
 // how it ended. And no instant of a job is launched up to the newest one that a node has run:
-// instants are decided in their order. A node that was not there is asked when it comes, which is
-// too late for the instants but not for the runs. Main loop's thread.
+// instants are decided in their order. A node that was not there is asked when it comes, and
+// the missed times that still wait for a node also wait for its response. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -42,6 +42,7 @@ class RunRecall {
     const cluster::PeerTable& peers;
     rpc::Client& client;
     std::function<Instant()> recovered_at;  // Zero: never.
+    runner::Launcher& launcher;
   };
   explicit RunRecall(Services services);
 

@@ -48,12 +48,15 @@ class RunRecallTest : public testing::Test {
   FakeClient client_;
   Instant recovered_at_ = at(kStart - 10);
   std::optional<runner::Decided> decided_;
+  runner::GroupIds groups_{leader_.clock};
+  runner::Launcher launcher_{leader_.services(), groups_};
   RunRecall recall_{{leader_.services(),
                      {"own", 1},
                      [](Instant) { return std::vector<model::KnownRun>(); },
                      peers_,
                      client_,
-                     [this] { return recovered_at_; }}};
+                     [this] { return recovered_at_; },
+                     launcher_}};
 };
 
 TEST_F(RunRecallTest, asks_nobody_when_there_was_no_recovery_of_late) {

@@ -95,8 +95,9 @@ Launcher::Launcher(Services services, GroupIds& groups)
       room_timer_(services_.loop.make_timer()),
       retry_timer_(services_.loop.make_timer()) {}
 
-std::size_t Launcher::start(Decided decided) {
-  decided_ = std::move(decided);
+std::size_t Launcher::start(const Decided& decided) {
+  decided_.until = decided.until;
+  add_decided(decided.jobs);
   started_at_ = services_.clock.wall();
   std::size_t overdue = 0;
   services_.index.visit([this, &overdue, now = services_.clock.wall()](const auto& job) {
@@ -107,7 +108,16 @@ std::size_t Launcher::start(Decided decided) {
   return overdue;
 }
 
+void Launcher::await_reports(Duration timeout) {
+  reports_awaited_until_ = services_.clock.steady() + timeout;
+}
+
+void Launcher::add_decided(const std::map<std::uint64_t, Instant>& jobs) {
+  for (const auto& [uid, until] : jobs) decided_.jobs[uid] = std::max(decided_.jobs[uid], until);
+}
+
 void Launcher::stop() {
+  decided_ = {};
   scheduler_.stop();
   scheduler_.clear();
   renewal_.stop();
@@ -253,6 +263,8 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
   if (was_missed && targets.empty() && now - scheduler_.awake_since() < kNodesGrace)
     return put_off(summary.uid, now + kReviewPause);
+  if (was_missed && services_.clock.steady() < reports_awaited_until_)
+    return put_off(summary.uid, now + kRetryPause);
   if (was_missed && last.late && !replays_.take(summary.uid))
     return put_off(summary.uid, last.next > now ? last.next : Instant());
   for (const Step& step : steps) {

@@ -56,8 +56,12 @@ class Launcher {
 
   // Takes office: every job of the index is scheduled. Instants that are decided are recorded as
   // restored and not launched. Gives how many jobs were due while nobody led.
-  std::size_t start(Decided decided = {});
+  std::size_t start(const Decided& decided = {});
   void stop();
+  // For nodes that report their runs only after start(): missed times are not launched for this
+  // long, and those that a node has already run never are.
+  void await_reports(Duration timeout);
+  void add_decided(const std::map<std::uint64_t, Instant>& jobs);
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
@@ -124,6 +128,7 @@ class Launcher {
   std::uint64_t proposals_ = 0;
   bool failure_logged_ = false;
   Decided decided_;
+  Duration reports_awaited_until_{0};  // Steady time.
   store::SchedulerState pauses_;
   Instant started_at_;
   JobWalk renewal_;  // After the wall clock went far back.

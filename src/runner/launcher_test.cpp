@@ -297,6 +297,19 @@ TEST_F(Backlogs, what_was_missed_waits_for_its_node_to_come_back) {
   EXPECT_EQ(launched_, 1U);
 }
 
+TEST_F(Backlogs, what_a_late_node_has_already_run_is_not_launched_again) {
+  leader_.nodes.dead = {"n1"};
+  start(1, "@every 1h", kStart - 1);
+  pass(seconds(10));
+  leader_.nodes.dead.clear();
+  launcher_.await_reports(seconds(2));
+  pass(Launcher::kReviewPause);
+  launcher_.add_decided({{leader_.bench.definition("job0").uid(), at(kStart - 1)}});
+  pass(seconds(2));
+  EXPECT_EQ(launched_, 0U);
+  EXPECT_EQ(leader_.bench.ledger("job0").at(0).reason(), store::LedgerRow::RESTORED);
+}
+
 TEST_F(Backlogs, but_not_for_ever) {
   leader_.nodes.dead = {"n1"};
   start(1, "@every 1h", kStart - 1);
