@@ -14,7 +14,8 @@ using testing_support::kStart;
 class PauseTest : public testing::Test {
  protected:
   // The job "a" is due every ten seconds.
-  void start(const std::string& concurrency, std::int64_t next_second, Decided decided = {}) {
+  void start(const std::string& concurrency, std::int64_t next_second,
+             const Decided& decided = {}) {
     store::JobDefinition job = testing_support::job_named("a");
     job.set_schedule("@every 10s");
     job.set_concurrency(concurrency);
@@ -25,7 +26,7 @@ class PauseTest : public testing::Test {
     ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
     launcher_.on_change(state::SchedulerChanged{*state::read_scheduler(bench_.store.reader())});
     runner_.start();
-    launcher_.start(std::move(decided));
+    launcher_.start(decided);
   }
   void publish() {
     for (const state::Change& change : std::exchange(bench_.changes, {})) {
