@@ -42,6 +42,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::EXPIRED: return "the job's expires_at had passed";
     case LedgerRow::NO_TARGET: return "no node matched the job's tags";
     case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
+    case LedgerRow::UNKNOWN_TIMEZONE: return "the leader could not load the job's time zone";
     case LedgerRow::OUTSIDE_WINDOW:
       return "the cluster could not launch jobs at that time, and the job's missed-run window had "
              "passed when scheduling resumed";

@@ -12,6 +12,8 @@
 //   1        everything in release 0.1.0, which advertises no version
 //   2        the cluster version itself, and the Submit RPC
 //   3        the scheduler pause, drained nodes and fenced servers
+//   4        recurring calendars, extended schedule syntax, and runs that outlive an edit or a
+//            deletion of their job
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -33,7 +35,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 3;
+inline constexpr ClusterVersion kMaxClusterVersion = 4;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

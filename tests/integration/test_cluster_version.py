@@ -56,7 +56,7 @@ class ClusterVersion(ClusterTest):
         cluster.add("worker", False, arguments=[HOLD, "--tag=kind=worker"]).start()
 
         reason = eventually(lambda: leader.members().get("old", {}).get("refused"), "the server is refused")
-        self.assertIn("supports only cluster version 1, but the cluster is at version 3", reason)
+        self.assertIn("supports only cluster version 1, but the cluster is at version 4", reason)
         old.wait_log("supports only cluster version 1")
         self.assertEqual(set(leader.peers()), {"server1"})
         eventually(lambda: "worker" in leader.members(), "the agent joins")

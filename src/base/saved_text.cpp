@@ -1,0 +1,128 @@
+#include "base/saved_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/go_text.h"
+
+namespace dkron {
+
+namespace {
+
+using namespace std::string_view_literals;
+
+void append_code_point(std::string* out, char32_t point) {
+  if (point < 0x80) {
+    out->push_back(static_cast<char>(point));
+    return;
+  }
+  const unsigned tail = 1U + (point >= 0x800 ? 1U : 0U) + (point >= 0x10000 ? 1U : 0U);
+  out->push_back(static_cast<char>((0xff80U >> tail) | (point >> (6 * tail))));
+  for (unsigned left = tail; left > 0; --left) {
+    out->push_back(static_cast<char>(0x80U | ((point >> (6 * (left - 1))) & 0x3fU)));
+  }
+}
+
+Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
+  std::string text;
+  const auto unit = [&](std::size_t at) {
+    const auto high = static_cast<unsigned char>(bytes[is_big_endian ? at : at + 1]);
+    const auto low = static_cast<unsigned char>(bytes[is_big_endian ? at + 1 : at]);
+    return static_cast<char32_t>(high * 0x100U + low);
+  };
+  const auto damaged = [&text] {
+    return fail(ErrorCode::InvalidArgument, position_in(text, text.size()).to_string() +
+                                                ": invalid UTF-16; save the file as UTF-8");
+  };
+  for (std::size_t at = 0; at < bytes.size(); at += 2) {
+    if (at + 1 == bytes.size()) return damaged();
+    char32_t point = unit(at);
+    if (point >= 0xd800 && point < 0xe000) {
+      at += 2;
+      if (point >= 0xdc00 || at + 1 >= bytes.size() || (unit(at) & 0xfc00U) != 0xdc00)
+        return damaged();
+      point = 0x10000 + ((point - 0xd800) << 10U) + (unit(at) - 0xdc00);
+    }
+    append_code_point(&text, point);
+  }
+  return text;
+}
+
+bool is_invalid_byte(char32_t rune, std::size_t size_bytes) {
+  return rune == 0xfffd && size_bytes == 1;
+}
+
+// C0 and C1 controls, line and paragraph separators, and bidirectional overrides.
+bool is_control_character(char32_t rune) {
+  return rune < 0x20 || (rune >= 0x7f && rune < 0xa0) || (rune >= 0x2028 && rune <= 0x202e) ||
+         (rune >= 0x2066 && rune <= 0x2069);
+}
+
+}  // namespace
+
+Result<std::string> decode_saved_text(std::string bytes) {
+  const std::string_view view = bytes;
+  if (view.starts_with("\xff\xfe\0\0"sv) || view.starts_with("\0\0\xfe\xff"sv)) {
+    return fail(ErrorCode::InvalidArgument, "UTF-32 is not supported; save the file as UTF-8");
+  }
+  if (view.starts_with("\xff\xfe")) return from_utf16(view.substr(2), false);
+  if (view.starts_with("\xfe\xff")) return from_utf16(view.substr(2), true);
+  // Without a mark, UTF-16 shows in the zero bytes of its first two ASCII characters.
+  if (view.size() >= 4 && (view[0] == 0) == (view[2] == 0) && (view[1] == 0) == (view[3] == 0) &&
+      (view[0] == 0) != (view[1] == 0)) {
+    return from_utf16(view, view[0] == 0);
+  }
+  if (view.starts_with("\xef\xbb\xbf")) bytes.erase(0, 3);
+  return Result<std::string>(std::move(bytes));
+}
+
+std::string TextPosition::to_string() const {
+  return fmt::format("line {}, column {}", line, column);
+}
+
+TextPosition position_in(std::string_view text, std::size_t offset) {
+  TextPosition position;
+  for (std::size_t at = 0; at < std::min(offset, text.size()); ++at) {
+    if (text[at] == '\n' || (text[at] == '\r' && !text.substr(at).starts_with("\r\n"))) {
+      position = {position.line + 1, 1};
+    } else if ((static_cast<unsigned char>(text[at]) & 0xc0U) != 0x80) {
+      ++position.column;
+    }
+  }
+  return position;
+}
+
+std::optional<TextPosition> find_invalid_utf8(std::string_view text) {
+  std::size_t size = 0;
+  for (std::size_t at = 0; at < text.size(); at += size) {
+    const char32_t rune = go::decode_rune(text.substr(at), &size);
+    if (is_invalid_byte(rune, size)) return position_in(text, at);
+  }
+  return std::nullopt;
+}
+
+std::string escape_control_characters(std::string_view text) {
+  std::string out;
+  std::size_t size = 0;
+  for (; !text.empty(); text.remove_prefix(size)) {
+    const char32_t rune = go::decode_rune(text, &size);
+    if (rune == '\n') {
+      out += "\\n";
+    } else if (rune == '\r') {
+      out += "\\r";
+    } else if (rune == '\t') {
+      out += "\\t";
+    } else if (!is_control_character(rune) && !is_invalid_byte(rune, size)) {
+      out += text.substr(0, size);
+    } else if (size == 1) {
+      out += fmt::format("\\x{:02x}", static_cast<unsigned char>(text[0]));
+    } else {
+      out += fmt::format("\\u{:04x}", static_cast<unsigned>(rune));
+    }
+  }
+  return out;
+}
+
+}  // namespace dkron
