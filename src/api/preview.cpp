@@ -64,6 +64,27 @@ std::string describe_gap(model::Job job, const TimeZone& zone, Instant change) {
               : "the job runs at " + format_rfc3339(as_set, after).substr(11, 5) + " instead");
 }
 
+// What becomes of `instant` if the clocks show its time twice; "" if they do not.
+std::string describe_repetition(const model::Job& job, const cron::Schedule& schedule,
+                                Instant instant) {
+  const TimeZone& zone = schedule.zone();
+  const Instant undelayed = instant - schedule.delay();
+  const auto found = zone.from_civil(zone.to_civil(undelayed).civil);
+  if (schedule.kind() != cron::Schedule::Kind::Fields || found.kind != TimeZone::Kind::Repeated)
+    return "";
+  const Instant second = found.after + schedule.delay();
+  const bool runs_twice = schedule.next_after(second - nanoseconds(1)) == second;
+  const bool has_choice = job.dst_policy.empty() || job.dst_policy == "reference";
+  const auto shown_by = [&zone, &found](Instant clock) {
+    return format_rfc3339(found.transition, zone.to_civil(clock).utc_offset_seconds);
+  };
+  return "on " + shown_by(found.after).substr(0, 10) + " the times from " +
+         shown_by(found.after).substr(11, 5) + " to " + shown_by(found.before).substr(11, 5) +
+         " occur twice, which includes a scheduled time: " +
+         (runs_twice ? "the job runs twice" : "the job runs only the first time") +
+         (has_choice ? " (see dst_policy)" : "");
+}
+
 }  // namespace
 
 void Api::preview(const ExchangePtr& exchange) {
@@ -91,10 +112,10 @@ void Api::preview(const ExchangePtr& exchange) {
   if (auto read = state::read_days(reader, &job); !read) return exchange->error(read.error());
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule) return exchange->error(schedule.error());
-  const auto zone = job.timezone.empty() ? TimeZone::local() : *TimeZone::load(job.timezone);
+  const TimeZone& zone = schedule->zone();
   const auto wanted = go::parse_int(exchange->query("count")).value_or(kUsualCount);
   std::vector<std::string> next;
-  std::vector<std::string> notes;
+  std::vector<std::string> notes = schedule->warnings();
   Instant last = services_.clock.wall();
   std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
   for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
@@ -102,6 +123,9 @@ void Api::preview(const ExchangePtr& exchange) {
     if (instant.is_zero() || instant <= last) break;
     const std::int32_t now = zone.to_civil(instant).utc_offset_seconds;
     next.push_back(format_rfc3339(instant, now));
+    std::string twice = describe_repetition(job, *schedule, instant);
+    if (!twice.empty() && std::ranges::find(notes, twice) == notes.end())
+      notes.push_back(std::move(twice));
     if (std::exchange(offset, now) != now) {
       Instant change;
       const bool is_found = zone.next_transition(last, &change) && change <= instant;

@@ -116,11 +116,22 @@ std::string escape_control_characters(std::string_view text) {
       out += "\\t";
     } else if (!is_control_character(rune) && !is_invalid_byte(rune, size)) {
       out += text.substr(0, size);
-    } else if (size == 1) {
+    } else if (size == 1 && rune != 0x7f) {  // DEL becomes an escape that is valid in JSON.
       out += fmt::format("\\x{:02x}", static_cast<unsigned char>(text[0]));
     } else {
       out += fmt::format("\\u{:04x}", static_cast<unsigned>(rune));
     }
+  }
+  return out;
+}
+
+std::string escape_control_characters_in_lines(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of("\n\t"), text.size());
+    out += escape_control_characters(text.substr(0, end));
+    out += text.substr(end, 1);
+    text.remove_prefix(std::min(end + 1, text.size()));
   }
   return out;
 }

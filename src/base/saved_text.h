@@ -32,5 +32,7 @@ std::optional<TextPosition> find_invalid_utf8(std::string_view text);
 // The text with control characters and invalid bytes as escapes (\n, \x1b, \u202e), so that it
 // cannot move a terminal's cursor or forge a line.
 std::string escape_control_characters(std::string_view text);
+// The same for text with several lines: line feeds and tabs stay.
+std::string escape_control_characters_in_lines(std::string_view text);
 
 }  // namespace dkron

@@ -33,6 +33,7 @@ TEST(SavedText, PositionsCountCharactersAndAllLineEnds) {
 
 TEST(SavedText, EscapesControlCharacters) {
   EXPECT_EQ(escape_control_characters("ö\x1b[2J\n\xff\xc2\x9b"), "ö\\x1b[2J\\n\\xff\\u009b");
+  EXPECT_EQ(escape_control_characters_in_lines("a\r\n\tb\x7f"), "a\\r\n\tb\\u007f");
 }
 
 }  // namespace

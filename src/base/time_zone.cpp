@@ -2,26 +2,115 @@
 
 #include <absl/time/civil_time.h>
 #include <absl/time/time.h>
+#include <sys/stat.h>
 
-#include <cstring>
-#include <type_traits>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdlib>
+#include <map>
+#include <mutex>
+#include <vector>
+
+#include "base/ascii.h"
+#include "base/zone_names.h"
 
 namespace dkron {
+
+struct TimeZone::Rules {
+  std::atomic<absl::TimeZone> current{absl::UTCTimeZone()};
+  std::string spelling;  // Does not change.
+};
+
 namespace {
 
-static_assert(sizeof(absl::TimeZone) == sizeof(void*));
-static_assert(std::is_trivially_copyable_v<absl::TimeZone>);
+// All zones that the process has used, and the files that their rules came from.
+class ZoneCache {
+ public:
+  // Never destroyed, because threads may use zones during exit.
+  static ZoneCache& instance() {
+    static auto* const cache = new ZoneCache;
+    return *cache;
+  }
 
-absl::TimeZone unwrap(const void* impl) {
-  absl::TimeZone zone;
-  std::memcpy(static_cast<void*>(&zone), &impl, sizeof zone);
-  return zone;
-}
+  // Null for an unknown zone. `name` may also be an absolute path.
+  const TimeZone::Rules* find(std::string_view name) { return find(name, false); }
+  // An unknown zone is UTC until its file appears.
+  const TimeZone::Rules* find_or_utc(std::string_view name) { return find(name, true); }
 
-const void* wrap(const absl::TimeZone& zone) {
-  const void* impl = nullptr;
-  std::memcpy(&impl, &zone, sizeof impl);
-  return impl;
+  const TimeZone::Rules* fixed(int offset_seconds) {
+    const std::lock_guard lock(mutex_);
+    TimeZone::Rules& rules = fixed_[offset_seconds];
+    rules.current = absl::FixedTimeZone(offset_seconds);
+    return &rules;
+  }
+
+  std::uint64_t refresh() {
+    const std::lock_guard lock(mutex_);
+    for (auto& [key, zone] : zones_) reload(&zone);
+    return changes_;
+  }
+
+ private:
+  static constexpr Duration kRecheckInterval = seconds(1);
+  using FileVersion = std::array<std::int64_t, 4>;
+
+  struct Zone {
+    TimeZone::Rules rules;
+    Path directory;
+    std::string name;
+    bool is_loaded = false;
+    std::chrono::steady_clock::time_point checked_at;
+  };
+
+  const TimeZone::Rules* find(std::string_view name, bool keeps_unknown) {
+    const char* variable = std::getenv("TZDIR");
+    const char* directory =
+        variable != nullptr && *variable != '\0' ? variable : "/usr/share/zoneinfo";
+    const std::lock_guard lock(mutex_);
+    const auto [entry, is_new] = zones_.try_emplace(directory + (':' + ascii_lower(name)));
+    Zone& zone = entry->second;
+    if (is_new) {
+      std::error_code error;
+      zone.directory = std::filesystem::absolute(directory, error);
+      zone.name = name;
+      const auto file = find_zone_file(zone.directory, name);
+      zone.rules.spelling = file ? file->spelling : zone.name;
+    }
+    if (is_new || std::chrono::steady_clock::now() - zone.checked_at >= kRecheckInterval)
+      reload(&zone, is_new);
+    if (zone.is_loaded || keeps_unknown) return &zone.rules;
+    if (is_new) zones_.erase(entry);
+    return nullptr;
+  }
+
+  // A zone whose file is missing or damaged keeps its rules.
+  void reload(Zone* zone, bool is_new = false) {
+    zone->checked_at = std::chrono::steady_clock::now();
+    const auto file = find_zone_file(zone->directory, zone->name);
+    struct stat status {};
+    if (!file || ::stat(file->path.c_str(), &status) != 0) return;
+    const FileVersion version{static_cast<std::int64_t>(status.st_ino), status.st_size,
+                              status.st_mtim.tv_sec, status.st_mtim.tv_nsec};
+    std::vector<FileVersion>& versions = versions_[file->path];
+    if (versions.empty() || versions.back() != version) versions.push_back(version);
+    // absl never reads the same name twice, so each version of a file gets one more slash.
+    const std::string name = std::string(versions.size() - 1, '/') + file->path.string();
+    absl::TimeZone loaded;
+    if (!absl::LoadTimeZone(name, &loaded)) return;
+    zone->is_loaded = true;
+    if (zone->rules.current.exchange(loaded) != loaded && !is_new) ++changes_;
+  }
+
+  std::mutex mutex_;
+  std::map<std::string, Zone> zones_;
+  std::map<Path, std::vector<FileVersion>> versions_;
+  std::map<int, TimeZone::Rules> fixed_;
+  std::uint64_t changes_ = 0;
+};
+
+absl::TimeZone unwrap(const TimeZone::Rules* rules) {
+  return rules->current.load();
 }
 
 absl::Time to_absl(Instant t) {
@@ -59,13 +148,34 @@ int days_in_month(std::int64_t year, int month) {
   return month == 2 && leap ? 29 : kDays[month - 1];
 }
 
-TimeZone::TimeZone() : name_("UTC"), impl_(wrap(absl::UTCTimeZone())) {}
+TimeZone::TimeZone() : name_("UTC") {
+  static const Rules* const utc = new Rules{absl::UTCTimeZone(), "UTC"};
+  rules_ = utc;
+}
 
 TimeZone TimeZone::local() {
+  const char* variable = std::getenv("TZ");
+  std::string_view name = variable != nullptr ? variable : "localtime";
+  if (name.starts_with(':')) name.remove_prefix(1);
   TimeZone zone;
   zone.name_ = "Local";
-  zone.impl_ = wrap(absl::LocalTimeZone());
+  zone.rules_ = ZoneCache::instance().find_or_utc(name == "localtime" ? "/etc/localtime" : name);
   return zone;
+}
+
+TimeZone TimeZone::fixed(Duration offset) {
+  TimeZone zone;
+  zone.name_ = "UTC offset " + format_duration(offset);
+  zone.rules_ = ZoneCache::instance().fixed(static_cast<int>(offset / seconds(1)));
+  return zone;
+}
+
+std::uint64_t TimeZone::refresh() {
+  return ZoneCache::instance().refresh();
+}
+
+bool TimeZone::is_spelled_exactly() const {
+  return name_ == "Local" || name_ == rules_->spelling;
 }
 
 Result<TimeZone> TimeZone::load(std::string_view name) {
@@ -76,26 +186,23 @@ Result<TimeZone> TimeZone::load(std::string_view name) {
   const auto unknown = [&] {
     return fail(ErrorCode::InvalidArgument, "unknown time zone " + std::string(name));
   };
-  // cctz also knows "file:" paths, "localtime" and "Fixed/UTC..." names, which are no IANA zones.
-  if (name.size() > 64 || name.find(':') != name.npos || name == "localtime" || name == "UTC0" ||
-      name.find('\0') != name.npos) {
-    return unknown();
-  }
-  absl::TimeZone loaded;
-  if (!absl::LoadTimeZone(absl::string_view(name.data(), name.size()), &loaded)) return unknown();
+  // The database's directory has a link named "localtime", which is no IANA zone.
+  const std::string lower = ascii_lower(name);
+  if (name.size() > 64 || lower == "localtime" || name.find('\0') != name.npos) return unknown();
   TimeZone zone;
   zone.name_ = name;
-  zone.impl_ = wrap(loaded);
+  if (lower != "utc") zone.rules_ = ZoneCache::instance().find(name);
+  if (zone.rules_ == nullptr) return unknown();
   return zone;
 }
 
 TimeZone::Local TimeZone::to_civil(Instant t) const {
-  const auto info = unwrap(impl_).At(to_absl(t));
+  const auto info = unwrap(rules_).At(to_absl(t));
   return Local{from_absl(info.cs), t.nanos(), info.offset, info.is_dst};
 }
 
 TimeZone::Lookup TimeZone::from_civil(const Civil& civil) const {
-  const auto info = unwrap(impl_).At(to_absl(civil));
+  const auto info = unwrap(rules_).At(to_absl(civil));
   Lookup lookup;
   switch (info.kind) {
     case absl::TimeZone::TimeInfo::UNIQUE: lookup.kind = Kind::Unique; break;
@@ -109,7 +216,7 @@ TimeZone::Lookup TimeZone::from_civil(const Civil& civil) const {
 }
 
 bool TimeZone::next_transition(Instant t, Instant* at) const {
-  const absl::TimeZone zone = unwrap(impl_);
+  const absl::TimeZone zone = unwrap(rules_);
   absl::TimeZone::CivilTransition change;
   std::int64_t shift = 0;
   // Not `t - seconds(shift)`: a Duration holds 292 years only.

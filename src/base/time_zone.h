@@ -1,7 +1,7 @@
 // TimeZone: a loaded IANA zone, and the way between instants and civil (wall-clock) times.
 //
-// A thin value over absl's cctz; copies are cheap and share the loaded data for ever. Loading reads
-// /usr/share/zoneinfo once per zone. Thread-safe. Civil times that a clock change skips or repeats
+// A thin value over absl's cctz; copies are cheap and share the loaded rules, which are replaced
+// when the zone's file changes. Thread-safe. Civil times that a clock change skips or repeats
 // are reported as such with both instants; what to do about them is the caller's policy.
 #pragma once
 
@@ -35,12 +35,19 @@ class TimeZone {
 
   // "" and "UTC" are UTC, "Local" is the process's zone (environment TZ, /etc/localtime). Errors
   // carry Go's texts: `unknown time zone Foo/Bar`, `time: invalid location name` (name has "..",
-  // a leading '/' or a backslash).
+  // a leading '/' or a backslash). Names are not case-sensitive, and legacy names are resolved.
   static Result<TimeZone> load(std::string_view name);
   static TimeZone utc() { return TimeZone(); }
   static TimeZone local();
+  // A zone without clock changes. The offset is a multiple of 15 minutes, and less than a day.
+  static TimeZone fixed(Duration offset);
+
+  // Loads the zones again whose files have changed. The result grows with every such change.
+  static std::uint64_t refresh();
 
   const std::string& name() const { return name_; }
+  // Whether name() has the case that the time zone database uses.
+  bool is_spelled_exactly() const;
 
   struct Local {
     Civil civil;
@@ -67,10 +74,11 @@ class TimeZone {
   // its instant.
   bool next_transition(Instant t, Instant* at) const;
 
+  struct Rules;  // Opaque, to keep absl out of our headers.
+
  private:
   std::string name_;
-  // absl::TimeZone is one pointer; keeping it opaque keeps absl out of our headers.
-  const void* impl_ = nullptr;
+  const Rules* rules_ = nullptr;  // Never freed.
 };
 
 }  // namespace dkron

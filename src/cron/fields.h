@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/error.h"
+#include "cron/special_days.h"
 
 namespace dkron::cron {
 
@@ -22,11 +24,18 @@ struct FieldSet {
   bool is_star_hour = false;
   bool is_star_day = false;
   bool is_star_weekday = false;
+  SpecialDays special{};
+};
+
+// What parsing found out about an accepted expression.
+struct Remarks {
+  std::vector<std::string> warnings;
+  bool is_extended = false;  // It uses syntax that release 0.1.0 rejects.
 };
 
 // Exactly six texts, in the order of the members. Errors carry the reference's texts (spec 4.8).
 // Dkron differs: a field that selects nothing (`,`) is an error; the reference accepts it and
 // searches five years second by second each time.
-Result<FieldSet> parse_fields(const std::vector<std::string_view>& texts);
+Result<FieldSet> parse_fields(const std::vector<std::string_view>& texts, Remarks* remarks);
 
 }  // namespace dkron::cron

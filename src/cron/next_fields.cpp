@@ -61,10 +61,11 @@ std::uint64_t days_of_month(const FieldSet& f, std::chrono::year_month month) {
   const unsigned first = std::chrono::weekday(sys_days(month / 1)).c_encoding();
   std::uint64_t weeks = 0;
   for (int shift = 0; shift < 42; shift += 7) weeks |= f.weekdays << shift;
-  const std::uint64_t by_weekday = (weeks >> first) << 1;
+  const std::uint64_t by_weekday = (weeks >> first) << 1 | f.special.by_day_of_week(length, first);
+  const std::uint64_t by_day = f.days | f.special.by_day_of_month(length, first);
   const std::uint64_t all = ((std::uint64_t{1} << length) - 1) << 1;
   const bool either = !f.is_star_day && !f.is_star_weekday;
-  return (either ? f.days | by_weekday : f.days & by_weekday) & all;
+  return (either ? by_day | by_weekday : by_day & by_weekday) & all;
 }
 
 // The first day that the fields select at or after `day`, both counted from 1970; none beyond
@@ -173,7 +174,10 @@ bool selects_no_date(const FieldSet& fields) {
   constexpr int kLongest[] = {0, 31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
   for (int month = 1; month <= 12; ++month) {
     const bool selected = (fields.months >> month & 1U) != 0;
-    if (selected && lowest(fields.days) <= kLongest[month]) return false;
+    if (!selected) continue;
+    if (lowest(fields.days) <= kLongest[month] ||
+        fields.special.by_day_of_month(static_cast<unsigned>(kLongest[month]), 0) != 0)
+      return false;
   }
   return true;
 }

@@ -78,7 +78,8 @@ FieldSet fields_of(const std::string& expression) {
     texts.push_back(rest.substr(0, rest.find(' ')));
     rest.remove_prefix(std::min(rest.size(), texts.back().size() + 1));
   }
-  return *parse_fields(texts);
+  Remarks remarks;
+  return *parse_fields(texts, &remarks);
 }
 
 TEST(ScheduleProperty, agrees_with_a_scan_of_all_local_times) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/go_text.h"
 #include "cron/fields.h"
@@ -20,6 +21,7 @@ struct Schedule::Impl {
   Duration interval{0};
   Instant instant;
   Duration grace{0};
+  Remarks remarks;
 };
 
 namespace {
@@ -31,6 +33,7 @@ std::string_view fields_of_descriptor(std::string_view descriptor) {
   if (descriptor == "@weekly") return "0 0 0 * * 0";
   if (descriptor == "@daily" || descriptor == "@midnight") return "0 0 0 * * *";
   if (descriptor == "@hourly") return "0 0 * * * *";
+  if (descriptor == "@minutely") return "0 * * * * *";
   return "";
 }
 
@@ -43,23 +46,82 @@ std::string joined(const std::vector<std::string_view>& texts) {
   return out;
 }
 
-Result<FieldSet> parse_calendar(std::string_view text) {
+// Five fields are not guessed at: Dkron 1 read them as starting with the second.
+std::string field_count_hint(std::vector<std::string_view> texts) {
+  Remarks ignored;
+  if (texts.size() == 5) {
+    texts.insert(texts.begin(), "0");
+    return " (hint: the first field is the second; write this crontab entry as \"" + joined(texts) +
+           "\")";
+  }
+  if (texts.size() != 7) return "";
+  texts.pop_back();
+  if (!parse_fields(texts, &ignored)) return "";
+  return " (hint: there is no field for the year; write \"" + joined(texts) +
+         "\", and limit the job with starts_at and expires_at)";
+}
+
+Result<FieldSet> parse_calendar(std::string_view text, Remarks* remarks) {
   const auto texts = go::fields(text);
   if (texts.size() != 6) {
     return invalid("expected exactly 6 fields, found " + std::to_string(texts.size()) + ": [" +
-                   joined(texts) + "]");
+                   joined(texts) + "]" + field_count_hint(texts));
   }
-  return parse_fields(texts);
+  return parse_fields(texts, remarks);
+}
+
+// The text after a descriptor such as "@at ".
+std::string_view argument_of(std::string_view text, Remarks* remarks) {
+  const std::string_view rest = text.substr(text.find(' ') + 1);
+  const std::string_view trimmed = go::trim_space(rest);
+  remarks->is_extended |= trimmed != rest;
+  return trimmed;
 }
 
 // The interval of @every: whole seconds, at least one.
-Result<Duration> parse_every(std::string_view descriptor) {
-  const auto parsed = parse_duration(descriptor.substr(std::string_view("@every ").size()));
+Result<Duration> parse_every(std::string_view descriptor, Remarks* remarks) {
+  const std::string_view text = argument_of(descriptor, remarks);
+  const auto parsed = parse_duration(text);
   if (!parsed) {
     return invalid("failed to parse duration " + std::string(descriptor) + ": " +
                    parsed.error().message);
   }
-  return std::max<Duration>(seconds(1), std::chrono::duration_cast<seconds>(*parsed));
+  remarks->is_extended |= text.find_first_of("dw") != text.npos;
+  const Duration interval =
+      std::max<Duration>(seconds(1), std::chrono::duration_cast<seconds>(*parsed));
+  if (interval != *parsed) {
+    remarks->warnings.push_back(
+        "@every " + std::string(text) + " runs every " + format_duration(interval) +
+        ", because an interval is a whole number of seconds, and at least one" +
+        (*parsed > Duration(0) ? "" : "; for a job without a schedule, use @manually"));
+  }
+  return interval;
+}
+
+// RFC 3339, or the same without a UTC offset if there is a `zone`.
+Result<Instant> parse_time(std::string_view text, const TimeZone* zone, Remarks* remarks) {
+  auto instant = parse_rfc3339(text);
+  if (instant) return instant;
+  std::string local(text);
+  if (local.size() > 10 && local[10] == ' ') local[10] = 'T';
+  if (local.size() == std::string_view("2035-01-02T15:04").size()) local += ":00";
+  const auto as_utc = parse_rfc3339(local + "Z");
+  if (!as_utc) return instant;
+  if (zone == nullptr) {
+    return invalid(instant.error().message +
+                   " (hint: set the job's timezone, or add a UTC offset, as in " + local + "Z)");
+  }
+  remarks->is_extended = true;
+  const auto found = zone->from_civil(TimeZone::utc().to_civil(*as_utc).civil);
+  if (found.kind != TimeZone::Kind::Unique) {
+    remarks->warnings.push_back(
+        local +
+        (found.kind == TimeZone::Kind::Skipped ? " does not exist in " : " occurs twice in ") +
+        zone->name() + ", so the job runs at " +
+        format_rfc3339(found.before, zone->to_civil(found.before).utc_offset_seconds) +
+        "; add a UTC offset to choose another time");
+  }
+  return found.before + nanoseconds(as_utc->nanos());
 }
 
 struct After {
@@ -67,13 +129,13 @@ struct After {
   Duration grace;
 };
 
-Result<After> parse_after(std::string_view expression) {
+Result<After> parse_after(std::string_view expression, const TimeZone* zone, Remarks* remarks) {
   const auto items = go::fields(expression.substr(std::string_view("@after ").size()));
   if (items.size() != 2) {
     return invalid("@after requires format: @after <RFC3339 datetime> <ISO8601 duration>, got: " +
                    std::string(expression));
   }
-  const auto instant = parse_rfc3339(items[0]);
+  const auto instant = parse_time(items[0], zone, remarks);
   if (!instant) {
     return invalid("failed to parse date in @after: " + std::string(items[0]) + ": " +
                    instant.error().message);
@@ -90,19 +152,25 @@ Result<After> parse_after(std::string_view expression) {
   return After{*instant, *grace};
 }
 
-// Takes a leading TZ= or CRON_TZ= off `*text` and loads it into `*zone`.
-Result<void> take_zone(std::string_view* text, TimeZone* zone) {
-  if (!text->starts_with("TZ=") && !text->starts_with("CRON_TZ=")) return {};
+// Takes a leading TZ= or CRON_TZ= off `*text` and loads it into `*zone`. False: there is none.
+Result<bool> take_zone(std::string_view* text, const Options& options, TimeZone* zone,
+                       Remarks* remarks) {
+  if (!text->starts_with("TZ=") && !text->starts_with("CRON_TZ=")) return false;
   const std::size_t blank = text->find(' ');
   // Dkron differs: the reference crashes here.
   if (blank == text->npos) return invalid("expected schedule after time zone");
   const std::size_t start = text->find('=') + 1;
   const std::string name(text->substr(start, blank - start));
+  *text = go::trim_space(text->substr(blank));
+  if (options.is_zone_forced) return true;
   const auto loaded = TimeZone::load(name);
   if (!loaded) return invalid("provided bad location " + name + ": " + loaded.error().message);
+  if (options.is_zone_named && ascii_lower(zone->name()) != ascii_lower(loaded->name())) {
+    remarks->warnings.push_back("the schedule's time zone " + loaded->name() +
+                                " overrides the field timezone; set only one of them");
+  }
   *zone = *loaded;
-  *text = go::trim_space(text->substr(blank));
-  return {};
+  return true;
 }
 
 }  // namespace
@@ -127,7 +195,7 @@ std::string_view to_string(DstPolicy policy) {
 Result<Schedule> Schedule::parse(std::string_view expression, std::string_view job_name,
                                  const Options& options) {
   const std::string expanded = expand_hash(expression, job_name);
-  std::string_view text = expanded;
+  std::string_view text = go::trim_space(expanded);
   auto impl = std::make_shared<Impl>();
   impl->zone = options.zone;
   impl->dst_policy = options.dst_policy;
@@ -136,11 +204,24 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
   Schedule schedule;
   schedule.impl_ = impl;
 
-  // These four are tested on the whole text, so that no zone can stand before them.
+  if (expanded.empty()) return invalid("empty spec string");
+  Remarks* remarks = &impl->remarks;
+  const auto has_prefix = take_zone(&text, options, &impl->zone, remarks);
+  if (!has_prefix) return fail(has_prefix.error());
+  const TimeZone* named = *has_prefix || options.is_zone_named ? &impl->zone : nullptr;
+  const bool is_indented = go::trim_space(expanded).data() != expanded.data();
+  const bool is_padded = go::trim_space(expanded).size() != expanded.size();
+  const bool took_no_padding =
+      !*has_prefix && text.starts_with('@') && !text.starts_with("@after ");
+  const bool took_no_zone = text == "@manually" || text == "@minutely" ||
+                            text.starts_with("@at ") || text.starts_with("@after ");
+  remarks->is_extended = (is_indented && (*has_prefix || text.starts_with('@'))) ||
+                         (is_padded && took_no_padding) || (*has_prefix && took_no_zone) ||
+                         (named != nullptr && !named->is_spelled_exactly());
+
   if (text == "@manually") return schedule;
-  if (text == "@minutely") text = "0 * * * * *";
   if (text.starts_with("@at ")) {
-    const auto instant = parse_rfc3339(text.substr(std::string_view("@at ").size()));
+    const auto instant = parse_time(argument_of(text, remarks), named, remarks);
     if (!instant) {
       return invalid("failed to parse date " + expanded + ": " + instant.error().message);
     }
@@ -149,18 +230,15 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
     return schedule;
   }
   if (text.starts_with("@after ")) {
-    const auto after = parse_after(text);
+    const auto after = parse_after(text, named, remarks);
     if (!after) return fail(after.error());
     impl->kind = Kind::After;
     impl->instant = after->instant;
     impl->grace = after->grace;
     return schedule;
   }
-
-  if (text.empty()) return invalid("empty spec string");
-  if (auto taken = take_zone(&text, &impl->zone); !taken) return fail(taken.error());
   if (text.starts_with("@every ")) {
-    const auto interval = parse_every(text);
+    const auto interval = parse_every(text, remarks);
     if (!interval) return fail(interval.error());
     impl->kind = Kind::Every;
     impl->interval = *interval;
@@ -171,7 +249,7 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
     text = fields_of_descriptor(text);
     if (text.empty()) return invalid("unrecognized descriptor: " + descriptor);
   }
-  const auto fields = parse_calendar(text);
+  const auto fields = parse_calendar(text, remarks);
   if (!fields) return fail(fields.error());
   impl->kind = Kind::Fields;
   impl->fields = *fields;
@@ -212,6 +290,16 @@ Duration Schedule::grace() const {
 }
 Duration Schedule::delay() const {
   return impl_->delay;
+}
+
+const TimeZone& Schedule::zone() const {
+  return impl_->zone;
+}
+const std::vector<std::string>& Schedule::warnings() const {
+  return impl_->remarks.warnings;
+}
+bool Schedule::is_extended() const {
+  return impl_->remarks.is_extended;
 }
 
 bool Schedule::never_fires() const {

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/time.h"
 #include "base/time_zone.h"
@@ -36,6 +37,10 @@ struct Options {
   // On which activations of kind Fields fall, by the clock of the zone and before the delay; null:
   // on any day. Each 1,000 ranges may cost a search another millisecond.
   std::shared_ptr<const Days> days{};
+  // The job names `zone`, so @at and @after accept a time without a UTC offset.
+  bool is_zone_named = false;
+  // `zone` also replaces the one that the expression names, which need not exist.
+  bool is_zone_forced = false;
 };
 
 // Replaces every `~` by a value derived from the job's name (spec engine 4.5).
@@ -63,6 +68,13 @@ class Schedule {
   Instant instant() const;
   Duration grace() const;
   Duration delay() const;  // As in the Options.
+
+  // The zone in which the expression is evaluated.
+  const TimeZone& zone() const;
+  // Parts of the expression that are ignored, or that are read in a surprising way.
+  const std::vector<std::string>& warnings() const;
+  // Whether it uses syntax that release 0.1.0 rejects.
+  bool is_extended() const;
 
   // True when no activation can ever follow any instant (30 February; @manually is not counted).
   bool never_fires() const;

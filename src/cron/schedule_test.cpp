@@ -186,8 +186,8 @@ TEST(Schedule, instants_far_outside_the_calendar_are_never_followed) {
 }
 
 TEST(Schedule, names_the_syntax_of_other_schedulers) {
-  for (const char* text : {"0 0 0 L * *", "0 0 0 15W * *", "0 0 0 LW * *", "0 0 0 * * 5#3"}) {
-    EXPECT_NE(error_of(text).find("(hint: the Quartz syntax"), std::string::npos) << text;
+  for (const char* text : {"0 0 L * * *", "0 0 0 * * 15W", "0 0 0 * * LW", "0 0 0 5#3 * *"}) {
+    EXPECT_NE(error_of(text).find("(hint: write L, L-2,"), std::string::npos) << text;
   }
   for (const char* text : {"0 H * * * *", "0 H/15 * * * *", "0 H(0-29) * * * *"}) {
     EXPECT_NE(error_of(text).find("(hint: the Jenkins syntax"), std::string::npos) << text;

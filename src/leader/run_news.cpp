@@ -42,6 +42,7 @@ bool is_missed(store::LedgerRow::Reason reason) {
     case store::LedgerRow::POLICY_SKIP:
     case store::LedgerRow::OVERLOAD:
     case store::LedgerRow::EDITED:
+    case store::LedgerRow::UNKNOWN_TIMEZONE:
     case store::LedgerRow::RESTORED: return true;
     default: return false;
   }
@@ -184,6 +185,10 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
         errand->is_over = true;
         if (!is_there || !*is_there) return;
+        // Without its time zone the job never runs again, so its default notifications apply too.
+        if (report.reason == state::reason_name(store::LedgerRow::UNKNOWN_TIMEZONE) &&
+            !wants(report.job, News::Missed))
+          report.news = News::Failure;
         send_all(notify::tell(*settings, std::move(report)), errand->job_name);
       },
       size_bytes);

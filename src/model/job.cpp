@@ -125,7 +125,8 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   const auto policy = cron::parse_dst_policy(job.dst_policy);
   std::optional<cron::Schedule::Kind> kind;
   if (!job.schedule.empty() || !job.is_child()) {
-    auto schedule = cron::Schedule::parse(job.schedule, job.name, cron::Options{server_zone, {}});
+    auto schedule = cron::Schedule::parse(
+        job.schedule, job.name, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
     if (!schedule) return invalid("can't parse job schedule: " + schedule.error().message);
     kind = schedule->kind();
   }
@@ -160,14 +161,11 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   return validate_tags(job);
 }
 
-Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone) {
-  cron::Options options{server_zone, cron::DstPolicy::Reference};
+namespace {
+
+Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   options.days = job.days;
-  if (!job.timezone.empty()) {
-    auto zone = TimeZone::load(job.timezone);
-    if (!zone) return fail(zone.error());
-    options.zone = *zone;
-  }
+  options.is_zone_named = !job.timezone.empty();
   auto policy = cron::parse_dst_policy(job.dst_policy);
   if (!policy) return fail(policy.error());
   options.dst_policy = *policy;
@@ -175,6 +173,31 @@ Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zon
       static_cast<std::uint64_t>(std::max<std::int64_t>(job.jitter / seconds(1), 0));
   if (window > 0) options.delay = seconds(checksum64(job.name) % (window + 1));
   return cron::Schedule::parse(job.schedule, job.name, options);
+}
+
+}  // namespace
+
+Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone) {
+  const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
+  if (!zone) return fail(zone.error());
+  return parse_with(job, {.zone = *zone});
+}
+
+Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone& server_zone) {
+  if (auto exact = parse_schedule(job, server_zone)) return exact;
+  const auto at_offset = [&job](int quarters) {
+    return parse_with(job,
+                      {.zone = TimeZone::fixed(minutes(15 * quarters)), .is_zone_forced = true});
+  };
+  for (int quarters = 0; quarters <= 14 * 4 && !job.next.is_zero(); ++quarters) {
+    for (const int sign : {-1, 1}) {
+      auto schedule = at_offset(sign * quarters);
+      if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields ||
+          schedule->next_after(job.next - nanoseconds(1)) == job.next)
+        return schedule;
+    }
+  }
+  return at_offset(0);
 }
 
 Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant now) {

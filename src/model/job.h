@@ -129,6 +129,10 @@ Result<void> validate(const Job& job, const TimeZone& server_zone);
 // The schedule as it runs: hash expanded, the job's zone (else the server's) applied.
 Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone);
 
+// The same, but a time zone that this host lacks is replaced by the fixed UTC offset that fits the
+// job's stored next activation. For recording missed times; never launch a run by an estimate.
+Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone& server_zone);
+
 // The next activation after `now` that the scheduler will launch: zero for disabled jobs, children
 // and schedules that never fire; not before starts_at. `last_instant` keeps the phase of @every and
 // tells a used-up @after.

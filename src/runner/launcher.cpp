@@ -10,7 +10,6 @@
 #include "state/commands.h"
 #include "state/machine.h"
 #include "state/scheduler_pause.h"
-#include "state/views.h"
 
 namespace dkron::runner {
 
@@ -27,6 +26,7 @@ store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
     case scheduler::MissReason::Overload: return store::LedgerRow::OVERLOAD;
     case scheduler::MissReason::Restored: return store::LedgerRow::RESTORED;
     case scheduler::MissReason::Paused: return store::LedgerRow::PAUSED;
+    case scheduler::MissReason::UnknownTimeZone: return store::LedgerRow::UNKNOWN_TIMEZONE;
   }
   return store::LedgerRow::NONE;
 }
@@ -67,14 +67,8 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
                                                       Instant now) {
   auto schedule = model::parse_schedule(job, zone);
   if (!schedule) return std::nullopt;
-  store::SetNextCommand command;
-  command.set_uid(job.uid);
-  command.set_schedule_revision(job.schedule_revision);
-  command.set_clock_went_back(true);
-  set_time(command.mutable_now(), now);
-  const Instant next = model::next_activation(job, *schedule, now);
-  if (!next.is_zero()) set_time(command.mutable_next(), next);
-  return state::make_command(state::Kind::SetNext, command);
+  return set_next_command(job.uid, job.schedule_revision,
+                          model::next_activation(job, *schedule, now), now, true);
 }
 
 }  // namespace
@@ -203,6 +197,8 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
         in_hand_.erase(uids[i]);
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         add_commands(summary, planned->second, &commands, &pending);
+        // The time zone may be installed before the job is due again.
+        if (planned->second.is_estimate) cache_.erase(planned);
       } else {
         unknown.push_back(uids[i]);
       }
@@ -243,8 +239,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     arm(summary.uid);
     return;
   }
-  if (summary.next <= summary.last_instant) {
-    skip_decided(summary, planned.schedule, commands, pending);
+  if (const auto next = corrected_next(summary, planned)) {
+    commands->push_back(set_next_command(summary.uid, summary.schedule_revision, *next, now));
+    pending->push_back(Pending{summary.uid});
     return;
   }
   const auto steps = steps_of(summary, planned, now);
@@ -316,25 +313,15 @@ std::vector<Step> Launcher::steps_of(const state::JobSummary& summary, const Pla
                                     scheduler::MissReason::Paused)};
   }
   if (pauses_.has_pause()) return {};
+  if (planned.is_estimate) {
+    return {scheduler::missed_range(planned.schedule, summary.next,
+                                    scheduler::newest_due(planned.schedule, summary.next, now),
+                                    scheduler::MissReason::UnknownTimeZone)};
+  }
   return attribute_to_pauses(
       scheduler::plan({planned.schedule, planned.job->missed(), summary.next, now,
                        planned.job->expires_at, held_.count(summary.uid) != 0}),
       planned.schedule, pauses_);
-}
-
-// An edit, or a wall clock that went back a little, may leave a `next` that has its outcome
-// already. No instant is decided twice: the job goes on behind the newest decided one.
-void Launcher::skip_decided(const state::JobSummary& summary, const cron::Schedule& schedule,
-                            std::vector<raft::Command>* commands, std::vector<Pending>* pending) {
-  store::SetNextCommand command;
-  command.set_uid(summary.uid);
-  command.set_schedule_revision(summary.schedule_revision);
-  const Instant next = scheduler::following(
-      schedule, scheduler::newest_due(schedule, summary.next, summary.last_instant));
-  if (!next.is_zero()) set_time(command.mutable_next(), next);
-  set_time(command.mutable_now(), services_.clock.wall());
-  commands->push_back(state::make_command(state::Kind::SetNext, command));
-  pending->push_back(Pending{summary.uid});
 }
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
@@ -396,12 +383,8 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
   const bool accepted =
       services_.workers.try_post([this, uids, reader = &services_.store.reader(),
                                   zone = services_.server_zone, post = services_.loop.poster()] {
-        auto loaded = load_planned(*reader, uids, zone);
-        post([this, uids, loaded = std::move(loaded)]() mutable {
-          Loaded planned;
-          for (auto& [uid, entry] : loaded)
-            planned.emplace_back(uid, Planned{entry.first, std::move(entry.second)});
-          on_loaded(uids, std::move(planned));
+        post([this, uids, loaded = load_planned(*reader, uids, zone)]() mutable {
+          on_loaded(uids, std::move(loaded));
         });
       });
   if (accepted) return;
@@ -415,7 +398,8 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
 void Launcher::on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded) {
   if (!scheduler_.is_running()) return;
   if (cache_.size() + loaded.size() > kCachedJobs) cache_.clear();
-  for (auto& [uid, planned] : loaded) {
+  for (Planned& planned : loaded) {
+    const std::uint64_t uid = planned.job->uid;
     if (loading_.count(uid) != 0) cache_.insert_or_assign(uid, std::move(planned));
   }
   std::vector<std::uint64_t> again;
@@ -437,29 +421,6 @@ void Launcher::arm_stale(std::uint64_t uid) {
   in_hand_.erase(uid);
   state::JobSummary summary;
   if (services_.index.find(uid, &summary)) scheduler_.set(uid, services_.clock.wall() + seconds(1));
-}
-
-std::vector<std::pair<std::uint64_t, std::pair<std::shared_ptr<const model::Job>, cron::Schedule>>>
-load_planned(const store::Reader& reader, const std::vector<std::uint64_t>& uids,
-             const TimeZone& zone) {
-  std::vector<
-      std::pair<std::uint64_t, std::pair<std::shared_ptr<const model::Job>, cron::Schedule>>>
-      loaded;
-  for (const std::uint64_t uid : uids) {
-    auto job = state::find_job(reader, uid);
-    if (!job) log::error("scheduler: Cannot read job", {{"error", job.error()}});
-    if (!job || !*job) continue;
-    auto schedule = model::parse_schedule(**job, zone);
-    if (!schedule) {
-      // One bad job (a zone that this server lacks) does not stop the others.
-      log::error("scheduler: Cannot schedule job: invalid schedule",
-                 {{"job", (*job)->name}, {"error", schedule.error()}});
-      continue;
-    }
-    loaded.emplace_back(uid, std::make_pair(std::make_shared<const model::Job>(std::move(**job)),
-                                            std::move(*schedule)));
-  }
-  return loaded;
 }
 
 }  // namespace dkron::runner

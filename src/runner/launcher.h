@@ -15,11 +15,11 @@
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
-#include <utility>
 #include <vector>
 
 #include "runner/admission.h"
 #include "runner/job_walk.h"
+#include "runner/planned_jobs.h"
 #include "runner/replay_pace.h"
 #include "runner/services.h"
 #include "scheduler/plan.h"
@@ -75,11 +75,7 @@ class Launcher {
   std::optional<Instant> next_due();
 
  private:
-  struct Planned {
-    std::shared_ptr<const model::Job> job;
-    cron::Schedule schedule;
-  };
-  using Loaded = std::vector<std::pair<std::uint64_t, Planned>>;
+  using Loaded = std::vector<Planned>;
   struct Pending {
     std::uint64_t uid = 0;
     bool is_launch = false;
@@ -108,8 +104,6 @@ class Launcher {
   void try_again();
   void load(std::vector<std::uint64_t> uids);
   void on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded);
-  void skip_decided(const state::JobSummary& summary, const cron::Schedule& schedule,
-                    std::vector<raft::Command>* commands, std::vector<Pending>* pending);
 
   Services services_;
   GroupIds& groups_;
@@ -135,10 +129,5 @@ class Launcher {
   std::unique_ptr<Timer> room_timer_;
   std::unique_ptr<Timer> retry_timer_;
 };
-
-// Reads and parses jobs; worker threads. Jobs that are gone or do not parse are left out (logged).
-std::vector<std::pair<std::uint64_t, std::pair<std::shared_ptr<const model::Job>, cron::Schedule>>>
-load_planned(const store::Reader& reader, const std::vector<std::uint64_t>& uids,
-             const TimeZone& zone);
 
 }  // namespace dkron::runner

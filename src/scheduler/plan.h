@@ -13,8 +13,16 @@
 
 namespace dkron::scheduler {
 
-// plan() gives all but Restored and Paused.
-enum class MissReason { OutsideWindow, Superseded, PolicySkip, Overload, Restored, Paused };
+// plan() gives all but Restored, Paused and UnknownTimeZone.
+enum class MissReason {
+  OutsideWindow,
+  Superseded,
+  PolicySkip,
+  Overload,
+  Restored,
+  Paused,
+  UnknownTimeZone
+};
 
 struct Step {
   bool is_launch = false;

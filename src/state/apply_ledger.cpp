@@ -28,6 +28,7 @@ bool is_missed(LedgerRow::Reason reason) {
   switch (reason) {
     case LedgerRow::NO_TARGET:
     case LedgerRow::DRAINED:
+    case LedgerRow::UNKNOWN_TIMEZONE:
     case LedgerRow::OUTSIDE_WINDOW:
     case LedgerRow::SUPERSEDED:
     case LedgerRow::POLICY_SKIP:

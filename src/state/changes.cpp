@@ -61,7 +61,7 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::RESTORED: return "restored";
     case store::LedgerRow::PAUSED: return "paused";
     case store::LedgerRow::DRAINED: return "drained";
-    case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown_timezone";
+    case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";
     default: return "";
   }
 }

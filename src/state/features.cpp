@@ -28,6 +28,10 @@ std::span<const JobField> added_job_fields() {
 
 Requirement requirement_to_save(const model::Job& job, std::span<const JobField> fields) {
   Requirement highest;
+  const auto schedule = model::parse_schedule(job, TimeZone::utc());
+  const auto zone = TimeZone::load(job.timezone);
+  if (schedule && schedule->is_extended()) highest = {4, "the syntax of this schedule"};
+  if (zone && !zone->is_spelled_exactly()) highest = {4, "a time zone name in another case"};
   for (const JobField& field : fields) {
     if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }

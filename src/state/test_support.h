@@ -172,6 +172,11 @@ class Bench {
     EXPECT_EQ(outcome.code, ErrorCode::Ok) << outcome.message;
   }
 
+  void raise_version(std::uint64_t version) {
+    store::SetClusterVersionCommand command;
+    command.set_version(version);
+    EXPECT_EQ(apply(Kind::SetClusterVersion, command).code, ErrorCode::Ok);
+  }
   void pause(std::int64_t second) {
     EXPECT_EQ(apply(make_pause_command(at(kStart + second), "ann")).code, ErrorCode::Ok);
   }
