@@ -32,18 +32,37 @@ std::string_view find_value(const Config& config, std::string_view key) {
   return found == config.end() ? std::string_view() : std::string_view(found->second);
 }
 
+std::vector<std::string> split_codes(std::string_view text) {
+  std::vector<std::string> items;
+  text = go::trim_space(text);
+  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(",|;"), text.size());
+    // Blanks separate items too, except around the dash of a range.
+    const std::size_t first = items.size();
+    for (const std::string_view word : go::fields(text.substr(0, end))) {
+      if (items.size() == first || !(items.back().ends_with('-') || word.starts_with('-')))
+        items.emplace_back();
+      items.back() += word;
+    }
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return items;
+}
+
 Result<CodeSet> CodeSet::parse(std::string_view text, bool with_classes) {
   CodeSet set;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    const std::string_view item = go::trim_space(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (item.empty()) continue;
+  for (const std::string& item : split_codes(text)) {
     auto range = parse_range(item, with_classes);
     if (!range) return fail(range.error());
     set.ranges_.push_back(*range);
   }
   return set;
+}
+
+bool CodeSet::is_possible(std::int64_t low, std::int64_t high) const {
+  return std::ranges::all_of(
+      ranges_, [=](const auto& range) { return range.first <= high && range.second >= low; });
 }
 
 bool CodeSet::contains(std::int64_t code) const {

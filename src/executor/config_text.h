@@ -16,12 +16,17 @@ namespace dkron::executor {
 // The value of `key`, or an empty view.
 std::string_view find_value(const Config& config, std::string_view key);
 
+// The items of a list of codes. Commas, `|`, `;` and blanks separate them.
+std::vector<std::string> split_codes(std::string_view text);
+
 // A set of numbers: `0,2,10-20`, blanks around numbers allowed; `2xx` is 200-299 where
 // `with_classes`.
 class CodeSet {
  public:
   static Result<CodeSet> parse(std::string_view text, bool with_classes);
   bool contains(std::int64_t code) const;
+  // Whether each item includes a number from `low` to `high`.
+  bool is_possible(std::int64_t low, std::int64_t high) const;
 
  private:
   std::vector<std::pair<std::int64_t, std::int64_t>> ranges_;

@@ -32,6 +32,8 @@ struct Setting {
   std::string_view description;
   std::string_view default_value{};  // Empty: none.
   bool is_secret = false;
+  // What other tools call it, separated by spaces. Only for "did you mean".
+  std::string_view other_names{};
 };
 
 std::string_view to_string(Setting::Type type);
@@ -57,6 +59,12 @@ struct Descriptor {
   Check<Config> validate = [](const Config&) { return Result<void>(); };
   // A job that fails this check is saved with a warning: Dkron 4 accepts it, but every run fails.
   Check<Config> check_plan = [](const Config&) { return Result<void>(); };
+  // Values that a run would drop, cut or read in a surprising way, each with a suggestion. What
+  // follows from `settings` is found by config_warnings(). Warnings are logged, so they must not
+  // quote anything that may be a secret.
+  std::function<std::vector<std::string>(const Config&)> warnings = [](const Config&) {
+    return std::vector<std::string>();
+  };
   // Whether a run may be given these inputs in addition to the job's settings.
   Check<model::RunInputs> check_inputs = [](const model::RunInputs&) { return Result<void>(); };
 };

@@ -1,7 +1,7 @@
 // What clients ask about definitions (see control.h).
-#include "base/ascii.h"
+#include "executor/config_warnings.h"
 #include "leader/control.h"
-#include "model/news.h"
+#include "model/job_warnings.h"
 #include "model/rows.h"
 #include "scheduler/plan.h"
 #include "state/calendars.h"
@@ -39,12 +39,6 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
   return overdue;
 }
 
-bool has_unusable_webhook(const model::Job& job) {
-  if (!job.metadata || !job.metadata->contains(model::kWebhookKey)) return false;
-  const std::string url = ascii_lower(job.metadata->at(model::kWebhookKey));
-  return !url.empty() && !url.starts_with("http://") && !url.starts_with("https://");
-}
-
 }  // namespace
 
 Result<void> LeaderControl::validate(const model::Job& job) const {
@@ -59,32 +53,11 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
 }
 
 std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
-  std::vector<std::string> warnings;
-  const executor::Descriptor* executor = services_.executors.find(job.executor);
-  if (executor != nullptr) {
-    const auto plan = executor->check_plan(job.executor_config.value_or(model::StringMap()));
-    if (!plan) warnings.push_back("every run will fail: " + plan.error().message);
-  } else if (!job.executor.empty()) {
-    warnings.push_back("the executor " + job.executor +
-                       " is not available, so every run will fail");
-  } else {
-    warnings.emplace_back("the job has no executor, so every run will fail");
-  }
-  if (job.next.is_zero()) {
-    const auto schedule = model::parse_schedule(job, services_.runner.server_zone);
-    const bool is_once = schedule && (schedule->kind() == cron::Schedule::Kind::At ||
-                                      schedule->kind() == cron::Schedule::Kind::After);
-    const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
-    if (has_calendars && !job.disabled && !job.is_child() && schedule && !schedule->never_fires())
-      warnings.emplace_back("the job's calendars exclude every day of its schedule");
-    if (schedule && schedule->never_fires()) warnings.emplace_back("the schedule never fires");
-    if (is_once && schedule->instant() < services_.runner.clock.wall())
-      warnings.emplace_back("the scheduled time is in the past");
-  }
-  if (!job.expires_at.is_zero() && job.expires_at < services_.runner.clock.wall())
-    warnings.emplace_back("expires_at is in the past");
-  if (has_unusable_webhook(job))
-    warnings.emplace_back("notify_webhook is not an http or https URL, so it will not be called");
+  std::vector<std::string> warnings = executor::config_warnings(
+      services_.executors, job.executor, job.executor_config.value_or(model::StringMap()));
+  for (std::string& warning :
+       model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall()))
+    warnings.push_back(std::move(warning));
   for (const auto& [name, settings] : job.processors) {
     if (const auto checked = services_.check_processor(name, settings); !checked)
       warnings.push_back(checked.error().message);
@@ -228,7 +201,7 @@ void LeaderControl::toggle_job(const std::string& name, state::ToggleWish wish,
     command.set_by(state::caller_text(options.by));
     const Instant now = services_.runner.clock.wall();
     set_time(command.mutable_now(), now);
-    const auto schedule = model::parse_schedule(**job, services_.runner.server_zone);
+    const auto schedule = model::parse_or_estimate_schedule(**job, services_.runner.server_zone);
     *command.mutable_overdue() = find_overdue(**job, schedule, now);
     model::Job enabled = std::move(**job);
     enabled.disabled = false;

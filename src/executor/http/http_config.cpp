@@ -97,21 +97,23 @@ std::string error_prefix(const net::FetchOptions& request) {
   return verb + " " + go::quote(request.url) + ": ";
 }
 
-std::optional<std::vector<std::string>> parse_string_array(std::string_view text) {
-  boost::system::error_code error;
-  const json::value value = json::parse({text.data(), text.size()}, error);
-  if (error || !value.is_array()) return std::nullopt;
-  std::vector<std::string> items;
-  for (const json::value& item : value.get_array()) {
-    if (!item.is_string()) return std::nullopt;
-    items.emplace_back(item.get_string());
+// Adds "Name: value" for a field of a JSON object, whose value may also be a list.
+bool add_header_lines(std::string_view name, const json::value& value,
+                      std::vector<std::string>* lines) {
+  if (const json::array* values = value.if_array()) {
+    return std::ranges::all_of(*values, [&](const json::value& one) {
+      return !one.is_array() && add_header_lines(name, one, lines);
+    });
   }
-  return items;
+  if (value.is_object() || value.is_null() || value.is_double()) return false;
+  lines->push_back(std::string(name) + ": " +
+                   (value.is_string() ? std::string(value.get_string()) : json::serialize(value)));
+  return true;
 }
 
 Result<void> read_headers(std::string_view text, HttpPlan* plan) {
   if (text.empty()) return {};
-  const auto items = parse_string_array(text);
+  const auto items = parse_header_lines(text);
   if (!items) {
     plan->preamble += "Error: parsing headers failed\n";
     return {};
@@ -140,16 +142,11 @@ Result<void> read_headers(std::string_view text, HttpPlan* plan) {
 
 void read_request_timeout(const Config& config, HttpPlan* plan) {
   const std::string_view text = find_value(config, "timeout");
-  std::int64_t timeout_seconds = kDefaultTimeoutSeconds;
-  if (!text.empty()) {
-    if (const auto parsed = go::parse_int(text)) {
-      timeout_seconds = std::clamp<std::int64_t>(*parsed, 0, kTimeoutLimitSeconds);
-    } else {
-      plan->preamble += "Warning: invalid timeout value: " + go::quote(text) + " not understood (" +
-                        parsed.error().message + "), using default value of 30.\n";
-    }
-  }
-  plan->request.timeout = seconds(timeout_seconds);
+  const auto timeout = parse_request_timeout(text);
+  plan->request.timeout = timeout.value_or(seconds(kDefaultTimeoutSeconds));
+  if (timeout) return;
+  plan->preamble += "Warning: invalid timeout value: " + go::quote(text) + " not understood (" +
+                    timeout.error().message + "), using default value of 30.\n";
 }
 
 Result<void> read_body(const Config& config, HttpPlan* plan) {
@@ -175,17 +172,14 @@ bool body_matches(const std::string& expression, const std::string& body) {
 
 // An item that cannot be read accepts nothing; the others still count.
 bool code_matches(std::string_view expected, int status) {
-  while (!expected.empty()) {
-    const std::size_t end = std::min(expected.find(','), expected.size());
-    const auto set = CodeSet::parse(expected.substr(0, end), true);
-    if (set && set->contains(status)) return true;
-    expected.remove_prefix(std::min(end + 1, expected.size()));
-  }
-  return false;
+  return std::ranges::any_of(split_codes(expected), [status](const std::string& item) {
+    const auto set = CodeSet::parse(item, true);
+    return set && set->contains(status);
+  });
 }
 
 std::string redacted_headers(const std::string& text) {
-  auto items = parse_string_array(text);
+  auto items = parse_header_lines(text);
   if (!items) return "***";
   json::array shown;
   for (const std::string_view item : *items) {
@@ -217,6 +211,35 @@ std::string redacted(const std::string& key, const std::string& value) {
 }
 
 }  // namespace
+
+std::optional<std::vector<std::string>> parse_header_lines(std::string_view text) {
+  boost::system::error_code error;
+  const json::value value = json::parse({text.data(), text.size()}, error);
+  if (error || !value.is_structured()) return std::nullopt;
+  std::vector<std::string> lines;
+  if (const json::object* fields = value.if_object()) {
+    for (const auto& field : *fields) {
+      if (!add_header_lines(field.key(), field.value(), &lines)) return std::nullopt;
+    }
+    return lines;
+  }
+  for (const json::value& item : value.get_array()) {
+    if (!item.is_string()) return std::nullopt;
+    lines.emplace_back(item.get_string());
+  }
+  return lines;
+}
+
+Result<Duration> parse_request_timeout(std::string_view text) {
+  if (text.empty()) return seconds(kDefaultTimeoutSeconds);
+  text = go::trim_space(text);
+  const auto whole = go::parse_int(text);
+  if (whole) return seconds(std::clamp<std::int64_t>(*whole, 0, kTimeoutLimitSeconds));
+  const auto duration = parse_duration(text);
+  if (!duration || *duration < Duration(0)) return fail(whole.error());
+  if (*duration == Duration(0)) return *duration;
+  return std::clamp<Duration>(*duration, milliseconds(1), seconds(kTimeoutLimitSeconds));
+}
 
 Result<void> validate_http(const Config& config) {
   const std::string expression(find_value(config, "expectBody"));

@@ -5,6 +5,8 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "executor/config_text.h"
 #include "net/http_client.h"
@@ -17,6 +19,14 @@ struct HttpPlan {
   std::optional<std::string> expect_code;
   std::optional<std::string> expect_body;
 };
+
+// The setting `headers` as "Name: value" lines. It is a JSON array of such lines, or a JSON object.
+std::optional<std::vector<std::string>> parse_header_lines(std::string_view text);
+// The setting `timeout`: seconds, or a duration with a unit. Zero means no limit.
+Result<Duration> parse_request_timeout(std::string_view text);
+
+// See Descriptor::warnings.
+std::vector<std::string> http_warnings(const Config& config);
 
 Result<void> validate_http(const Config& config);
 Result<HttpPlan> plan_http(const Config& config);

@@ -9,21 +9,25 @@ std::vector<Setting> http_settings() {
   using enum Setting::Type;
   using enum Setting::Use;
   return {
-      {"method", "Method", Text, Required, "The request method, such as GET or POST."},
-      {"url", "URL", Text, Required, "The URL to request."},
+      {"method", "Method", Text, Required, "The request method, such as GET or POST.", "", false,
+       "verb"},
+      {"url", "URL", Text, Required, "The URL to request.", "", false, "uri endpoint"},
       {"expectCode", "Successful status codes", Text, Common,
        "The status codes that count as success, such as 200,204 or 200-299 or 2xx. By default, all "
-       "do."},
+       "do.",
+       "", false, "status statusCode expectedCode expectStatus expected_status"},
       {"expectBody", "Expected body", Text, Rare,
        "A regular expression (RE2) that must match part of the response body."},
       {"headers", "Headers", Text, Rare,
-       R"(Request headers as a JSON array, such as ["Accept: text/plain"].)"},
-      {"body", "Body", MultilineText, Rare, "The request body as text."},
+       R"(Request headers as JSON, such as ["Accept: text/plain"] or {"Accept": "text/plain"}.)"},
+      {"body", "Body", MultilineText, Rare, "The request body as text.", "", false,
+       "data payload json"},
       {"bodyBase64", "Body in Base64", Text, Rare, "The request body, encoded in Base64."},
-      {"username", "User name", Text, Rare, "The user name for basic authentication."},
+      {"username", "User name", Text, Rare, "The user name for basic authentication.", "", false,
+       "user"},
       {"password", "Password", Text, Rare, "The password for basic authentication.", "", true},
       {"timeout", "Timeout", Integer, Rare,
-       "The time limit in seconds, without a unit. 0 means no limit.", "30"},
+       "The time limit, in seconds or with a unit such as 10m. 0 means no limit.", "30"},
       {"tlsRootCAsFile", "CA file", Text, Rare,
        "A PEM file with the CA certificates used to verify the server. The default is the "
        "system's."},
@@ -32,7 +36,7 @@ std::vector<Setting> http_settings() {
       {"tlsCertificateKeyFile", "Client key file", Text, Rare,
        "A PEM file with the client certificate's unencrypted key."},
       {"tlsNoVerifyPeer", "Skip TLS verification", Boolean, Rare,
-       "Do not verify the server's certificate.", "false"},
+       "Do not verify the server's certificate.", "false", false, "insecure tlsSkipVerify"},
       {"debug", "Debug", Text, Rare,
        "Any value adds these settings to the output, with credentials masked."},
   };
@@ -57,6 +61,7 @@ Descriptor http_descriptor(net::Loop& loop) {
       .settings = http_settings(),
       .validate = validate_http,
       .check_plan = check_http_plan,
+      .warnings = http_warnings,
       .check_inputs = check_http_inputs,
   };
 }

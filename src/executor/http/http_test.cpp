@@ -210,9 +210,11 @@ TEST_F(HttpTest, reads_the_timeout_in_whole_seconds) {
   get({{"timeout", "-3"}});
   EXPECT_EQ(request_.timeout, seconds(0));
   get({{"timeout", "1m"}});
+  EXPECT_EQ(request_.timeout, seconds(60));
+  get({{"timeout", "1x"}});
   EXPECT_EQ(request_.timeout, seconds(30));
   EXPECT_EQ(output(),
-            "Warning: invalid timeout value: \"1m\" not understood (\"1m\" is not a whole number), "
+            "Warning: invalid timeout value: \"1x\" not understood (\"1x\" is not a whole number), "
             "using default value of 30.\n{\"status\":\"healthy\"}");
 }
 

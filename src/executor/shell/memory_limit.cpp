@@ -4,14 +4,13 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/go_text.h"
+
 namespace dkron::executor {
 namespace {
 
 std::string trim_to_upper(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == text.npos) return {};
-  std::string upper(text.substr(first, text.find_last_not_of(kBlanks) - first + 1));
+  std::string upper(go::trim_space(text));
   for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
   return upper;
 }
@@ -26,18 +25,16 @@ double unit_bytes(std::string_view unit) {
   return 0;
 }
 
+constexpr const char* kNotPositive = "memory limit must be greater than 0";
 constexpr const char* kTooLarge = "memory limit too large or causes overflow";
 
 }  // namespace
 
 Result<std::uint64_t> parse_memory_limit(std::string_view text) {
   const std::string value = trim_to_upper(text);
-  const char* const end = value.data() + value.size();
-  std::int64_t bytes = 0;
-  const auto [whole_end, whole_error] = std::from_chars(value.data(), end, bytes);
-  if (whole_error == std::errc() && whole_end == end) {
-    if (bytes <= 0) return invalid("memory limit must be greater than 0");
-    return static_cast<std::uint64_t>(bytes);
+  if (const auto bytes = go::parse_int(value)) {
+    if (*bytes <= 0) return invalid(kNotPositive);
+    return static_cast<std::uint64_t>(*bytes);
   }
   const std::size_t digits = std::min(value.find_first_not_of("0123456789."), value.size());
   if (digits == 0) return invalid("invalid memory limit format: " + value);
@@ -49,11 +46,15 @@ Result<std::uint64_t> parse_memory_limit(std::string_view text) {
   if (error == std::errc::invalid_argument || number_end != number.data() + number.size()) {
     return invalid("invalid numeric value in memory limit: " + number);
   }
+  if (number.find_first_of("123456789") == number.npos) return invalid(kNotPositive);
   if (unit_bytes(unit) == 0) {
     return invalid("unsupported memory unit: " + unit + " (supported: B, KB, MB, GB, TB)");
   }
   const double limit = amount * unit_bytes(unit);
-  if (limit < 1 || limit >= std::ldexp(1.0, 63)) return invalid(kTooLarge);
+  const bool overflows = error == std::errc::result_out_of_range &&
+                         number.find_first_of("123456789") < number.find('.');
+  if (overflows || limit >= std::ldexp(1.0, 63)) return invalid(kTooLarge);
+  if (limit < 1) return invalid("memory limit must be at least 1 byte");
   return static_cast<std::uint64_t>(limit);
 }
 

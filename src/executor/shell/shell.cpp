@@ -259,6 +259,10 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
       result.trailer = "shell: Job '" + command_ + "' execution time exceeding defined timeout " +
                        format_duration(plan_.timeout) + what_became;
     }
+    if (!plan_.lossy_operator.empty()) {
+      if (!result.trailer.empty()) result.trailer += '\n';
+      result.trailer += "Warning: " + describe_cut(plan_.lossy_operator);
+    }
     finish(std::move(result));
   }
 
@@ -312,7 +316,9 @@ class ShellExecutor final : public Executor {
         options_(std::move(options)),
         inherited_(inherited_environment(environ, options_.env_allow)) {}
 
-  Config config_to_keep(const Config& config) const override { return config_of_begun(config); }
+  Config config_to_keep(const Config& config) const override {
+    return config_of_begun(config, options_);
+  }
 
   std::unique_ptr<Run> adopt(RunContext context, const Handle& handle, Events events) override {
     std::string text(find_value(context.config, "command"));

@@ -17,6 +17,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kKeptValueBytes = 4096;
+constexpr std::string_view kCutKey = "cut_at";  // Only in the config of a run that has started.
 
 // A value that does not parse counts as false, for the keys that Dkron has.
 bool is_on(const Config& config, std::string_view key) {
@@ -88,6 +89,7 @@ Result<void> read_command(const Config& config, const ShellOptions& options, She
   if (split->words.empty()) return invalid("shell: Command missing");
   plan->argv = std::move(split->words);
   plan->was_cut = split->was_cut;
+  plan->lossy_operator = std::move(split->lossy_operator);
   return {};
 }
 
@@ -152,7 +154,7 @@ Result<ShellPlan> plan_shell(const Config& config, const ShellOptions& options) 
   return plan;
 }
 
-Config config_of_begun(const Config& config) {
+Config config_of_begun(const Config& config, const ShellOptions& options) {
   static constexpr std::string_view kKeys[] = {"command",       "timeout",   "kill_grace",
                                                "success_codes", "mem_limit", "kill_children"};
   Config kept;
@@ -160,11 +162,15 @@ Config config_of_begun(const Config& config) {
     const std::string_view value = find_value(config, key);
     if (!value.empty()) kept.emplace(key, value.substr(0, kKeptValueBytes));
   }
+  ShellPlan plan;
+  if (read_command(config, options, &plan) && !plan.lossy_operator.empty())
+    kept.emplace(kCutKey, plan.lossy_operator);
   return kept;
 }
 
 Result<ShellPlan> plan_begun(const Config& config) {
   ShellPlan plan;
+  plan.lossy_operator = find_value(config, kCutKey);
   if (auto read = read_memory_limit(config, &plan); !read) return fail(read.error());
   if (auto read = read_own_keys(config, &plan); !read) return fail(read.error());
   if (auto read = read_timeout(config, &plan); !read) return fail(read.error());

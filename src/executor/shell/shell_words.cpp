@@ -1,5 +1,10 @@
 #include "executor/shell/shell_words.h"
 
+#include <algorithm>
+#include <cctype>
+
+#include "base/go_text.h"
+
 namespace dkron::executor {
 namespace {
 
@@ -10,15 +15,20 @@ class Splitter {
   explicit Splitter(bool letters_only) : letters_only_(letters_only) {}
 
   Result<ShellWords> split(std::string_view line) {
+    trailing_blanks_ = line.size() - (line.find_last_not_of(" \t\r\n") + 1);
     for (std::size_t i = 0; i < line.size() && !result_.was_cut; ++i) {
       if (is_escaped_) {
         is_escaped_ = false;
+        note_escape(line[i]);
         add(unescaped(line[i]));
-      } else if (line[i] == '\\' && !is_single_quoted()) {
-        is_escaped_ = true;
-      } else if (!take(line[i])) {
-        return broken();
+        continue;
       }
+      if (line[i] == '\\' && !is_single_quoted()) {
+        is_escaped_ = true;
+        continue;
+      }
+      note_syntax(line.substr(i));
+      if (!take(line[i])) return broken();
     }
     if (is_escaped_ || quote_ != Quote::None) return broken();
     end_word();
@@ -34,6 +44,34 @@ class Splitter {
   char unescaped(char c) const {
     if (letters_only_) return c;
     return c == 'n' ? '\n' : c == 't' ? '\t' : c;
+  }
+
+  void note(char c) {
+    if (result_.literal_syntax.find(c) == std::string::npos) result_.literal_syntax += c;
+  }
+
+  void note_escape(char c) {
+    const bool is_as_in_shell = quote_ == Quote::Double
+                                    ? std::string_view("$`\"\\").find(c) != std::string_view::npos
+                                    : std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '\n';
+    if (!is_as_in_shell) note('\\');
+  }
+
+  // `rest` starts with the next character, which is not escaped.
+  void note_syntax(std::string_view rest) {
+    if (quote_ != Quote::None && quote_ != Quote::Double) return;
+    const char c = rest.front();
+    const auto following = static_cast<unsigned char>(rest.size() > 1 ? rest[1] : ' ');
+    const bool is_expansion =
+        std::isalpha(following) != 0 || following == '_' || following == '{' || following == '(';
+    if (c == '`' || (c == '$' && is_expansion)) note(c);
+    if (quote_ == Quote::Double) return;
+    if (c == '*' || ((c == '~' || c == '#') && !has_word_)) note(c);
+    if (c == '\n' && (has_word_ || !result_.words.empty()) && rest.size() > trailing_blanks_)
+      note(c);
+    const std::size_t length = std::min(rest.find_first_not_of(";&|<>"), rest.size());
+    if (length > 0 && go::trim_space(rest) != ";")
+      result_.lossy_operator = rest.substr(0, std::min<std::size_t>(length, 3));
   }
 
   // False: the line is malformed.
@@ -130,6 +168,7 @@ class Splitter {
   bool letters_only_;
   ShellWords result_;
   std::string word_;
+  std::size_t trailing_blanks_ = 0;
   bool has_word_ = false;
   bool is_escaped_ = false;
   Quote quote_ = Quote::None;

@@ -16,6 +16,11 @@ struct ShellWords {
   std::vector<std::string> words;
   // An unquoted `;`, `&`, `|`, `<` or `>` ended the line; what follows is dropped.
   bool was_cut = false;
+  // That operator, if anything is lost with it.
+  std::string lossy_operator{};
+  // The characters that a shell would have acted on, each at most once: `$`, a backquote, `*`,
+  // `~`, `#` and a line break. A backslash is listed when a shell would have treated it otherwise.
+  std::string literal_syntax{};
 };
 
 // `letters_only`: a backslash before n or t gives that letter, as before Dkron 4.1.2. The only
