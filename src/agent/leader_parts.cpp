@@ -86,7 +86,9 @@ LeaderParts::LeaderParts(const Services& services)
       snapshots({services.core.loop(), system_clock(), services.core.workers(),
                  services.replica.store(), services.core.metrics(),
                  [&replica = services.replica] { return replica.describe(version()); }},
-                services.core.config().snapshots) {
+                services.core.config().snapshots),
+      calendar_extender(leader.runner_services(), leader.control()),
+      zone_watch(leader.runner_services()) {
   Core& core = services.core;
   services.replica.watch_drained_nodes(std::bind_front(&Core::set_drained_nodes, &core));
   leader.add_duty({[&instruments = services.instruments] { instruments.scheduler_started(); }});
@@ -100,6 +102,8 @@ LeaderParts::LeaderParts(const Services& services)
                    [this] { group_keeper.stop(); }});
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(snapshots));
+  leader.add_duty(leader::Duty::of(calendar_extender));
+  leader.add_duty(leader::Duty::of(zone_watch));
   leader.add_duty({.stop = [this] { recall.stop(); }});
 }
 

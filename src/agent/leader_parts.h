@@ -9,12 +9,14 @@
 #include "cluster/group_keeper.h"
 #include "cluster/hand_over.h"
 #include "cluster/version_keeper.h"
+#include "leader/calendar_extender.h"
 #include "leader/leader.h"
 #include "leader/processing.h"
 #include "leader/run_news.h"
 #include "leader/run_recall.h"
 #include "leader/snapshot_schedule.h"
 #include "recover/online/epoch_guard.h"
+#include "runner/zone_watch.h"
 #include "server/replica.h"
 
 namespace dkron::agent {
@@ -39,6 +41,8 @@ struct LeaderParts {
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;
   leader::SnapshotSchedule snapshots;
+  leader::CalendarExtender calendar_extender;
+  runner::ZoneWatch zone_watch;
 };
 
 }  // namespace dkron::agent

@@ -86,6 +86,7 @@ class Api {
                       const RouteHandler& again);
 
   void answer_calendar(const ExchangePtr& exchange);
+  void set_calendar(const ExchangePtr& exchange);
   void preview(const ExchangePtr& exchange);
 
   static OutputFeed::Sources output_sources(const Services& services);

@@ -3,6 +3,7 @@
 // Dkron differs: the original has no such thing.
 #include "state/calendars.h"
 #include "api/api.h"
+#include "api/warnings.h"
 #include "api/write_options.h"
 #include "model/calendar.h"
 #include "model/job_json.h"
@@ -14,8 +15,8 @@ namespace {
 void append_calendar(std::string* out, const std::string& name, const store::Calendar& calendar) {
   *out += "{\"name\":";
   model::append_json_string(out, name);
-  *out += ",\"dates\":";
-  model::append_dates(out, state::get_days(calendar));
+  *out += ',';
+  model::append_calendar_fields(out, state::get_days(calendar), state::get_recurrence(calendar));
   *out += ",\"jobs\":" + std::to_string(calendar.jobs()) + ",\"changed_at\":\"" +
           format_rfc3339(model::get_time(calendar.changed_at())) + "\",\"changed_by\":";
   model::append_json_string(out, calendar.changed_by());
@@ -33,6 +34,21 @@ void Api::answer_calendar(const ExchangePtr& exchange) {
     std::string body;
     append_calendar(&body, name, **calendar);
     e->json(200, std::move(body));
+  });
+}
+
+void Api::set_calendar(const ExchangePtr& exchange) {
+  auto calendar = model::parse_calendar(exchange->request().body, services_.clock.wall());
+  if (!calendar) return exchange->error(calendar.error());
+  const state::Write write =
+      state::to_write({exchange->parameter(0), std::move(calendar->days),
+                       caller_of(exchange->request()), calendar->recurrence});
+  services_.loop.post([this, exchange, write, warnings = std::move(calendar->warnings)] {
+    services_.control.submit(write, [this, exchange, warnings](const Result<std::string>& done) {
+      if (!done) return exchange->error(done.error());
+      add_warning_header(exchange, warnings);
+      answer_calendar(exchange);
+    });
   });
 }
 
@@ -54,15 +70,7 @@ void Api::add_calendar_routes() {
   router_.add(Method::Get, "/v1/calendars/:calendar",
               [this](const ExchangePtr& exchange) { answer_calendar(exchange); });
   router_.add(Method::Put, "/v1/calendars/:calendar", [this](const ExchangePtr& exchange) {
-    const net::Request& request = exchange->request();
-    auto days = model::parse_calendar(request.body);
-    if (!days) return exchange->error(days.error());
-    services_.control.submit(
-        state::to_write({exchange->parameter(0), std::move(*days), caller_of(request)}),
-        [this, exchange](const Result<std::string>& done) {
-          if (!done) return exchange->error(done.error());
-          answer_calendar(exchange);
-        });
+    on_worker(exchange, [this](const ExchangePtr& e) { set_calendar(e); });
   });
   router_.add(Method::Delete, "/v1/calendars/:calendar", [this](const ExchangePtr& exchange) {
     services_.control.submit(state::to_write({exchange->parameter(0), std::nullopt}),

@@ -47,9 +47,13 @@ Result<int> set_calendar(const Flags& flags) {
   const std::string& name = flags.positional.front();
   const auto text = read_input(flags.positional.back());
   if (!text) return fail(text.error());
-  if (auto answer = client_of(flags).call("PUT", calendar_path(name), *text); !answer)
-    return fail(answer.error());
+  const auto answer = client_of(flags).ask("PUT", calendar_path(name), *text);
+  if (!answer) return fail(answer.error());
+  if (!ApiClient::is_success(*answer))
+    return fail(ErrorCode::Io, flags.positional.back() + ": " + ApiClient::error_text(*answer));
   print_line("calendar " + name + " saved");
+  const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
+  if (!warning.empty()) print_line("  warning: " + std::string(warning));
   return 0;
 }
 
@@ -76,8 +80,8 @@ Command calendar_command() {
       {"list", "List calendars", "", "", kCalendarListOptions, list_calendars, {}},
       {"set",
        "Create or replace a calendar from a file",
-       "Creates or replaces a calendar. FILE is an iCalendar (.ics) file, or JSON such as\n"
-       "{\"dates\": [\"2026-12-25\", ...]}. Use - to read standard input.",
+       "Creates or replaces a calendar. FILE is an iCalendar (.ics) file, a list of dates,\n"
+       "or JSON such as {\"dates\": [\"2026-12-25\", ...]}. Use - to read standard input.",
        "NAME FILE",
        kPlainOptions,
        set_calendar,

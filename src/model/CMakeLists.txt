@@ -1,6 +1,8 @@
 dkron_library(model
-  SOURCES calendar.cpp inputs.cpp job.cpp json_read.cpp json_text.cpp json_write.cpp news.cpp raft_servers.cpp retry.cpp rows.cpp unicode.cpp wire.cpp
-  DEPS dkron_base dkron_cron dkron_proto Boost::json unistring)
+  SOURCES calendar.cpp ical_events.cpp ical_expansion.cpp ical_lines.cpp job_warnings.cpp recurrence_rule.cpp
+          inputs.cpp job.cpp json_read.cpp json_text.cpp json_write.cpp news.cpp raft_servers.cpp retry.cpp rows.cpp unicode.cpp wire.cpp
+  DEPS dkron_base dkron_cron dkron_proto Boost::json PkgConfig::ICU PkgConfig::LIBICAL unistring)
 dkron_test(model
-  SOURCES calendar_test.cpp inputs_test.cpp job_test.cpp json_read_test.cpp json_text_test.cpp json_write_test.cpp retry_test.cpp wire_test.cpp
+  SOURCES calendar_test.cpp ical_events_test.cpp job_warnings_test.cpp
+          inputs_test.cpp job_test.cpp json_read_test.cpp json_text_test.cpp json_write_test.cpp retry_test.cpp wire_test.cpp
   DEPS dkron_model)

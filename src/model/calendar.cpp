@@ -1,66 +1,121 @@
 #include "model/calendar.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
-#include <chrono>
-#include <optional>
+#include <utility>
 
+#include "base/ascii.h"
 #include "base/go_text.h"
-#include "base/time.h"
-#include "cron/iso_duration.h"
+#include "base/saved_text.h"
+#include "model/dates.h"
+#include "model/ical_events.h"
+#include "model/job_json.h"
 
 namespace dkron::model {
 namespace {
 
 namespace json = boost::json;
 
-std::optional<int> read_digits(std::string_view text) {
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const bool is_whole = error == std::errc() && end == text.data() + text.size() && text[0] != '-';
-  return is_whole ? std::optional(number) : std::nullopt;
-}
-
-// "20261225"
-std::optional<std::int32_t> read_day(std::string_view text) {
-  if (text.size() != 8) return std::nullopt;
-  const auto year = read_digits(text.substr(0, 4));
-  const auto month = read_digits(text.substr(4, 2));
-  const auto day = read_digits(text.substr(6, 2));
-  if (!year || !month || !day || *year < 1) return std::nullopt;
-  const std::chrono::year_month_day date{std::chrono::year(*year),
-                                         std::chrono::month(static_cast<unsigned>(*month)),
-                                         std::chrono::day(static_cast<unsigned>(*day))};
-  if (!date.ok()) return std::nullopt;
-  return static_cast<std::int32_t>(std::chrono::sys_days(date).time_since_epoch().count());
-}
-
-// "2026-12-25"
-std::optional<std::int32_t> read_date(std::string_view text) {
-  if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
-  return read_day(std::string(text.substr(0, 4)) + std::string(text.substr(5, 2)) +
-                  std::string(text.substr(8)));
-}
-
-std::string date_text(std::int32_t day) {
-  return format_rfc3339(Instant::from_unix(std::int64_t{day} * 86'400)).substr(0, 10);
-}
+// Every read of a job reads its calendars, so a dense calendar is expanded for fewer years.
+constexpr int kHorizonYears[] = {2, 10, 30, 100};
+constexpr std::size_t kPreferredRanges = kCalendarRangesLimit / 2;
+constexpr std::size_t kRecurrenceLimitBytes = std::size_t{128} * 1024;
+constexpr Duration kExpansionLimit = seconds(5);
 
 Result<cron::DayRange> read_range(std::string_view text) {
   const auto dots = text.find("..");
-  const auto first = read_date(text.substr(0, dots));
-  const auto last = dots == text.npos ? first : read_date(text.substr(dots + 2));
+  const auto first = read_date(go::trim_space(text.substr(0, dots)));
+  const auto last = dots == text.npos ? first : read_date(go::trim_space(text.substr(dots + 2)));
   if (first && last && *first <= *last) return cron::DayRange{*first, *last};
-  return invalid(go::quote(text) +
+  return invalid(go::quote(text.substr(0, 64)) +
                  " is not a date (\"2026-12-25\") or a date range "
                  "(\"2026-12-28..2026-12-31\")");
 }
 
-Result<std::vector<cron::DayRange>> parse_json(std::string_view text) {
+// Dates are separated by blanks, commas or semicolons, and # starts a comment.
+Result<cron::Days> parse_date_list(std::string_view text) {
+  constexpr std::string_view kSeparators = " \t\r\n,;\"";
+  std::vector<cron::DayRange> ranges;
+  for (std::size_t at = text.find_first_not_of(kSeparators); at != text.npos;) {
+    const bool is_comment = text[at] == '#';
+    const std::size_t end = text.find_first_of(is_comment ? "\r\n" : kSeparators, at);
+    if (!is_comment) {
+      const auto range = read_range(text.substr(at, end - at));
+      if (!range) return invalid(position_in(text, at).to_string() + ": " + range.error().message);
+      ranges.push_back(*range);
+    }
+    at = text.find_first_not_of(kSeparators, end);
+  }
+  return cron::Days(std::move(ranges));
+}
+
+Result<Calendar> with_limit(Calendar calendar) {
+  if (calendar.days.ranges().size() > kCalendarRangesLimit) {
+    return invalid("a calendar can have at most " + std::to_string(kCalendarRangesLimit) +
+                   " dates and date ranges");
+  }
+  if (calendar.recurrence && calendar.recurrence->events.size() > kRecurrenceLimitBytes)
+    return invalid("the rules of a calendar's recurring events must not exceed 128 KiB");
+  return calendar;
+}
+
+// `days` and those of the events, for as many years as fit.
+Result<Calendar> expand_events(const cron::Days& days, std::string_view text, Instant now,
+                               const TimeZone& zone) {
+  const auto file = read_ical_events(text, zone);
+  if (!file) return fail(file.error());
+  const std::int32_t today = day_of_second(now.unix_seconds());
+  const auto deadline = std::chrono::steady_clock::now() + kExpansionLimit;
+  std::optional<Calendar> best;
+  for (const int years : kHorizonYears) {
+    const cron::DayRange window{first_day_of_year(today, -1),
+                                first_day_of_year(today, years + 1) - 1};
+    auto expansion = expand_ical_events(file->events, window, deadline);
+    if (!expansion && !best) return fail(expansion.error());
+    if (!expansion) break;
+    Calendar calendar{days.with(expansion->days), std::nullopt, file->warnings};
+    if (best && calendar.days.ranges().size() > kPreferredRanges) break;
+    for (std::string& warning : expansion->warnings)
+      calendar.warnings.push_back(std::move(warning));
+    if (!expansion->unfinished.empty())
+      calendar.recurrence = {std::move(expansion->unfinished), zone.name(), window.last};
+    best = std::move(calendar);
+    if (!best->recurrence) break;
+  }
+  return std::move(*best);
+}
+
+Result<Calendar> expand_recurrence(const cron::Days& days, const Recurrence& recurrence,
+                                   Instant now) {
+  const auto zone = TimeZone::load(recurrence.timezone);
+  if (!zone) return invalid("recurrence: " + zone.error().message);
+  return expand_events(days, recurrence.events, now, *zone);
+}
+
+Result<Calendar> read_json_recurrence(const cron::Days& days, const json::value& value,
+                                      Instant now) {
+  const auto text_of = [&value](std::string_view name) {
+    const json::value* field = value.is_object() ? value.get_object().if_contains(name) : nullptr;
+    return field != nullptr && field->is_string() ? std::string(field->get_string()) : "";
+  };
+  if (text_of("events").empty())
+    return invalid("recurrence must have iCalendar text in \"events\"");
+  return expand_recurrence(days, {text_of("events"), text_of("timezone")}, now);
+}
+
+Result<json::value> read_json_document(std::string_view text) {
+  json::parser parser;
   boost::system::error_code error;
-  const json::value value = json::parse(text, error);
-  if (error) return invalid("the calendar is neither JSON nor iCalendar: " + error.message());
-  const json::value* dates = value.is_object() ? value.get_object().if_contains("dates") : nullptr;
+  const std::size_t position = parser.write(text, error);
+  if (error) return invalid(position_in(text, position).to_string() + ": " + error.message());
+  return parser.release();
+}
+
+Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
+  const auto document = read_json_document(text);
+  if (!document) return fail(document.error());
+  const json::object* fields = document->if_object();
+  const json::value* dates = fields != nullptr ? fields->if_contains("dates") : &*document;
   if (dates == nullptr || !dates->is_array())
     return invalid(
         "a calendar must be an object with a list of dates, such as {\"dates\": [\"2026-12-25\"]}");
@@ -71,143 +126,61 @@ Result<std::vector<cron::DayRange>> parse_json(std::string_view text) {
     if (!range) return fail(range.error());
     ranges.push_back(*range);
   }
-  return ranges;
+  Result<Calendar> calendar = Calendar{cron::Days(std::move(ranges))};
+  if (fields == nullptr) return calendar;
+  const json::value* recurrence = fields->if_contains("recurrence");
+  if (recurrence != nullptr && !recurrence->is_null())
+    calendar = read_json_recurrence(calendar->days, *recurrence, now);
+  static constexpr std::string_view kKnown[] = {"dates", "recurrence", "name",
+                                                "jobs",  "changed_at", "changed_by"};
+  for (const auto& field : *fields) {
+    if (!calendar || std::ranges::count(kKnown, std::string_view(field.key())) > 0) continue;
+    calendar->warnings.push_back("the unknown field " + go::quote(field.key().substr(0, 64)) +
+                                 " is ignored");
+  }
+  return calendar;
 }
 
-// A long line goes on behind a line break and a blank.
-std::vector<std::string> unfolded_lines(std::string_view text) {
-  std::vector<std::string> lines;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    if (!lines.empty() && (line.starts_with(' ') || line.starts_with('\t'))) {
-      lines.back() += line.substr(1);
-    } else {
-      lines.emplace_back(line);
-    }
-  }
-  return lines;
-}
-
-constexpr std::int64_t kDay = 86'400;
-
-// Seconds of the event's own clock, counted as those of UTC are.
-using Moment = std::int64_t;
-
-std::optional<Moment> read_time(std::string_view text) {
-  const auto hour = read_digits(text.substr(0, 2));
-  const auto minute = read_digits(text.substr(2, 2));
-  const auto second = read_digits(text.substr(4, 2));
-  if (!hour || !minute || !second || *hour > 23 || *minute > 59 || *second > 60)
-    return std::nullopt;
-  return *hour * 3'600 + *minute * 60 + *second;
-}
-
-// "20261225", "20261225T100000" or, in UTC, "20261225T100000Z".
-std::optional<Moment> read_moment(std::string_view text, const TimeZone& zone) {
-  const auto day = read_day(text.substr(0, 8));
-  if (!day || text.size() == 8) return day ? std::optional(*day * kDay) : std::nullopt;
-  const bool is_utc = text.ends_with('Z');
-  if (text.size() != (is_utc ? 16U : 15U) || text[8] != 'T') return std::nullopt;
-  const auto time = read_time(text.substr(9));
-  if (!time || !is_utc) return time ? std::optional(*day * kDay + *time) : std::nullopt;
-  const Instant instant = Instant::from_unix(*day * kDay + *time);
-  return instant.unix_seconds() + zone.to_civil(instant).utc_offset_seconds;
-}
-
-// "P1W", or what else ISO 8601 has.
-Result<Moment> read_event_duration(std::string_view text) {
-  if (text.starts_with('+')) text.remove_prefix(1);
-  if (text.starts_with('P') && text.ends_with('W')) {
-    const auto weeks =
-        text.size() < 6 ? read_digits(text.substr(1, text.size() - 2)) : std::nullopt;
-    if (weeks) return *weeks * 7 * kDay;
-  }
-  const auto duration = cron::parse_iso_duration(text);
-  if (!duration) return fail(duration.error());
-  return std::chrono::duration_cast<seconds>(*duration).count();
-}
-
-// One VEVENT. Its end is the first moment that does not belong to it.
-struct Event {
-  std::string start, end, duration;
-  std::string repetition;  // The property that says so.
-  bool is_cancelled = false;
-
-  Result<cron::DayRange> days(const TimeZone& zone) const {
-    const auto first = read_moment(start, zone);
-    if (!first) return invalid("a calendar event has no valid start date");
-    if (!repetition.empty()) {
-      return invalid("the event on " + date_text(day_of(*first)) + " repeats (" + repetition +
-                     "), which is not supported. Add a separate event for each day, or list the "
-                     "days in {\"dates\": [...]}");
-    }
-    std::optional<Moment> last = first;
-    if (!end.empty()) {
-      last = read_moment(end, zone);
-    } else if (!duration.empty()) {
-      const auto length = read_event_duration(duration);
-      if (!length)
-        return invalid("a calendar event has an invalid duration: " + length.error().message);
-      last = *first + *length;
-    }
-    if (!last) return invalid("a calendar event has an invalid end date");
-    return cron::DayRange{day_of(*first), day_of(std::max(*first, *last - 1))};
-  }
-
-  static std::int32_t day_of(Moment moment) {
-    return static_cast<std::int32_t>((moment - (moment % kDay + kDay) % kDay) / kDay);
-  }
-};
-
-Result<std::vector<cron::DayRange>> parse_events(std::string_view text, TimeZone zone) {
-  std::vector<cron::DayRange> ranges;
-  std::optional<Event> event;
-  bool is_whole = false;
-  for (const std::string& line : unfolded_lines(text)) {
-    if (line == "BEGIN:VEVENT") event.emplace();
-    is_whole |= line == "END:VCALENDAR";
-    const std::string name = line.substr(0, line.find_first_of(":;"));
-    const std::string value = line.substr(std::min(line.rfind(':'), line.size() - 1) + 1);
-    if (name == "X-WR-TIMEZONE") {
-      const auto own = TimeZone::load(value);
-      if (!own) return invalid("the calendar has an invalid time zone: " + own.error().message);
-      zone = *own;
-    }
-    if (!event) continue;
-    if (name == "DTSTART") event->start = value;
-    if (name == "DTEND") event->end = value;
-    if (name == "DURATION") event->duration = value;
-    if (name == "STATUS") event->is_cancelled = value == "CANCELLED";
-    if (name == "RRULE" || name == "RDATE") event->repetition = line;
-    if (line != "END:VEVENT") continue;
-    const auto days = event->days(zone);
-    if (!days) return fail(days.error());
-    if (!event->is_cancelled) ranges.push_back(*days);
-    event.reset();
-  }
-  if (!is_whole) return invalid("the calendar is incomplete: END:VCALENDAR is missing");
-  return ranges;
+Result<Calendar> parse_any_format(std::string_view text, Instant now, const TimeZone& zone) {
+  const std::string start = ascii_lower(go::trim_space(text).substr(0, 6));
+  if (start.empty())
+    return invalid("the calendar is empty; for one without days, send {\"dates\": []}");
+  if (start == "begin:") return expand_events({}, text, now, zone);
+  if (start[0] == '{' || start[0] == '[') return parse_json_calendar(text, now);
+  return parse_date_list(text).map([](cron::Days days) { return Calendar{std::move(days)}; });
 }
 
 }  // namespace
 
-Result<cron::Days> parse_calendar(std::string_view text, const TimeZone& zone) {
-  const auto ranges = go::trim_space(text).starts_with("BEGIN:VCALENDAR") ? parse_events(text, zone)
-                                                                          : parse_json(text);
-  if (!ranges) return fail(ranges.error());
-  cron::Days days(*ranges);
-  if (days.ranges().size() > kCalendarRangesLimit) {
-    return invalid("a calendar can have at most " + std::to_string(kCalendarRangesLimit) +
-                   " dates and date ranges");
+Result<Calendar> parse_calendar(std::string_view bytes, Instant now, const TimeZone& zone) {
+  const auto text = decode_saved_text(std::string(bytes));
+  if (!text) return fail(text.error());
+  auto calendar = parse_any_format(*text, now, zone).and_then(with_limit);
+  if (!calendar || calendar->recurrence) return calendar;
+  const auto& ranges = calendar->days.ranges();
+  if (ranges.empty()) {
+    calendar->warnings.emplace_back(
+        "the calendar has no days, so only_on allows no run and not_on excludes none");
+  } else if (ranges.back().last < day_of_second(now.unix_seconds()) - 1) {
+    calendar->warnings.push_back("the calendar has no days after " + date_text(ranges.back().last));
   }
-  return days;
+  return calendar;
 }
 
-void append_dates(std::string* out, const cron::Days& days) {
-  *out += '[';
+bool needs_extension(const Recurrence& recurrence, Instant now) {
+  return recurrence.expanded_until - day_of_second(now.unix_seconds()) <= 366;
+}
+
+Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recurrence,
+                                 Instant now) {
+  const std::int32_t first = first_day_of_year(day_of_second(now.unix_seconds()), -1);
+  return expand_recurrence(days.without(cron::Days({{INT32_MIN, first - 1}})), recurrence, now)
+      .and_then(with_limit);
+}
+
+void append_calendar_fields(std::string* out, const cron::Days& days,
+                            const std::optional<Recurrence>& recurrence) {
+  *out += "\"dates\":[";
   for (const cron::DayRange& range : days.ranges()) {
     if (out->back() != '[') *out += ',';
     *out += '"' + date_text(range.first);
@@ -215,6 +188,11 @@ void append_dates(std::string* out, const cron::Days& days) {
     *out += '"';
   }
   *out += ']';
+  if (!recurrence) return;
+  *out += ",\"recurrence\":{\"expanded_until\":\"" + date_text(recurrence->expanded_until) + '"';
+  append_json_member(out, "timezone", recurrence->timezone);
+  append_json_member(out, "events", recurrence->events);
+  *out += '}';
 }
 
 }  // namespace dkron::model

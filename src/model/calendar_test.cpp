@@ -6,11 +6,12 @@ namespace dkron::model {
 namespace {
 
 std::string read(std::string_view text, const char* zone = "UTC") {
-  const auto days = parse_calendar(text, *TimeZone::load(zone));
-  if (!days) return days.error().message;
-  std::string dates;
-  append_dates(&dates, *days);
-  return dates;
+  const auto calendar =
+      parse_calendar(text, *parse_rfc3339("2026-06-01T00:00:00Z"), *TimeZone::load(zone));
+  if (!calendar) return calendar.error().message;
+  std::string fields;
+  append_calendar_fields(&fields, calendar->days, calendar->recurrence);
+  return fields.substr(fields.find('['));
 }
 
 TEST(Calendar, has_dates_and_ranges_in_any_order) {
@@ -25,9 +26,16 @@ TEST(Calendar, refuses_what_is_no_date) {
     EXPECT_TRUE(answer.starts_with('"' + std::string(text) + "\" is not a date")) << answer;
   }
   EXPECT_EQ(
-      read("[]"),
+      read("{}"),
       R"(a calendar must be an object with a list of dates, such as {"dates": ["2026-12-25"]})");
-  EXPECT_TRUE(read("x").starts_with("the calendar is neither JSON nor iCalendar"));
+  EXPECT_TRUE(read("2026-12-25\n2026-12-26 - 2026-12-28").starts_with(R"(line 2, column 12: "-")"));
+  EXPECT_TRUE(read("{\"dates\": []}\n{\"dates\": []}").starts_with("line 2, column 1: "));
+}
+
+TEST(Calendar, reads_a_plain_list_of_dates) {
+  EXPECT_EQ(read("\xef\xbb\xbf# Closed\r\n2026-12-25 # Christmas\r\n\r\n2027-01-01,2027-01-06"),
+            R"(["2026-12-25","2027-01-01","2027-01-06"])");
+  EXPECT_EQ(read(R"(["2026-12-25"])"), R"(["2026-12-25"])");
 }
 
 TEST(Calendar, reads_the_events_of_calendar_programs) {
@@ -40,17 +48,13 @@ TEST(Calendar, reads_the_events_of_calendar_programs) {
            "BEGIN:VEVENT\r\nDTSTART;TZID=Europe/Berlin:20270301T090000\r\n"
            "DTEND;TZID=Europe/Berlin:20270302T170000\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"),
       R"(["2026-12-25..2026-12-26","2027-01-01","2027-03-01..2027-03-02"])");
-  EXPECT_EQ(
-      read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nRRULE:FREQ=YEARLY\nDTSTART:20261225\nEND:VEVENT\n"),
-      "the event on 2026-12-25 repeats (RRULE:FREQ=YEARLY), which is not supported. Add a separate "
-      "event for each day, or list the days in {\"dates\": [...]}");
   EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20261225\nSTATUS:CANCELLED\nEND:VEVENT\n"
                  "END:VCALENDAR\n"),
             "[]");
   EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20261225\nEND:VEVENT\nBEGIN:VEV"),
             "the calendar is incomplete: END:VCALENDAR is missing");
-  EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nEND:VEVENT\n"),
-            "a calendar event has no valid start date");
+  EXPECT_EQ(read("BEGIN:VCALENDAR\nBEGIN:VEVENT\nEND:VEVENT\nEND:VCALENDAR"),
+            "line 2: the event has no DTSTART");
 }
 
 std::string one_event(const std::string& lines, const char* zone = "UTC",
@@ -68,7 +72,7 @@ TEST(Calendar, an_event_may_say_how_long_it_is) {
       {"DTSTART:20261225T220000\nDURATION:+PT2H1M", R"(["2026-12-25..2026-12-26"])"}};
   for (const auto& [lines, dates] : cases) EXPECT_EQ(one_event(lines), dates) << lines;
   EXPECT_EQ(one_event("DTSTART:20261225\nDURATION:x"),
-            "a calendar event has an invalid duration: invalid ISO8601 duration format: x");
+            "line 4: DURATION: invalid ISO8601 duration format: X");
 }
 
 TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
@@ -77,8 +81,9 @@ TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
   EXPECT_EQ(one_event(christmas, "Europe/Berlin"), R"(["2026-12-25"])");
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Europe/Berlin\n"), R"(["2026-12-25"])");
   EXPECT_EQ(one_event(christmas, "UTC", "X-WR-TIMEZONE:Middle/Earth\n"),
-            "the calendar has an invalid time zone: unknown time zone Middle/Earth");
-  EXPECT_EQ(one_event("DTSTART:20261225T0000Z"), "a calendar event has no valid start date");
+            R"(line 2: unknown time zone "Middle/Earth"; use an IANA name, such as Europe/Berlin)");
+  EXPECT_EQ(one_event("DTSTART:20261225T0000Z"),
+            "line 3: DTSTART has no valid date, such as 20261225");
 }
 
 }  // namespace

@@ -27,20 +27,31 @@ class GatedControl final : public state::Control {
       : next_(next), gate_(gate), timer_(loop.make_timer()) {}
 
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override {
-    if (admits(state::requirement_to_save(job), done))
-      next_.set_job(std::move(job), std::move(options), std::move(done));
+    const state::Requirement needed = state::requirement_to_save(job);
+    when_allowed(needed, std::move(done), [this, job = std::move(job), options](auto d) mutable {
+      next_.set_job(std::move(job), std::move(options), std::move(d));
+    });
   }
   void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
                     state::OnDone done) override {
     state::Requirement highest;
     for (const model::Job& job : jobs) highest.raise_to(state::requirement_to_save(job));
-    if (admits(highest, done)) next_.restore_jobs(std::move(jobs), repeatable, std::move(done));
+    when_allowed(highest, std::move(done),
+                 [this, jobs = std::move(jobs), repeatable](auto d) mutable {
+                   next_.restore_jobs(std::move(jobs), repeatable, std::move(d));
+                 });
   }
   void submit(state::Write write, state::OnWritten done) override {
-    submit_or_wait({std::move(write), std::move(done)});
+    const state::Requirement needed = state::requirement_of(write);
+    when_allowed(needed, std::move(done), [this, write = std::move(write)](auto d) mutable {
+      next_.submit(std::move(write), std::move(d));
+    });
   }
   void restore(state::RestoreStep step, state::OnDone done) override {
-    if (admits(state::requirement_of(step), done)) next_.restore(std::move(step), std::move(done));
+    const state::Requirement needed = state::requirement_of(step);
+    when_allowed(needed, std::move(done), [this, step = std::move(step)](auto d) mutable {
+      next_.restore(std::move(step), std::move(d));
+    });
   }
 
   // These exist since version 1 and carry no job definition.
@@ -65,36 +76,28 @@ class GatedControl final : public state::Control {
   std::string leader_name() const override { return next_.leader_name(); }
 
  private:
-  struct Waiting {
-    state::Write write;
-    state::OnWritten done;
-    int polls = 0;
-  };
-
-  void submit_or_wait(Waiting request) {
-    const Result<void> allowed = gate_.check(state::requirement_of(request.write.kind));
-    if (allowed) return next_.submit(std::move(request.write), std::move(request.done));
-    if (allowed.error().code != ErrorCode::Unavailable || request.polls++ == kRaisePolls ||
+  // Calls `pass_on(done)`, or `done` with the refusal.
+  template <class Done, class PassOn>
+  void when_allowed(const state::Requirement& requirement, Done done, PassOn pass_on,
+                    int polls = 0) {
+    const Result<void> allowed = gate_.check(requirement);
+    if (allowed) return pass_on(std::move(done));
+    if (allowed.error().code != ErrorCode::Unavailable || polls == kRaisePolls ||
         waiting_.size() == kWaitingLimit)
-      return request.done(fail(allowed.error()));
-    waiting_.push_back(std::move(request));
+      return done(fail(allowed.error()));
+    waiting_.emplace_back(
+        [this, requirement, done = std::move(done), pass_on = std::move(pass_on), polls]() mutable {
+          when_allowed(requirement, std::move(done), std::move(pass_on), polls + 1);
+        });
     if (waiting_.size() > 1) return;
     timer_->start(kRaisePoll, [this] {
-      for (Waiting& next : std::exchange(waiting_, {})) submit_or_wait(std::move(next));
+      for (const Task& retry : std::exchange(waiting_, {})) retry();
     });
-  }
-
-  // Responds with the refusal itself.
-  template <class Done>
-  bool admits(const state::Requirement& requirement, const Done& done) const {
-    const Result<void> allowed = gate_.check(requirement);
-    if (!allowed) done(fail(allowed.error()));
-    return allowed.has_value();
   }
 
   state::Control& next_;
   const cluster::VersionGate& gate_;
-  std::vector<Waiting> waiting_;
+  std::vector<Task> waiting_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -32,6 +32,8 @@ Result<raft::Outcome> Applier::set_calendar(const store::SetCalendarCommand& com
   auto stored = find<store::Calendar>(key);
   if (!stored) return fail(stored.error());
   store::Calendar calendar = command.calendar();
+  if (calendar.revision() != 0 && (!*stored || (*stored)->revision() != calendar.revision()))
+    return refuse(ErrorCode::Conflict, "the calendar was changed at the same time; try again");
   calendar.set_revision(index_);
   calendar.set_jobs(*stored ? (*stored)->jobs() : 0);
   if (static_cast<std::uint32_t>(command.moves_size()) != calendar.jobs()) return overtaken();
@@ -104,9 +106,11 @@ Result<raft::Outcome> Applier::move_to_calendars(const store::JobDefinition* bef
 Result<void> Applier::prepare_set_calendar(const PrepareContext& context,
                                            store::SetCalendarCommand* command) {
   if (auto valid = model::validate_name(command->name()); !valid) return valid;
-  auto planned =
-      plan_change(context.reader, {command->name(), get_days(command->calendar()), context.by},
-                  context.server_zone, context.now);
+  const store::Calendar& wanted = command->calendar();
+  auto planned = plan_change(
+      context.reader,
+      {command->name(), get_days(wanted), context.by, get_recurrence(wanted), wanted.revision()},
+      context.server_zone, context.now);
   if (!planned) return fail(planned.error());
   *command = std::move(*planned);
   return {};

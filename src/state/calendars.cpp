@@ -21,12 +21,18 @@ bool contains(const std::vector<std::string>& names, const std::string& name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-void set_days(const cron::Days& days, store::Calendar* calendar) {
+void set_contents(const CalendarChange& change, store::Calendar* calendar) {
+  const cron::Days days = change.days.value_or(cron::Days());
   for (const cron::DayRange& range : days.ranges()) {
     auto* added = calendar->add_days();
     added->set_first(range.first);
     added->set_last(range.last);
   }
+  calendar->set_revision(change.only_if_revision);
+  if (!change.recurrence) return;
+  calendar->mutable_recurrence()->set_events(change.recurrence->events);
+  calendar->mutable_recurrence()->set_timezone(change.recurrence->timezone);
+  calendar->mutable_recurrence()->set_expanded_until(change.recurrence->expanded_until);
 }
 
 }  // namespace
@@ -68,6 +74,12 @@ cron::Days get_days(const store::Calendar& calendar) {
   return cron::Days(std::move(ranges));
 }
 
+std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar) {
+  if (!calendar.has_recurrence()) return std::nullopt;
+  const auto& stored = calendar.recurrence();
+  return model::Recurrence{stored.events(), stored.timezone(), stored.expanded_until()};
+}
+
 bool uses_calendar(const model::Job& job, const std::string& name) {
   return contains(job.only_on, name) || contains(job.not_on, name);
 }
@@ -102,7 +114,7 @@ Write to_write(const CalendarChange& change) {
   if (change.days) {
     store::SetCalendarCommand command;
     command.set_name(change.name);
-    set_days(*change.days, command.mutable_calendar());
+    set_contents(change, command.mutable_calendar());
     return make_write(Kind::SetCalendar, command, change.by);
   }
   store::DeleteCalendarCommand command;
@@ -117,7 +129,7 @@ Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
                                               const TimeZone& server_zone, Instant now) {
   store::SetCalendarCommand command;
   command.set_name(change.name);
-  set_days(change.days.value_or(cron::Days()), command.mutable_calendar());
+  set_contents(change, command.mutable_calendar());
   set_time(command.mutable_calendar()->mutable_changed_at(), now);
   command.mutable_calendar()->set_changed_by(change.by);
   const auto stored = find_calendar(reader, change.name);
@@ -130,7 +142,7 @@ Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
     auto* move = command.add_moves();
     move->set_uid(job.uid);
     move->set_schedule_revision(job.schedule_revision);
-    const auto schedule = model::parse_schedule(job, server_zone);
+    const auto schedule = model::parse_or_estimate_schedule(job, server_zone);
     const Instant next = schedule ? model::next_activation(job, *schedule, now) : Instant();
     if (!next.is_zero()) set_time(move->mutable_next(), next);
     return true;

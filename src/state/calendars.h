@@ -9,6 +9,7 @@
 #include <string>
 
 #include "cron/days.h"
+#include "model/calendar.h"
 #include "model/job.h"
 #include "state/write.h"
 #include "store.pb.h"
@@ -24,6 +25,8 @@ struct CalendarChange {
   std::string name;
   std::optional<cron::Days> days;  // Absent: it is deleted.
   std::string by{};                // For the record; see caller_text().
+  std::optional<model::Recurrence> recurrence{};
+  std::uint64_t only_if_revision = 0;  // 0: any.
 };
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
@@ -34,6 +37,7 @@ Result<void> visit_calendars(
     const std::function<void(const std::string& name, const store::Calendar&)>& visit);
 
 cron::Days get_days(const store::Calendar& calendar);
+std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar);
 
 bool uses_calendar(const model::Job& job, const std::string& name);
 // Sets what the job's schedule needs of its calendars, as they would be behind `change` (null: as

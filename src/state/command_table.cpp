@@ -113,6 +113,14 @@ Requirement requirement_of(Kind kind) {
   return {info->since, "the " + std::string(info->name) + " command"};
 }
 
+Requirement requirement_of(const Write& write) {
+  store::SetCalendarCommand command;
+  if (write.kind == Kind::SetCalendar && command.ParseFromString(write.payload) &&
+      (command.calendar().has_recurrence() || command.calendar().revision() != 0))
+    return {4, "a calendar with events that recur indefinitely"};
+  return requirement_of(write.kind);
+}
+
 Requirement requirement_of(const raft::Command& command) {
   Requirement highest = requirement_of(static_cast<Kind>(command.kind));
   if (static_cast<Kind>(command.kind) != Kind::Transaction) return highest;

@@ -10,6 +10,7 @@
 #include "base/time_zone.h"
 #include "state/commands.h"
 #include "state/features.h"
+#include "state/write.h"
 #include "store/store.h"
 
 namespace dkron::state {
@@ -41,6 +42,7 @@ struct CommandInfo {
 const CommandInfo* find_command(Kind kind);
 
 Requirement requirement_of(Kind kind);
+Requirement requirement_of(const Write& write);
 // Of a transaction, the highest requirement of its steps.
 Requirement requirement_of(const raft::Command& command);
 

@@ -5,11 +5,12 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;
-  const auto days = model::parse_calendar({reinterpret_cast<const char*>(data), size});
-  if (!days) return 0;
-  std::string dates = "{\"dates\":";
-  model::append_dates(&dates, *days);
-  const auto again = model::parse_calendar(dates + '}');
-  DK_ASSERT(again && again->ranges() == days->ranges());
+  const Instant now = Instant::from_unix(1'780'000'000);
+  const auto calendar = model::parse_calendar({reinterpret_cast<const char*>(data), size}, now);
+  if (!calendar) return 0;
+  std::string dates = "{";
+  model::append_calendar_fields(&dates, calendar->days, std::nullopt);
+  const auto again = model::parse_calendar(dates + '}', now);
+  DK_ASSERT(again && again->days.ranges() == calendar->days.ranges());
   return 0;
 }
