@@ -141,10 +141,11 @@ void EventFeed::send(const Event& event) {
 }
 
 void EventFeed::serve(const ExchangePtr& exchange) {
-  if (clients_.size() >= kClientLimit) {
+  if (clients_.size() + probes_.size() >= kClientLimit) {
     exchange->error(503, "this server has too many event stream clients; try another server");
     return;
   }
+  if (exchange->flag("probe")) return serve_probe(exchange);
   Client client{std::make_shared<net::BodyStream>(), {}, std::string(exchange->query("job"))};
   std::string_view types = exchange->query("types");
   while (!types.empty()) {
@@ -162,6 +163,18 @@ void EventFeed::serve(const ExchangePtr& exchange) {
     outputs_.add(client.stream, client.job_name);
   if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
   answer_events(exchange, client.stream);
+}
+
+void EventFeed::serve_probe(const ExchangePtr& exchange) {
+  const auto stream = std::make_shared<net::BodyStream>();
+  stream->write(event_text("probe", "{}"));
+  const auto timer = probes_.insert(probes_.end(), loop_.make_timer());
+  (*timer)->start(kProbeLength, [this, stream, timer] {
+    stream->write(event_text("end", "{}"));
+    stream->end();
+    probes_.erase(timer);
+  });
+  answer_events(exchange, stream);
 }
 
 void EventFeed::go_on_behind(std::string_view last_id, const Client& client) const {

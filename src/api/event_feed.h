@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,8 +34,10 @@ class EventFeed {
   static constexpr std::size_t kClientLimit = 1'000;
   static constexpr Duration kKeepAlive = seconds(15);  // A comment, so that nobody hangs up.
 
+  static constexpr Duration kProbeLength = seconds(1);
+
   explicit EventFeed(OutputFeed::Sources sources)
-      : timer_(sources.loop.make_timer()), outputs_(std::move(sources)) {}
+      : loop_(sources.loop), timer_(sources.loop.make_timer()), outputs_(std::move(sources)) {}
 
   void on_changes(const state::Changes& changes, std::uint64_t index);
   void on_leader(std::string name);         // "": there is none.
@@ -64,6 +67,9 @@ class EventFeed {
   static bool is_wanted(const Client& client, const Event& event);
   void go_on_behind(std::string_view last_id, const Client& client) const;
   Event leader_event() const;
+  // Responds with a stream that has one event at once and ends after kProbeLength. A client that
+  // receives both at the same time is behind a proxy that buffers, and must not open a real stream.
+  void serve_probe(const ExchangePtr& exchange);
   void keep_alive();
 
   void tell(std::uint64_t index, const state::JobChanged& change);
@@ -74,6 +80,7 @@ class EventFeed {
   void tell(std::uint64_t, const state::AttemptMoved&) {}
   void tell(std::uint64_t, const state::RetryScheduled&) {}
   void tell(std::uint64_t index, const state::AttemptFinished& change);
+  void tell(std::uint64_t, const state::DeletedRunChanged&) {}
   void tell(std::uint64_t, const state::FollowUpOpened&) {}
   void tell(std::uint64_t index, const state::InstantsSkipped& change);
   void tell(std::uint64_t index, const state::RunTooLong& change);
@@ -88,6 +95,8 @@ class EventFeed {
   std::optional<Id> complete_behind_;  // All events behind it are in events_.
   std::string leader_;
   std::vector<Client> clients_;
+  std::list<std::unique_ptr<Timer>> probes_;
+  TaskLoop& loop_;
   std::unique_ptr<Timer> timer_;
   OutputFeed outputs_;
 };

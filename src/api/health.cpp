@@ -120,8 +120,8 @@ void Api::add_health_routes() {
       }
       net::Response response;
       response.status = 303;
-      response.headers = {{"Location", "/ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
-      response.body = "<a href=\"/ui/\">See Other</a>.\n\n";
+      response.headers = {{"Location", "ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
+      response.body = "<a href=\"ui/\">See Other</a>.\n\n";
       exchange->send(std::move(response));
     });
   }

@@ -43,10 +43,17 @@ std::string other_form(const std::string& path) {
   return path.size() > 1 && path.back() == '/' ? path.substr(0, path.size() - 1) : path + "/";
 }
 
+// `to` is other_form(`from`).
+std::string relative_form(const std::string& from, const std::string& to) {
+  if (to.size() > from.size()) return "./" + to.substr(from.rfind('/') + 1);
+  return "../" + to.substr(to.rfind('/') + 1);
+}
+
 net::Response redirect(const net::Request& request, const std::string& path) {
   const auto query = request.target.find('?');
-  const std::string target =
-      path + (query == std::string::npos ? "" : request.target.substr(query));
+  // Relative, so that it also works below a path that a proxy adds.
+  const std::string target = relative_form(request.path, path) +
+                             (query == std::string::npos ? "" : request.target.substr(query));
   net::Response response;
   const bool is_get = request.method == net::Method::Get || request.method == net::Method::Head;
   response.status = is_get ? 301 : 307;

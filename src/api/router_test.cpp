@@ -91,17 +91,17 @@ TEST_F(RouterTest, options_is_answered_as_a_preflight_on_known_paths) {
 TEST_F(RouterTest, a_final_slash_too_many_or_too_few_is_redirected) {
   auto response = ask(Method::Get, "/v1/jobs/?a=1&b=<x>");
   EXPECT_EQ(response.status, 301);
-  EXPECT_EQ(header(response, "Location"), "/v1/jobs?a=1&b=<x>");
-  EXPECT_EQ(response.body, "<a href=\"/v1/jobs?a=1&amp;b=&lt;x&gt;\">Moved Permanently</a>.\n\n");
+  EXPECT_EQ(header(response, "Location"), "../jobs?a=1&b=<x>");
+  EXPECT_EQ(response.body, "<a href=\"../jobs?a=1&amp;b=&lt;x&gt;\">Moved Permanently</a>.\n\n");
   EXPECT_EQ(header(response, "Content-Type"), "text/html; charset=utf-8");
   EXPECT_EQ(header(response, "X-Whom"), "");
   response = ask(Method::Post, "/v1/jobs/");
   EXPECT_EQ(response.status, 307);
-  EXPECT_EQ(header(response, "Location"), "/v1/jobs");
+  EXPECT_EQ(header(response, "Location"), "../jobs");
   EXPECT_EQ(response.body, "");
-  EXPECT_EQ(header(ask(Method::Get, "/ui"), "Location"), "/ui/");
-  EXPECT_EQ(header(ask(Method::Get, "/v1/jobs/a/"), "Location"), "/v1/jobs/a");
-  EXPECT_EQ(header(ask(Method::Get, "/v1/jobs//"), "Location"), "/v1/jobs/");
+  EXPECT_EQ(header(ask(Method::Get, "/ui"), "Location"), "./ui/");
+  EXPECT_EQ(header(ask(Method::Get, "/v1/jobs/a/"), "Location"), "../a");
+  EXPECT_EQ(header(ask(Method::Get, "/v1/jobs//"), "Location"), "../");
   // Never to another host.
   EXPECT_EQ(ask(Method::Get, "//evil.example/").status, 404);
 }

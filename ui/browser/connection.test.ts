@@ -70,8 +70,20 @@ test('who needs a token is asked for it, and what was typed is still there', asy
   await finish(seen);
 });
 
+test('behind a proxy that buffers, the page polls and leaves no request open', async () => {
+  proxy.isBuffering = true;
+  onTestFinished(() => void (proxy.isBuffering = false));
+  const seen = await openBehindProxy('/jobs');
+  await seen.page.getByRole('link', { name: 'hello' }).waitFor();
+  await server.set('polled', 'true');
+  await seen.page.getByRole('link', { name: 'polled' }).waitFor();
+  await seen.page.getByText('Updated every 5 s').waitFor();
+  await expect.poll(() => [...proxy.buffered], { timeout: 10_000 }).toEqual([]);
+  await finish(seen);
+});
+
 test('an event refreshes what it concerns, long before the next poll', async () => {
-  const send = proxy.stream(/\/v1\/events/);
+  const send = proxy.stream(/\/v1\/events$/);
   const seen = await openBehindProxy('/jobs');
   await seen.page.getByText('Live', { exact: true }).waitFor();
   await seen.page.getByRole('link', { name: 'hello' }).waitFor();

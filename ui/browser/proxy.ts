@@ -1,6 +1,7 @@
 // A proxy that adds a path in front, as operators do. It can lose its server, and answer in its place.
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 
 export interface Proxy {
   base: string;
@@ -8,6 +9,10 @@ export interface Proxy {
   isCut: boolean;
   /** The API answers only those who send it. */
   token: string;
+  /** Sends a response only when it is complete. */
+  isBuffering: boolean;
+  /** The responses that it is collecting. */
+  buffered: Set<string>;
   /** From now on these requests are answered by `handler`. */
   answer(path: RegExp, handler: (incoming: IncomingMessage, outgoing: ServerResponse) => void): void;
   /** The same with a stream of events; gives a function that sends one to all who listen. */
@@ -31,7 +36,15 @@ export async function startProxy(target: string, prefix: string): Promise<Proxy>
       { method: incoming.method, headers: incoming.headers },
       (answer) => {
         outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
-        answer.pipe(outgoing);
+        if (!proxy.isBuffering) return void answer.pipe(outgoing);
+        proxy.buffered.add(path);
+        buffer(answer).then(
+          (body) => {
+            proxy.buffered.delete(path);
+            outgoing.end(body);
+          },
+          () => outgoing.destroy(),
+        );
       },
     );
     onward.on('error', () => outgoing.destroy());
@@ -40,6 +53,8 @@ export async function startProxy(target: string, prefix: string): Promise<Proxy>
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const proxy: Proxy = {
     token: '',
+    isBuffering: false,
+    buffered: new Set(),
     base: `http://127.0.0.1:${(server.address() as AddressInfo).port}${prefix}/ui/`,
     get isCut() {
       return isCut;

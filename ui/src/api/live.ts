@@ -4,7 +4,7 @@
 import { useSyncExternalStore } from 'react';
 import type { QueryClient } from '@tanstack/react-query';
 import { getAnyway, onReached } from './client';
-import { type Events, openEvents } from './events';
+import { canStream, type Events, openEvents } from './events';
 import { onToken } from './token';
 
 export type Connection = 'connecting' | 'live' | 'polling' | 'lost';
@@ -131,9 +131,14 @@ export function keepLive(client: QueryClient) {
   let source: Events | null = null;
   let retry = 0;
 
-  const open = () => {
+  const open = async () => {
+    const isStreaming = await canStream();
     clearTimeout(retry);
     source?.close();
+    if (!isStreaming) {
+      retry = window.setTimeout(open, RETRY_MS);
+      return;
+    }
     source = openEvents('v1/events');
     source.onopen = () => {
       set('live');
@@ -171,7 +176,7 @@ export function keepLive(client: QueryClient) {
       set('lost');
     } else if (connection === 'lost') {
       set('polling');
-      open();
+      void open();
       refresher.add([[]]);
     } else if (connection === 'connecting') set('polling');
   });
@@ -185,8 +190,8 @@ export function keepLive(client: QueryClient) {
         source?.close();
         source = null;
       }, HIDDEN_MS);
-    } else if (!source) open();
+    } else if (!source) void open();
   });
   onToken(open);
-  open();
+  void open();
 }

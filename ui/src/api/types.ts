@@ -68,6 +68,7 @@ export interface Job {
 export interface Calendar {
   name: string;
   dates: string[]; // "2026-12-25" or "2026-12-28..2026-12-31"
+  recurrence?: object; // Present when events recur after the last of `dates`.
   jobs: number;
   changed_at: string;
   changed_by: string;

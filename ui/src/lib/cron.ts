@@ -89,10 +89,20 @@ export function withoutHash(expression: string, name: string): string {
 }
 
 export function parseDuration(text: string): number {
-  const units: Record<string, number> = { ns: 1e-9, us: 1e-6, µs: 1e-6, ms: 1e-3, s: 1, m: 60, h: 3600 };
-  if (!/^\+?(\d+(\.\d*)?(ns|us|µs|ms|s|m|h))+$/.test(text)) return NaN;
+  const units: Record<string, number> = {
+    ns: 1e-9,
+    us: 1e-6,
+    µs: 1e-6,
+    ms: 1e-3,
+    s: 1,
+    m: 60,
+    h: 3600,
+    d: 86400,
+    w: 604800,
+  };
+  if (!/^\+?(\d+(\.\d*)?(ns|us|µs|ms|s|m|h|d|w))+$/.test(text)) return NaN;
   let seconds = 0;
-  for (const [, number, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g))
+  for (const [, number, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h|d|w)/g))
     seconds += Number(number) * units[unit!]!;
   return seconds;
 }
@@ -102,7 +112,10 @@ export function parseSchedule(expression: string, name: string, timezone = ''): 
   const once = /^@(at|after) +(\S+)(?:\s+<(\S+))?$/.exec(expression);
   if (once) {
     const at = new Date(once[2]!);
-    return isNaN(at.getTime()) ? { kind: 'unknown' } : { kind: 'once', at, grace: once[3] ?? '' };
+    // A time without an offset is in the job's zone, not the browser's.
+    return isNaN(at.getTime()) || !/(Z|[+-]\d\d:\d\d)$/.test(once[2]!)
+      ? { kind: 'unknown' }
+      : { kind: 'once', at, grace: once[3] ?? '' };
   }
   const zoned = /^(?:CRON_)?TZ=(\S*)\s+(.*)$/.exec(expression);
   const zone = zoned ? zoned[1] || 'UTC' : timezone;

@@ -2,7 +2,7 @@
 
 /** A list of days, or the text of an .ics file, which the server reads. */
 export function calendarBody(text: string): { body: unknown; type: string } {
-  if (/^\s*BEGIN:VCALENDAR/.test(text)) return { body: text, type: 'text/calendar' };
+  if (/^\s*BEGIN:VCALENDAR/i.test(text)) return { body: text, type: 'text/calendar' };
   return { body: { dates: text.split(/[\s,;]+/).filter(Boolean) }, type: 'application/json' };
 }
 

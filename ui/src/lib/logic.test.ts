@@ -184,6 +184,7 @@ test('tags choose the nodes that a run goes to', () => {
   expect(matchingNodes(members, {})).toEqual({ nodes: ['n1', 'n2', 'n3'], count: 3 });
   expect(matchingNodes(members, { dc: 'eu' })).toEqual({ nodes: ['n1', 'n2'], count: 2 });
   expect(matchingNodes(members, { dc: 'eu:1' })).toEqual({ nodes: ['n1', 'n2'], count: 1 });
+  expect(matchingNodes([member('n5', { region: 'far' })], {}, 'global').nodes).toEqual([]);
   expect(matchingNodes(members, { gpu: 'yes' })).toEqual({ nodes: [], count: 0 });
 });
 

@@ -24,11 +24,15 @@ const REASONS: Record<string, Reason> = {
   expired: { title: 'The job had expired', text: 'This time was after the job’s “Expires at” time.' },
   'no target': {
     title: 'No node matched',
-    text: 'No live node had the job’s tags. Compare them with the node tags on the Cluster page.',
+    text: 'The output of the failed execution says what excluded each node.',
   },
   drained: {
     title: 'Every matching node was drained',
     text: 'Drained nodes get no new runs. Undrain one on the Cluster page.',
+  },
+  'unknown time zone': {
+    title: 'The leader lacks the time zone',
+    text: 'Install a current tzdata package on every server.',
   },
   paused: {
     title: 'The scheduler was paused',
@@ -85,6 +89,14 @@ export function explainRow(row: LedgerRow): Reason {
 
 /** Nobody wanted it: something was in the way. */
 export const isMissed = (reason: string) =>
-  ['outside window', 'superseded', 'policy skip', 'overload', 'no target', 'drained'].includes(reason);
+  [
+    'outside window',
+    'superseded',
+    'policy skip',
+    'overload',
+    'no target',
+    'drained',
+    'unknown time zone',
+  ].includes(reason);
 
 export const reasonTitle = (reason: string) => REASONS[reason]?.title ?? reason;

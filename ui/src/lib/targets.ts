@@ -1,7 +1,11 @@
 // Which nodes a job's tags stand for: every node that has them all; "value:2" takes two of them.
 import type { Member, StringMap } from '../api/types';
 
-export function matchingNodes(members: Member[], tags: StringMap): { nodes: string[]; count: number } {
+export function matchingNodes(
+  members: Member[],
+  tags: StringMap,
+  region?: string,
+): { nodes: string[]; count: number } {
   let count = Infinity;
   const wanted = Object.entries(tags).map(([name, text]) => {
     const parts = text.split(':');
@@ -11,7 +15,9 @@ export function matchingNodes(members: Member[], tags: StringMap): { nodes: stri
   const nodes = members
     .filter(
       (member) =>
-        member.statusText === 'alive' && wanted.every(([name, value]) => member.Tags[name] === value),
+        member.statusText === 'alive' &&
+        (!region || member.Tags.region === region) &&
+        wanted.every(([name, value]) => member.Tags[name] === value),
     )
     .map((member) => member.Name);
   return { nodes: count === 0 ? [] : nodes, count: Math.min(count, nodes.length) };

@@ -67,11 +67,11 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
   const setText = (next: string) => put({ name, text: next });
   const [problem, setProblem] = useState('');
   const isTaken = !calendar && taken.includes(name);
-  const attempt = async (work: () => Promise<unknown>, done: string) => {
+  const attempt = async (work: () => Promise<{ warning: string }>, done: string) => {
     try {
-      await work();
+      const { warning } = await work();
       forgetTyped();
-      tell(done);
+      tell(`${done} ${warning}`.trim(), warning !== '');
       onClose();
     } catch (error) {
       setProblem(messageOf(error));
@@ -117,6 +117,12 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
             onChange={setText}
             hint="Dates (2026-12-25), ranges (2026-12-28..2026-12-31), or the contents of an .ics file."
           />
+          {calendar?.recurrence && (
+            <p className="notice warning">
+              This calendar has recurring events. Saving a list of days removes them; import the .ics file to
+              keep them.
+            </p>
+          )}
           <input
             type="file"
             accept=".ics,text/calendar"

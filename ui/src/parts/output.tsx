@@ -3,7 +3,7 @@ import { formatCount } from '../lib/count';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
 import { useQuery } from '@tanstack/react-query';
 import { get, jobPath } from '../api/client';
-import { openEvents } from '../api/events';
+import { canStream, openEvents } from '../api/events';
 import type { Execution } from '../api/types';
 import { parseAnsi, stripAnsi } from '../lib/ansi';
 import { isRunning } from '../lib/status';
@@ -34,9 +34,11 @@ export function AnsiText({ text }: { text: string }) {
 /** What a run writes while it runs; null when the server cannot tell. */
 function useStream(job: string, id: string, isOn: boolean): string | null {
   const [text, setText] = useState<string | null>(null);
+  const [isStreaming, setIsStreaming] = useState(false);
+  useEffect(() => void canStream().then(setIsStreaming), []);
   useEffect(() => {
     setText(null);
-    if (!isOn) return;
+    if (!isOn || !isStreaming) return;
     const source = openEvents(jobPath(job, `/executions/${encodeURIComponent(id)}/output?follow=true`));
     let isAnew = true; // A connection that is repeated begins at the first byte, unless events have ids.
     source.onerror = () => {
@@ -50,7 +52,7 @@ function useStream(job: string, id: string, isOn: boolean): string | null {
     });
     source.addEventListener('end', () => source.close());
     return () => source.close();
-  }, [job, id, isOn]);
+  }, [job, id, isOn, isStreaming]);
   return text;
 }
 

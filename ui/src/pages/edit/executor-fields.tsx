@@ -2,8 +2,11 @@
 import { useExecutors } from '../../api/queries';
 import type { ExecutorSetting } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
+import { needsShell } from '../../lib/shell';
 import { More, PairsField, Switch, TextField } from '../../parts/fields';
 import { Inputs } from './inputs';
+
+const isTrue = (value = '') => /^(1|t|T|true|True|TRUE)$/.test(value);
 
 function SettingField(props: { setting: ExecutorSetting; value: string; onChange: (value: string) => void }) {
   const { setting, value, onChange } = props;
@@ -12,7 +15,7 @@ function SettingField(props: { setting: ExecutorSetting; value: string; onChange
       <Switch
         label={setting.label}
         hint={setting.description}
-        value={/^(1|t|true)$/i.test(value || setting.default)}
+        value={isTrue(value || setting.default)}
         onChange={(isOn) => onChange(String(isOn) === setting.default ? '' : String(isOn))}
       />
     );
@@ -71,6 +74,16 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
         hint="How the job runs, such as shell or http."
       />
       {known.filter(({ use }) => use !== 'rare').map(field)}
+      {known.some(({ name }) => name === 'shell') &&
+        !isTrue(config.shell) &&
+        needsShell(config.command ?? '') && (
+          <div className="notice warning" role="status">
+            Without a shell, the command is cut at an operator, and variables and wildcards are not expanded.{' '}
+            <button type="button" className="small" onClick={() => set('shell', 'true')}>
+              Use a shell
+            </button>
+          </div>
+        )}
       {!executors.isPending && (
         <More
           text="More settings"

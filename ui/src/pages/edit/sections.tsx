@@ -1,5 +1,5 @@
 // The form of a job.
-import { useMembers } from '../../api/queries';
+import { useMembers, useStatus } from '../../api/queries';
 import type { Draft, Put } from '../../lib/draft';
 import { matchingNodes } from '../../lib/targets';
 import { PairsField, TextField } from '../../parts/fields';
@@ -17,7 +17,9 @@ interface Props {
 
 function Where({ draft, put }: { draft: Draft; put: Put }) {
   const members = useMembers().data ?? [];
-  const { nodes, count } = matchingNodes(members, draft.tags ?? {});
+  const server = useStatus().data?.agent.name;
+  const region = members.find(({ Name }) => Name === server)?.Tags.region;
+  const { nodes, count } = matchingNodes(members, draft.tags ?? {}, region);
   const names = [...new Set(members.flatMap((member) => Object.keys(member.Tags)))].sort();
   const shown = nodes.slice(0, 6).join(', ') + (nodes.length > 6 ? ' …' : '');
   const text =
