@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "base/file.h"
+#include "base/saved_text.h"
 #include "cli/settings.h"
 
 namespace dkron::cli {
@@ -91,7 +92,7 @@ void print(const std::string& text) {
 
 void print_line(std::string text) {
   if (!text.ends_with('\n')) text += '\n';
-  print(text);
+  print(escape_control_characters_in_lines(text));
 }
 
 Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,

@@ -43,7 +43,7 @@ Result<std::string> read_input(const std::string& file);  // "-": standard input
 // "1 job", "2 jobs". The plural of `noun` must be regular.
 std::string count_text(std::uint64_t count, std::string_view noun);
 void print(const std::string& text);
-void print_line(std::string text);  // Ends with one line break.
+void print_line(std::string text);  // Ends with one line break; escapes control characters.
 // What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0.
 Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
                        const std::function<std::string(const json::array&)>& to_table);

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/go_text.h"
+#include "base/saved_text.h"
 #include "cli/api_addresses.h"
 #include "cli/usage.h"
 
@@ -22,7 +23,7 @@ std::string hint(const Found& found) {
 int report(const Found& found, const Error& error, bool is_about_flags) {
   if (error.message.empty()) return 1;
   const bool is_usage_error = is_about_flags || error.code == ErrorCode::InvalidArgument;
-  print_to(stderr, "Error: " + error.message + "\n" +
+  print_to(stderr, "Error: " + escape_control_characters_in_lines(error.message) + "\n" +
                        (is_about_flags && !found.is_ours ? usage_text(found)
                         : is_usage_error                 ? hint(found)
                                                          : ""));

@@ -27,7 +27,7 @@ constexpr std::array kRunOptions{
 // For so long a server may be away that somebody waits at.
 constexpr Duration kAwayLimit = minutes(2);
 constexpr Duration kAgainPause = seconds(1);
-// A start is recorded a fifth of a second later, unless its node is in trouble.
+// A start is recorded within a fifth of a second, unless its node is in trouble.
 constexpr Duration kRecordLimit = seconds(1);
 constexpr Duration kRecordPause = milliseconds(40);
 

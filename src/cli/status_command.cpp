@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/saved_text.h"
 #include "cli/api_command.h"
 #include "cli/commands.h"
 #include "cli/table.h"
@@ -76,7 +77,8 @@ Result<int> run_status(const Flags& flags) {
   const auto exit_status = print_cluster_status(flags, *as_json);
   if (exit_status) return *exit_status;
   // Returning the error would exit with 1, which means "degraded".
-  std::fprintf(stderr, "Error: %s\n", exit_status.error().message.c_str());
+  std::fprintf(stderr, "Error: %s\n",
+               escape_control_characters_in_lines(exit_status.error().message).c_str());
   return kExitUnavailable;
 }
 

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 
+#include "base/saved_text.h"
+
 namespace dkron::cli {
 namespace {
 
 std::string printable(std::string cell) {
-  for (char& c : cell) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return cell;
+  std::replace_if(
+      cell.begin(), cell.end(), [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
+  return escape_control_characters(cell);
 }
 
 std::size_t width_of(const std::string& cell) {
