@@ -75,7 +75,7 @@ class ServerDaemon final : public Daemon {
   Result<void> open_runs() {
     return core_.open_local(
         {deliver_result(),
-         [this](std::uint64_t uid, const auto& run) { parts_->notifications.on_begin(uid, run); },
+         [this](std::uint64_t uid, const auto& run) { parts_->leader.on_run_began(uid, run); },
          [this](std::uint64_t uid, const auto& run) { parts_->leader.on_run_started(uid, run); },
          [this](bool is_stalled) { instruments_.on_journal_stall(is_stalled); }});
   }

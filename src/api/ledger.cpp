@@ -42,7 +42,9 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::EXPIRED: return "the job's expires_at had passed";
     case LedgerRow::NO_TARGET: return "no node matched the job's tags";
     case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
-    case LedgerRow::UNKNOWN_TIMEZONE: return "the leader could not load the job's time zone";
+    case LedgerRow::UNKNOWN_TIMEZONE:
+      return "the leader does not have the job's time zone; install a current tzdata package on "
+             "every server";
     case LedgerRow::OUTSIDE_WINDOW:
       return "the cluster could not launch jobs at that time, and the job's missed-run window had "
              "passed when scheduling resumed";
@@ -83,7 +85,7 @@ void append_row(std::string* out, const LedgerEntry& entry) {
 
 // Whether the job's schedule, as it is now, has an activation at `at`.
 bool is_activation(Instant at, const model::Job& job) {
-  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  const auto schedule = model::parse_or_estimate_schedule(job, TimeZone::local());
   if (!schedule) return false;
   switch (schedule->kind()) {
     case cron::Schedule::Kind::Fields: return schedule->next_after(at - nanoseconds(1)) == at;
@@ -186,6 +188,24 @@ bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
          is_activation(at, job);
 }
 
+// The failed execution that was recorded for a time without a target names what excluded each node.
+Result<std::string> no_target_cause(const store::Reader& reader, const model::Job& job,
+                                    const LedgerRow& row, Instant at) {
+  if (row.reason() != LedgerRow::NO_TARGET) return std::string();
+  auto executions = state::list_executions(reader, job, UINT32_MAX);
+  if (!executions) return fail(executions.error());
+  for (model::Execution& execution : *executions) {
+    if (execution.scheduled_at != at || !execution.node_name.empty()) continue;
+    if (auto read = state::read_output(reader, job.uid, &execution); !read)
+      return fail(read.error());
+    const std::size_t start = execution.output.find('(');
+    if (start == std::string::npos) break;
+    return " At that time: " +
+           execution.output.substr(start + 1, execution.output.size() - start - 2) + ".";
+  }
+  return std::string();
+}
+
 Result<model::Job> read_ledger_job(const store::Reader& reader, const std::string& name) {
   auto job = state::find_job(reader, name);
   if (!job) return fail(job.error());
@@ -205,7 +225,9 @@ Result<std::string> explanation_json(const store::Reader& reader, const model::J
   if (entry) {
     const auto recoveries = state::read_recoveries(reader);
     if (!recoveries) return fail(recoveries.error());
-    text = explain(*entry, at, *scheduler) + recovery_caveat(*entry, at, *recoveries);
+    const auto cause = no_target_cause(reader, job, entry->row, at);
+    if (!cause) return cause;
+    text = explain(*entry, at, *scheduler) + *cause + recovery_caveat(*entry, at, *recoveries);
   } else if (job.is_child() && at <= now) {
     text = explain_child(reader, job, at);
   } else {

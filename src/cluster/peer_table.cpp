@@ -4,7 +4,9 @@
 #include <charconv>
 #include <limits>
 
+#include "base/go_text.h"
 #include "base/log.h"
+#include "base/saved_text.h"
 #include "cluster/server_tags.h"
 #include "model/unicode.h"
 #include "net/http.h"
@@ -73,6 +75,37 @@ bool matches(const Peer& peer, const Wish& wish) {
   });
 }
 
+std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained) {
+  for (const auto& [name, wanted] : wish.tags) {
+    const auto own = find_tag(peer.tags, name);
+    if (own == peer.tags.end()) return "has no tag " + go::quote(name);
+    if (own->second != wanted)
+      return "has " + go::quote(name + "=" + own->second) + ", not " + go::quote(wanted);
+  }
+  if (!peer.is_alive()) return "is not alive";
+  if (peer.is_draining) return "is shutting down";
+  if (is_drained) return "is drained";
+  if (peer.rpc_address.empty()) return "has no RPC address";
+  return peer.has_journal() ? "needs a newer dkron for this job" : "belongs to a Dkron 4 cluster";
+}
+
+// "a, b and 3 more: each REASON; c REASON"
+std::string list_by_reason(const std::map<std::string, std::vector<std::string>>& nodes) {
+  constexpr std::size_t kNamesShown = 5;
+  constexpr std::size_t kTextLimitBytes = 1'500;
+  std::string text;
+  for (const auto& [reason, names] : nodes) {
+    if (!text.empty()) text += "; ";
+    if (text.size() > kTextLimitBytes) return text + "and more";
+    for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i)
+      text += (i == 0 ? "" : ", ") + escape_control_characters(names[i]);
+    if (names.size() > kNamesShown)
+      text += " and " + std::to_string(names.size() - kNamesShown) + " more";
+    text += (names.size() == 1 ? " " : ": each ") + reason;
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string tag_of(const gossip::Tags& tags, std::string_view key) {
@@ -90,6 +123,7 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
     if (event.type == gossip::MemberEvent::Type::Reap) {
       on_change();
       peers_.erase(member.name);
+      outsiders_.erase(member.name);
     } else {
       apply(member);
     }
@@ -103,8 +137,16 @@ void PeerTable::apply(const gossip::Member& member) {
   if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
       !model::is_valid_utf8(member.name)) {
     peers_.erase(member.name);
+    outsiders_[member.name] =
+        tag_of(tags, "role") != "dkron"
+            ? "has the role " + go::quote(tag_of(tags, "role")) + ", not \"dkron\""
+        : tag_of(tags, "region") != region_
+            ? "is in region " + go::quote(tag_of(tags, "region")) +
+                  ", not in the leader's region " + go::quote(region_)
+            : "has a name that is not valid UTF-8";
     return;
   }
+  outsiders_.erase(member.name);
   Peer peer = to_peer(member, std::move(tags));
   const Peer* before = find(member.name);
   peer.first_seen = before != nullptr ? before->first_seen : clock_.steady();
@@ -131,6 +173,18 @@ void PeerTable::set_drained(std::set<std::string> names) {
 
 bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags) const {
   return (tags ? match_of(*tags) : match_of({})).has_drained;
+}
+
+const std::string& PeerTable::explain_no_match(const model::StringMap& tags) const {
+  std::string& explanation = match_of(tags).explanation;
+  if (!explanation.empty()) return explanation;
+  const Wish wish = read_wish(tags);
+  if (wish.count == 0) return explanation = "a tag of the job asks for 0 nodes";
+  std::map<std::string, std::vector<std::string>> nodes;
+  for (const auto& [name, peer] : peers_)
+    nodes[why_excluded(peer, wish, is_drained(name))].push_back(name);
+  for (const auto& [name, reason] : outsiders_) nodes[reason].push_back(name);
+  return explanation = list_by_reason(nodes);
 }
 
 void PeerTable::on_change() {
@@ -215,7 +269,7 @@ std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
     const std::function<Fitness(const std::string&)>& fitness_of,
     state::ClusterVersion min_version) const {
-  auto& [peers, count, has_drained] = tags ? match_of(*tags) : match_of({});
+  auto& [peers, count, has_drained, explanation] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);

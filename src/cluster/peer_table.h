@@ -90,6 +90,9 @@ class PeerTable {
   // Whether select() leaves out a node for these tags only because it is drained.
   bool matches_drained_node(const std::optional<model::StringMap>& tags) const;
 
+  // What keeps each member from running a job with these tags, for a select() that found none.
+  const std::string& explain_no_match(const model::StringMap& tags) const;
+
   // Grows with each change, for who keeps what follows from the table.
   std::uint64_t revision() const { return revision_; }
   const Peer* find(const std::string& name) const;
@@ -120,6 +123,7 @@ class PeerTable {
     std::vector<const Peer*> peers;
     std::size_t count = 0;  // How many of them a run takes.
     bool has_drained = false;
+    std::string explanation;  // Empty until it is requested.
   };
 
   // The members of one pool that is merged into ours all appear within this time.
@@ -133,6 +137,7 @@ class PeerTable {
   const Clock& clock_;
   const std::string region_;
   std::map<std::string, Peer> peers_;
+  std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
   std::set<std::string> drained_;
   std::uint64_t revision_ = 0;
   mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.

@@ -53,6 +53,9 @@ class ClusterNodes final : public runner::Nodes {
   bool matches_drained_node(const model::Job& job) const override {
     return peers_.matches_drained_node(job.tags);
   }
+  std::string explain_no_match(const model::Job& job) const override {
+    return peers_.explain_no_match(job.tags.value_or(model::StringMap()));
+  }
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);
     return peer != nullptr ? peer->journal : 0;

@@ -287,40 +287,45 @@ void LeaderControl::run_job(model::Job job, const state::RunOptions& options, On
     waiters.add(run, std::move(done));
     done = nullptr;
   }
-  propose(std::move(proposal), [this, run, done, &waiters](const Result<raft::Outcome>& outcome) {
-    const bool is_refused = !outcome || outcome->code != ErrorCode::Ok;
-    if (is_refused) {
-      const Error error = outcome ? Error{outcome->code, outcome->message} : outcome.error();
-      return done ? done(fail(error)) : waiters.refuse(run.group, error);
-    }
-    store::LaunchAnswer answer;
-    answer.ParseFromString(outcome->payload);
-    // Another group than ours was started by the same request when it came first.
-    const state::StartedRun started{answer.group(), run.job};
-    if (done) return done(started);
-    if (&waiters == &short_waiters_) {
-      if (started.group == run.group) return answer_soon(run.group);
-      if (const OnRun repeated = waiters.withdraw(run.group)) repeated(started);
-    } else if (started.group != run.group) {
-      answer_repeated(run.group, started);
-    }
-  });
+  const std::string why_no_target =
+      command.targets().empty() ? services_.runner.nodes.explain_no_match(run.job) : "";
+  propose(std::move(proposal),
+          [this, run, done, why_no_target, &waiters](const Result<raft::Outcome>& outcome) {
+            const bool is_refused = !outcome || outcome->code != ErrorCode::Ok;
+            if (is_refused) {
+              Error error = outcome ? Error{outcome->code, outcome->message} : outcome.error();
+              if (!why_no_target.empty() && error.message.starts_with("no target nodes"))
+                error.message += " (" + why_no_target + ")";
+              return done ? done(fail(error)) : waiters.refuse(run.group, error);
+            }
+            store::LaunchAnswer answer;
+            answer.ParseFromString(outcome->payload);
+            // Another group than ours was started by the same request when it came first.
+            const state::StartedRun started{answer.group(), run.job};
+            if (done) return done(started);
+            if (&waiters == &short_waiters_) {
+              if (started.group == run.group) return answer_soon(run.group);
+              if (const OnRun repeated = waiters.withdraw(run.group)) repeated(started);
+            } else if (started.group != run.group) {
+              answer_repeated(run.group, started);
+            }
+          });
 }
 
 void LeaderControl::answer_soon(std::int64_t group) {
-  short_waits_.emplace_back(services_.runner.clock.steady() + kShortRun, group);
-  if (short_waits_.size() == 1) short_run_timer_->start(kShortRun, [this] { answer_due(); });
+  short_waits_.emplace(services_.runner.clock.steady() + kShortRun, group);
+  answer_due();
 }
 
+// A request whose run has not started after kShortRun waits for that, up to kStartLimit longer.
 void LeaderControl::answer_due() {
   const Duration now = services_.runner.clock.steady();
-  while (!short_waits_.empty() && short_waits_.front().first <= now) {
-    const std::int64_t group = short_waits_.front().second;
-    short_waits_.pop_front();
-    short_waiters_.answer(group);
+  while (!short_waits_.empty() && short_waits_.begin()->first <= now) {
+    const std::int64_t group = short_waits_.extract(short_waits_.begin()).mapped();
+    if (short_waiters_.answer_or_await_start(group)) short_waits_.emplace(now + kStartLimit, group);
   }
   if (short_waits_.empty()) return;
-  short_run_timer_->start(short_waits_.front().first - now, [this] { answer_due(); });
+  short_run_timer_->start(short_waits_.begin()->first - now, [this] { answer_due(); });
 }
 
 // Somebody waits for `awaited`, which was not started because `earlier` was.

@@ -34,6 +34,8 @@ class LeaderControl final : public state::Control {
   // Who asks for a run and reads its executions next, as scripts for the original do, finds a run
   // that is over within this time.
   static constexpr Duration kShortRun = milliseconds(100);
+  // The response also waits until the run is listed as started, but no longer than this.
+  static constexpr Duration kStartLimit = seconds(1);
   // Of a toggle, or a submitted write, that edits of the same rows overtake.
   static constexpr int kOvertakenTries = 5;
 
@@ -76,6 +78,10 @@ class LeaderControl final : public state::Control {
 
   // Calls back when a run that is committed here has finished. Works on any server.
   void wait_for_run(const state::StartedRun& run, OnRun done);
+  // Whether a request is waiting for the run of that group to start or to end.
+  bool is_awaited(std::int64_t group) const {
+    return short_waiters_.contains(group) || waiters_.contains(group);
+  }
   // Overloaded when no further request may wait for a run.
   Result<void> check_may_wait() const;
 
@@ -153,7 +159,7 @@ class LeaderControl final : public state::Control {
   std::unique_ptr<Timer> give_up_timer_;
   RunWaiters waiters_;
   RunWaiters short_waiters_;
-  std::deque<std::pair<Duration, std::int64_t>> short_waits_;  // Until when, for which group.
+  std::multimap<Duration, std::int64_t> short_waits_;  // Until when, for which group.
   std::unique_ptr<Timer> short_run_timer_;
 };
 

@@ -34,7 +34,7 @@ RemoteRuns::Services Leader::remote_services() {
           .client = services_.client,
           .identity = [this] { return services_.raft.identity(); },
           .lost_after = services_.lost_run_timeout,
-          .on_began = services_.on_run_began,
+          .on_began = std::bind_front(&Leader::on_run_began, this),
           .on_started = std::bind_front(&Leader::on_run_started, this),
           .on_result =
               [this](std::uint64_t uid, model::Execution execution, Task responded) {
@@ -81,6 +81,19 @@ void Leader::on_applied(const state::Change& change) {
   state::notify(runner_, change);
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);
+}
+
+void Leader::on_run_began(std::uint64_t uid, const model::Execution& execution) {
+  services_.on_run_began(uid, execution);
+  if (!is_established() || !execution.finished_at.is_zero()) return;
+  const Duration now = services_.clock.steady();
+  if (now - prompt_starts_since_ >= seconds(1)) {
+    prompt_starts_since_ = now;
+    prompt_starts_ = 0;
+  }
+  if (++prompt_starts_ <= kPromptStartsPerSecond || control_.is_awaited(execution.group))
+    results_.record_start(
+        uid, execution, [](const auto&) {}, false);
 }
 
 // A start that is not recorded is only not shown: the result carries it too.

@@ -39,6 +39,10 @@ class Leader {
   static constexpr Duration kMembersTimeout = seconds(2);
   static constexpr Duration kMembersPoll = milliseconds(20);
 
+  // Recording a start costs a log entry. This many per second are recorded at once, as are those
+  // that a request waits for. The others are recorded only if the run lasts (kAnnounceAfter).
+  static constexpr int kPromptStartsPerSecond = 50;
+
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
@@ -88,6 +92,8 @@ class Leader {
   // To be called for every applied change, after the job index has it.
   void on_applied(const state::Change& change);
   void on_peer_change(const std::string& name) { remote_.on_peer_change(name); }
+  // A run's work has just started.
+  void on_run_began(std::uint64_t uid, const model::Execution& execution);
   // A run has lasted long enough to be shown as started.
   void on_run_started(std::uint64_t uid, const model::Execution& execution);
 
@@ -120,6 +126,8 @@ class Leader {
   std::vector<Duty> duties_;
   std::optional<Duration> wait_for_members_until_;  // Set by the first on_raft_change().
   bool has_members_ = false;
+  Duration prompt_starts_since_{0};
+  int prompt_starts_ = 0;
   std::unique_ptr<Timer> members_timer_;
 };
 

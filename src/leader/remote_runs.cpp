@@ -514,6 +514,11 @@ void RemoteRuns::on_change(const state::JobDeleted& change) {
   for (const auto& [name, key] : gone) erase(name, key);
 }
 
+void RemoteRuns::on_change(const state::DeletedRunChanged& change) {
+  const store::DeletedRun& run = change.run;
+  if (!change.is_open) erase(run.node(), {run.uid(), run.group(), run.attempt()});
+}
+
 void RemoteRuns::stop() {
   nodes_.clear();
   size_ = 0;

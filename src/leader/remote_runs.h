@@ -84,6 +84,7 @@ class RemoteRuns {
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
   void on_change(const state::JobDeleted& change);
+  void on_change(const state::DeletedRunChanged& change);
   // What the nodes of these names run is looked at anew: one came, went or changed.
   void on_peer_change(const std::string& name);
   // From the next pause on.

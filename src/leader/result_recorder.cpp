@@ -13,13 +13,13 @@ Result<std::uint64_t> ResultRecorder::find_uid(const std::string& job_name) cons
 }
 
 void ResultRecorder::record_start(std::uint64_t uid, const model::Execution& execution,
-                                  rpc::OnDone done) {
+                                  rpc::OnDone done, bool may_linger) {
   services_.propose(
       {runner::started_command(uid, execution)},
       [done = std::move(done)](const Result<std::vector<raft::Outcome>>& outcomes) {
         done(outcomes ? Result<void>() : fail(outcomes.error()));
       },
-      true);
+      may_linger);
 }
 
 void ResultRecorder::record_start(const model::Execution& execution, rpc::OnDone done) {
@@ -49,6 +49,7 @@ void ResultRecorder::propose_result(std::uint64_t uid, model::Execution executio
         if (!outcomes) return done(fail(outcomes.error()));
         const raft::Outcome& outcome = outcomes->front();
         if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
+        if (!outcome.message.empty()) return done(fail(ErrorCode::NotFound, outcome.message));
         done(rpc::RunResultAnswer{node_name_, "saved"});
       },
       true);

@@ -26,7 +26,8 @@ class ResultRecorder {
         node_name_(std::move(node_name)),
         process_(std::move(process)) {}
 
-  void record_start(std::uint64_t uid, const model::Execution& execution, rpc::OnDone done);
+  void record_start(std::uint64_t uid, const model::Execution& execution, rpc::OnDone done,
+                    bool may_linger = true);
   // For Dkron 4, which identifies a job by its name only.
   void record_start(const model::Execution& execution, rpc::OnDone done);
   // NotFound: the job no longer exists.

@@ -29,9 +29,19 @@ RunWaiters::OnRun RunWaiters::withdraw(std::int64_t group) {
   return done;
 }
 
-void RunWaiters::answer(std::int64_t group) {
+bool RunWaiters::answer_or_await_start(std::int64_t group) {
   const auto waiter = waiting_.find(group);
-  if (waiter != waiting_.end()) end(waiter);
+  if (waiter == waiting_.end()) return false;
+  if (!waiter->second.is_listed && !std::exchange(waiter->second.awaits_start, true)) return true;
+  end(waiter);
+  return false;
+}
+
+void RunWaiters::on_listed(std::int64_t group) {
+  const auto waiter = waiting_.find(group);
+  if (waiter == waiting_.end()) return;
+  waiter->second.is_listed = true;
+  if (waiter->second.awaits_start) end(waiter);
 }
 
 void RunWaiters::refuse(std::int64_t group, const Error& error) {
@@ -51,8 +61,12 @@ void RunWaiters::on_change(const state::AttemptOpened& change) {
   if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
 }
 
+void RunWaiters::on_change(const state::AttemptStarted& change) {
+  on_listed(change.execution.group);
+}
+
 void RunWaiters::on_change(const state::AttemptFinished& change) {
-  if (!change.run_complete) return;
+  if (!change.run_complete) return on_listed(change.execution.group);
   const auto waiter = waiting_.find(change.execution.group);
   if (waiter != waiting_.end()) end(waiter);
 }

@@ -25,6 +25,7 @@ class RunWaiters {
   using OnRun = state::Control::OnRun;
 
   bool is_full() const { return waiting_.size() >= kLimit; }
+  bool contains(std::int64_t group) const { return waiting_.contains(group); }
   std::size_t size() const { return waiting_.size(); }
 
   // Waits for the end of the run of that group, which is not proposed yet. Not when full.
@@ -34,14 +35,16 @@ class RunWaiters {
   bool follow(state::StartedRun run, OnRun done);
   // The proposal came to nothing, or nobody knows; nothing happens when the run has ended already.
   void refuse(std::int64_t group, const Error& error);
-  // Answers before the end; nothing happens when the run has ended already.
-  void answer(std::int64_t group);
+  // Responds before the end of the run if it has started, or if this is the second call. Otherwise
+  // it returns true, and responds when the run starts.
+  bool answer_or_await_start(std::int64_t group);
   // The run will not come; null when nobody waits for it.
   OnRun withdraw(std::int64_t group);
   // Nobody will tell of their ends any more.
   void give_up(const std::string& why);
 
   void on_change(const state::AttemptOpened& change);
+  void on_change(const state::AttemptStarted& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::JobDeleted& change);
 
@@ -50,9 +53,12 @@ class RunWaiters {
     state::StartedRun run;
     OnRun done;
     std::uint64_t uid = 0;  // Of the job; 0: the run is not known to be committed.
+    bool is_listed = false;  // One of its attempts has started or finished.
+    bool awaits_start = false;
   };
   using Waiting = std::map<std::int64_t, Waiter>;  // By group, which is unique on one leader.
 
+  void on_listed(std::int64_t group);
   void end(Waiting::iterator waiter);
 
   Waiting waiting_;

@@ -26,8 +26,10 @@ template <class Command>
 void add_nodes(Nodes& nodes, Random& random, const model::Job& job,
                const std::vector<state::RunTarget>& targets, Command* command) {
   state::add_targets(command, targets);
-  if constexpr (requires { command->set_is_drained(true); })
+  if constexpr (requires { command->set_is_drained(true); }) {
     command->set_is_drained(targets.empty() && nodes.matches_drained_node(job));
+    if (targets.empty()) command->set_why_no_target(nodes.explain_no_match(job));
+  }
   if (job.concurrency_scope == "node") state::add_others(command, other_nodes(nodes, random, job));
 }
 

@@ -61,6 +61,8 @@ struct Runner::TakeOver {
 
 void Runner::take_over(state::OpenWork work, OnTakenOver done) {
   on_change(state::SchedulerChanged{work.scheduler});
+  for (const store::DeletedRun& run : work.deleted_runs.list())
+    on_change(state::DeletedRunChanged{run, true});
   auto take_over = std::make_shared<TakeOver>();
   take_over->term = term_;
   take_over->work = std::move(work);
@@ -165,6 +167,17 @@ void Runner::on_change(const state::AttemptFinished& change) {
 void Runner::on_change(const state::AttemptMoved& change) {
   allowed_times_.end({change.uid, change.group, change.node});
   expected_times_.end({change.uid, change.group, change.node});
+}
+
+// The attempt is followed to its end like any other. It is dispatched without an executor, so a
+// node that never received the real dispatch fails it instead of starting anything.
+void Runner::on_change(const state::DeletedRunChanged& change) {
+  if (!running_ || !change.is_open) return;
+  auto job = std::make_shared<model::Job>();
+  job->uid = change.run.uid();
+  job->name = change.run.job_name();
+  services_.nodes.dispatch({std::move(job), change.run.group(), change.run.node(),
+                            change.run.attempt(), 0, Instant(), change.run.journal()});
 }
 
 void Runner::on_change(const state::CancelOrdered& change) {

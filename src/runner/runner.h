@@ -45,6 +45,7 @@ class Runner {
   void on_change(const state::FollowUpOpened& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
+  void on_change(const state::DeletedRunChanged& change);
   void on_change(const state::SchedulerChanged& change);
 
  private:

@@ -41,6 +41,8 @@ class Nodes {
   // select() leaves out drained nodes.
   virtual bool is_drained(const std::string& /*node*/) const { return false; }
   virtual bool matches_drained_node(const model::Job&) const { return false; }
+  // What excludes each node, for a job for which select() finds none.
+  virtual std::string explain_no_match(const model::Job&) const { return ""; }
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;
   // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.

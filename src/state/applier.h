@@ -50,6 +50,18 @@ class Applier {
                               const store::JobDefinition& definition, store::JobState* state);
   Result<void> erase_job(const store::JobDefinition& definition);
 
+  // apply_deleted_runs.cpp
+  // The job's open runs; none below cluster version 4.
+  Result<std::vector<store::OpenGroup>> groups_to_outlive(const store::JobState& state);
+  Result<void> mark_runs_outdated(const store::JobState& state);
+  // Stores and returns the open attempts of a job that is about to be erased.
+  Result<store::DeletedRuns> list_deleted_runs(const FoundJob& job);
+  Result<store::DeletedRuns> find_deleted_rivals(const store::JobDefinition& definition);
+  Result<void> replace_deleted_runs(const store::JobDefinition& definition);
+  // False when the attempt is not listed.
+  Result<bool> end_deleted_run(const store::DoneCommand& command);
+  Result<void> give_turns_after(const store::DeletedRun& run);
+
   // apply_version.cpp
   Result<Outcome> set_cluster_version(const store::SetClusterVersionCommand& command);
 
@@ -172,7 +184,8 @@ class Applier {
   // `scheduled_at` null: the run has no due time.
   Result<void> record_without_node(std::int64_t group, const store::Time* scheduled_at,
                                    const store::Time& now, const store::JobDefinition& definition,
-                                   store::LedgerRow::Reason reason, store::JobState* state);
+                                   store::LedgerRow::Reason reason, const std::string& why,
+                                   store::JobState* state);
   Result<Outcome> keep_or_complete(const store::JobDefinition& definition,
                                    const store::OpenGroup& group, store::JobState* state);
   Result<std::string> recorded_status(std::uint64_t uid, std::int64_t group);

@@ -63,7 +63,19 @@ Result<Applier::Taken> Applier::find_taken(const store::JobDefinition& definitio
                                            const store::JobState& state) {
   Taken taken;
   const bool is_alone = definition.concurrency_key().empty();
-  if (!is_exclusive(definition) || (is_alone && state.open_groups() == 0)) return taken;
+  if (!is_exclusive(definition)) return taken;
+  const auto deleted = find_deleted_rivals(definition);
+  if (!deleted) return fail(deleted.error());
+  for (const store::DeletedRun& run : deleted->list()) {
+    const bool is_own = run.job_name() == definition.name();
+    const Holder holder{is_own ? "" : run.job_name(), run.group()};
+    if (counts_by_node(definition) && (is_own || run.counts_by_node())) {
+      taken.nodes.emplace(run.node(), holder);
+    } else {
+      taken.everywhere = holder;
+    }
+  }
+  if (is_alone && state.open_groups() == 0) return taken;
   const auto rivals = rivals_of(definition, state);
   if (!rivals) return fail(rivals.error());
   for (const FoundJob& rival : *rivals) {

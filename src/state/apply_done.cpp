@@ -106,8 +106,13 @@ bool is_complete(const store::OpenGroup& group) {
 Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
   auto found = find_job(command.uid());
   if (!found) return fail(found.error());
-  if (!*found)
-    return refuse(ErrorCode::NotFound, "grpc: Received execution done for a deleted job");
+  if (!*found) {
+    const auto was_listed = end_deleted_run(command);
+    if (!was_listed) return fail(was_listed.error());
+    // A refusal would be rolled back, so the proposer learns of the deletion from the message.
+    return refuse(*was_listed ? ErrorCode::Ok : ErrorCode::NotFound,
+                  "grpc: Received execution done for a deleted job");
+  }
   auto& [definition, state] = **found;
   const std::string group_key = keys::group(command.uid(), command.group());
   auto group = find<store::OpenGroup>(group_key);
@@ -121,8 +126,13 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
       }
     }
   }
-  if (target == nullptr)
-    return late_result(command, definition, *group ? &**group : nullptr, &state);
+  if (target == nullptr) {
+    auto outcome = late_result(command, definition, *group ? &**group : nullptr, &state);
+    if (!outcome) return outcome;
+    // A snapshot restore can bring back a deleted job with its uid.
+    if (auto ended = end_deleted_run(command); !ended) return fail(ended.error());
+    return outcome;
+  }
 
   store::Execution row = execution_row(command, definition.name(), &**group);
   row.set_has_retry(is_retried(definition, *target, row));
@@ -189,7 +199,11 @@ Result<void> Applier::store_result(const store::DoneCommand& command, const stor
 Result<void> Applier::record_without_node(std::int64_t group_number,
                                           const store::Time* scheduled_at, const store::Time& now,
                                           const store::JobDefinition& definition,
-                                          store::LedgerRow::Reason reason, store::JobState* state) {
+                                          store::LedgerRow::Reason reason, const std::string& why,
+                                          store::JobState* state) {
+  const auto cluster_state = cluster();
+  if (!cluster_state) return fail(cluster_state.error());
+  const bool has_cause = !why.empty() && cluster_version_of(*cluster_state) >= 4;
   store::DoneCommand done;
   done.set_uid(definition.uid());
   done.set_group(group_number);
@@ -197,7 +211,8 @@ Result<void> Applier::record_without_node(std::int64_t group_number,
   *done.mutable_finished_at() = now;
   *done.mutable_now() = now;
   done.set_output("no target nodes found to run job " + definition.name() +
-                  (reason == store::LedgerRow::DRAINED ? ": all matching nodes are drained" : ""));
+                  (reason == store::LedgerRow::DRAINED ? ": all matching nodes are drained" : "") +
+                  (has_cause ? " (" + why + ")" : ""));
   done.set_output_bytes(done.output().size());
   store::OpenGroup group;
   group.set_uid(definition.uid());
@@ -339,7 +354,7 @@ Result<void> Applier::complete_group(const store::JobDefinition& definition,
   }
   if (status != "success" || state->dependent_jobs_size() > 0 || runs_again) return {};
   // Another run of the job may still be under way; then the last one to succeed deletes it.
-  if (!definition.ephemeral() || state->open_groups() > 0) return {};
+  if (!definition.ephemeral() || state->open_groups() > 0 || group.is_outdated()) return {};
   if (auto told = tell_last(definition, *state, group.group()); !told) return told;
   return erase_job(definition);
 }

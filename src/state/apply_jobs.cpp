@@ -117,6 +117,8 @@ Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
       definition.set_changed_by((*stored)->definition.changed_by());
     } else if (auto kept = keep_version((*stored)->definition, &batch_); !kept) {
       return fail(kept.error());
+    } else if (auto marked = mark_runs_outdated(state); !marked) {
+      return fail(marked.error());
     }
   } else {
     cluster_state->set_last_uid(cluster_state->last_uid() + 1);
@@ -165,7 +167,11 @@ Result<raft::Outcome> Applier::delete_job(const store::DeleteJobCommand& command
     return refuse(ErrorCode::Conflict,
                   "store: could not delete job with dependent jobs, delete children first");
   }
+  const auto running = list_deleted_runs(**found);
+  if (!running) return fail(running.error());
   if (auto erased = erase_job(definition); !erased) return fail(erased.error());
+  for (const store::DeletedRun& run : running->list())
+    changes_.push_back(DeletedRunChanged{run, true});
   return Outcome{};
 }
 
@@ -203,6 +209,7 @@ Result<raft::Outcome> Applier::toggle_job(const store::ToggleJobCommand& command
       leave_schedule(command.overdue(), get_time(command.now()), definition, &(*found)->state);
   if (!left) return fail(left.error());
   if (auto kept = keep_version(definition, &batch_); !kept) return fail(kept.error());
+  if (auto marked = mark_runs_outdated((*found)->state); !marked) return fail(marked.error());
   copy_time(definition.mutable_changed_at(), command.now());
   definition.set_changed_by(command.by());
   definition.set_disabled(disable);

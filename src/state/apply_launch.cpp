@@ -130,7 +130,7 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
     if (reason == LedgerRow::QUEUED) wait_for_turn(command.instant(), std::nullopt, &state);
     if (lacks_node(reason)) {
       if (auto recorded = record_without_node(command.group(), &command.instant(), command.now(),
-                                              definition, reason, &state);
+                                              definition, reason, command.why_no_target(), &state);
           !recorded)
         return fail(recorded.error());
     }
@@ -274,8 +274,9 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   if (reason != LedgerRow::NONE) {
     if (reason == LedgerRow::QUEUED) wait_for_turn(instant, root, &state);
     if (lacks_node(reason)) {
-      auto recorded = record_without_node(command.group(), instant ? &*instant : nullptr,
-                                          command.now(), definition, reason, &state);
+      auto recorded =
+          record_without_node(command.group(), instant ? &*instant : nullptr, command.now(),
+                              definition, reason, command.why_no_target(), &state);
       if (!recorded) return fail(recorded.error());
     }
     if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
@@ -395,6 +396,9 @@ Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
     const bool meant = target.node() == command.node() && target.attempt() == command.attempt() &&
                        target.phase() == store::Target::OPEN;
     if (!meant) continue;
+    // The leader may report a start twice: at once, and when the run has lasted a while.
+    if (target.has_started_at() && get_time(target.started_at()) == get_time(command.started_at()))
+      return Outcome{};
     *target.mutable_started_at() = command.started_at();
     put(group_key, **group);
     changes_.push_back(AttemptStarted{command.uid(), running(**state, **group, target)});
@@ -440,6 +444,9 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
   group.set_uid(definition.uid());
   if (may_replace && definition.concurrency() == "replace" && state->open_groups() > 0) {
     if (auto replaced = replace_runs(definition, state); !replaced) return fail(replaced.error());
+  }
+  if (may_replace && definition.concurrency() == "replace") {
+    if (auto replaced = replace_deleted_runs(definition); !replaced) return fail(replaced.error());
   }
   add_defaults(definition, &group);
   const model::RunInputsPtr inputs = model::get_inputs(group);

@@ -130,6 +130,12 @@ struct AttemptFinished {
   std::shared_ptr<const model::Job> last_of{};
 };
 
+// An attempt has outlived its job, or such an attempt has ended.
+struct DeletedRunChanged {
+  store::DeletedRun run;
+  bool is_open = false;
+};
+
 struct FollowUpOpened {
   store::FollowUp follow_up;
 };
@@ -164,10 +170,10 @@ struct ClusterVersionRaised {
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
-using Change =
-    std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
-                 RunTooLong, RetryScheduled, AttemptFinished, FollowUpOpened, InstantsSkipped,
-                 PauseChanged, SchedulerChanged, DrainChanged, ClusterVersionRaised, StateReplaced>;
+using Change = std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted,
+                            CancelOrdered, RunTooLong, RetryScheduled, AttemptFinished,
+                            DeletedRunChanged, FollowUpOpened, InstantsSkipped, PauseChanged,
+                            SchedulerChanged, DrainChanged, ClusterVersionRaised, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

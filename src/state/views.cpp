@@ -370,6 +370,12 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
         return true;
       });
   if (!scanned) return fail(scanned.error());
+  scanned = scan_prefix<store::DeletedRuns>(reader, std::string(keys::kDeletedRunsByUid),
+                                            [&](std::string_view, const store::DeletedRuns& runs) {
+                                              work.deleted_runs.MergeFrom(runs);
+                                              return true;
+                                            });
+  if (!scanned) return fail(scanned.error());
   auto restore = read_restore(reader);
   if (!restore) return fail(restore.error());
   work.decided_until = get_time(restore->decided_until());

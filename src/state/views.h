@@ -77,6 +77,7 @@ Result<std::vector<DayCount>> list_statistics(const store::Reader& reader, Insta
 struct OpenWork {
   std::vector<store::OpenGroup> groups;
   std::vector<store::FollowUp> follow_ups;
+  store::DeletedRuns deleted_runs;
   // Instants up to here are not launched, since the state is that of a snapshot; zero: none.
   Instant decided_until;
   store::SchedulerState scheduler;

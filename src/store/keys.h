@@ -2,6 +2,8 @@
 //
 //   m/applied                          applied index (8)
 //   m/cluster                          ClusterState
+//   m/deleted-runs/u<uid 8>            DeletedRuns of a job. The same runs are also listed under
+//                                      m/deleted-runs/j<name> and m/deleted-runs/k<concurrency_key>
 //   m/drained                          DrainedNodes
 //   m/fenced                           FencedServers
 //   m/recoveries                       Recoveries
@@ -38,6 +40,9 @@ namespace dkron::store::keys {
 // Two numbers: the index, and the history up to there (raft::StateMachine).
 inline constexpr std::string_view kApplied = "m/applied";
 inline constexpr std::string_view kCluster = "m/cluster";
+inline constexpr std::string_view kDeletedRunsByKey = "m/deleted-runs/k";
+inline constexpr std::string_view kDeletedRunsByName = "m/deleted-runs/j";
+inline constexpr std::string_view kDeletedRunsByUid = "m/deleted-runs/u";
 inline constexpr std::string_view kDrained = "m/drained";
 inline constexpr std::string_view kFenced = "m/fenced";
 inline constexpr std::string_view kRecoveries = "m/recoveries";
