@@ -1,10 +1,11 @@
 // http_fetch: one HTTP exchange through libcurl, blocking (worker threads and command-line tools).
 //
-// No proxy environment, http and https only, at most `redirect_limit` redirects. The body beyond
-// `body_limit_bytes` is dropped and `body_truncated` set; without keep_tail the transfer ends
-// there. 301, 302 and 303 go on as GET without body, 307 and 308 repeat the request; another host
-// gets no Authorization or Cookie. Nothing is added to the request but Host, Content-Length and
-// `Accept-Encoding: gzip` (unless given), which is unpacked; limits count unpacked bytes.
+// It follows the rules of Go's client (net/http_hop.h, net/http_proxy.h, net/client_trust.h): http
+// and https only, at most `redirect_limit` redirects. The body beyond `body_limit_bytes` is dropped
+// and `body_truncated` set; without keep_tail or reads_to_end the transfer ends there. Nothing is
+// added to the first request but Host, Content-Length and `Accept-Encoding: gzip` (unless given).
+// Only that gzip is unpacked, and limits count unpacked bytes. Other encodings are left as they
+// are.
 //
 // A transport failure is an Error with the texts of Go's client where users of the original know
 // them (spec executors 2), for example
@@ -46,6 +47,8 @@ struct FetchOptions {
   Duration connect_timeout{0};  // Includes the name lookup and TLS. 0 = only `timeout` applies.
   // Called right before a request is sent. If it never was, the server has received nothing.
   std::function<void()> on_connected;
+  // Reads past `body_limit_bytes`, so that `on_part` sees everything and a broken end is an error.
+  bool reads_to_end = false;
 };
 
 struct FetchResult {

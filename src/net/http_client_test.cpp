@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "base/file.h"
+#include "net/gzip.h"
 #include "net/http_server.h"
 #include "net/test_support.h"
 
@@ -42,6 +43,8 @@ class HttpClientTest : public testing::Test {
       response.headers = {{"X-Reply", " padded "}, {"X-Twice", "1"}, {"X-Twice", "2"}};
       response.body = request.method_text + " " + request.body;
       for (const auto& [name, value] : request.headers) response.body += "\n" + name + "=" + value;
+    } else if (request.path.starts_with("/target/")) {
+      response.body = request.target;
     } else if (request.path == "/digits") {
       for (int i = 0; i < 100'000; ++i) response.body += static_cast<char>('0' + i % 10);
     } else if (request.path.starts_with("/redirect/")) {
@@ -352,19 +355,75 @@ TEST_F(HttpClientTest, skips_interim_answers_and_unpacks_gzip) {
   EXPECT_EQ(result->headers, (Headers{{"X-Last", "1"}}));
 }
 
-TEST_F(HttpClientTest, takes_a_proxy_of_the_environment_only_when_asked) {
+Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string& body,
+                                  Headers headers = {}) {
+  const FixedServer server("HTTP/1.1 200 OK\r\nContent-Encoding: " + encoding +
+                           "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
+                           body);
+  FetchOptions options;
+  options.url = server.url();
+  options.headers = std::move(headers);
+  return http_fetch(options);
+}
+
+TEST_F(HttpClientTest, unpacks_only_the_gzip_that_it_asked_for) {
+  for (const char* encoding : {"UTF-8", "none", "binary", "br", "deflate", "gzip, UTF-8"})
+    EXPECT_EQ(fetch_encoded(encoding, "hello").value().body, "hello") << encoding;
+  const std::string text(100'000, 'x');
+  const std::string packed = gzip(text);
+  EXPECT_EQ(fetch_encoded("GZIP", packed + packed).value().body, text + text);
+  EXPECT_EQ(fetch_encoded("gzip", "").value().body, "");
+  EXPECT_EQ(fetch_encoded("gzip", packed, {{"Accept-Encoding", "gzip"}}).value().body, packed);
+  EXPECT_EQ(fetch_encoded("gzip", "hello").error().message, "gzip: invalid header");
+  EXPECT_EQ(fetch_encoded("gzip", packed.substr(0, 50)).error().message, "unexpected EOF");
+}
+
+TEST_F(HttpClientTest, frames_the_body_itself) {
   FetchOptions options = to("/echo");
-  for (const char* name : {"http_proxy", "HTTP_PROXY"}) {
-    ::setenv(name, "http://127.0.0.1:1", 1);
-    options.uses_proxy = false;
-    EXPECT_EQ(error_of(options), "status 200");
-    options.uses_proxy = true;
-    EXPECT_NE(error_of(options), "status 200") << name;
-    ::setenv("no_proxy", "127.0.0.1", 1);
-    EXPECT_EQ(error_of(options), "status 200") << name;
-    ::unsetenv("no_proxy");
-    ::unsetenv(name);
-  }
+  options.method = "POST";
+  options.body = "0123456789";
+  options.headers = {{"content-length", "3"},
+                     {"Transfer-Encoding", "chunked"},
+                     {"User-Agent", ""},
+                     {"Host", "site"}};
+  EXPECT_EQ(http_fetch(options).value().body,
+            "POST 0123456789\nHost=site\nAccept-Encoding=gzip\nContent-Length=10");
+  options.url = base_ + "/redirect/302";
+  EXPECT_EQ(http_fetch(options).value().body,
+            "GET \nHost=site\nAccept-Encoding=gzip\nReferer=" + options.url);
+  options.hides_url = true;
+  EXPECT_EQ(http_fetch(options).value().body, "GET \nHost=site\nAccept-Encoding=gzip");
+}
+
+TEST_F(HttpClientTest, sends_the_path_as_go_does) {
+  EXPECT_EQ(http_fetch(to("/target/a/../\xC3\xA4 {%2F}?q={a b}#f")).value().body,
+            "/target/a/../%C3%A4%20%7B%2F%7D?q={a%20b}");
+}
+
+TEST_F(HttpClientTest, reads_past_the_limit_when_asked) {
+  const FixedServer cut("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabcdef");
+  FetchOptions options;
+  options.url = cut.url();
+  options.body_limit_bytes = 2;
+  options.reads_to_end = true;
+  EXPECT_EQ(error_of(options), "unexpected EOF");
+}
+
+TEST_F(HttpClientTest, takes_a_proxy_of_the_environment_only_when_asked) {
+  ::setenv("NO_PROXY", "other.invalid", 1);
+  const FixedServer proxy("HTTP/1.1 204 No Content\r\n\r\n");
+  ::setenv("HTTP_PROXY", proxy.url().c_str(), 1);
+  ::setenv("ALL_PROXY", proxy.url().c_str(), 1);
+  FetchOptions options = to("/echo");
+  options.uses_proxy = true;
+  EXPECT_EQ(error_of(options), "status 200") << "loopback";
+  // libcurl resolves this name to loopback, while Go's rules do not exempt it.
+  options.url = "http://site.localhost:" + std::to_string(server_->port()) + "/echo";
+  options.uses_proxy = false;
+  EXPECT_EQ(error_of(options), "status 200");
+  options.uses_proxy = true;
+  EXPECT_EQ(error_of(options), "status 204");
+  for (const char* name : {"NO_PROXY", "HTTP_PROXY", "ALL_PROXY"}) ::unsetenv(name);
 }
 
 TEST_F(HttpClientTest, fetches_from_many_threads) {

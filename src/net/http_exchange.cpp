@@ -7,13 +7,17 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <climits>
 #include <cstring>
+#include <optional>
 
 #include "base/clock.h"
 #include "base/go_text.h"
 #include "net/capped_body.h"
+#include "net/client_trust.h"
+#include "net/gzip_decoder.h"
+#include "net/http_hop.h"
+#include "net/http_proxy.h"
 #include "net/http_token.h"
 #include "net/http_url.h"
 
@@ -43,10 +47,16 @@ std::string show_peer(const sockaddr* address) {
   return fmt::format("[{}]:{}", text, ntohs(v6->sin6_port));
 }
 
-// For http:// libcurl reads http_proxy only, lest a CGI program trust a header; Go reads both.
-const char* upper_case_proxy(const std::string& url) {
-  const bool is_asked_for = url.starts_with("http://") && std::getenv("http_proxy") == nullptr;
-  return is_asked_for ? std::getenv("HTTP_PROXY") : nullptr;
+// Removes "." and ".." from the path. Go does that for the target of a redirect only.
+std::string without_dot_segments(const char* url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
+  char* text = nullptr;
+  if (curl_url_set(parsed.get(), CURLUPART_URL, url, 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), CURLUPART_URL, &text, 0) != CURLUE_OK) {
+    return url;
+  }
+  const std::unique_ptr<char, decltype(&curl_free)> owner(text, &curl_free);
+  return text;
 }
 
 }  // namespace
@@ -66,13 +76,6 @@ class Exchange::Impl {
   Result<FetchResult> take_result() { return std::move(result_); }
 
  private:
-  // The request of one hop: redirects change it.
-  struct Hop {
-    std::string method;
-    std::string url;
-    Headers headers;
-    bool has_body = false;
-  };
   using Easy = std::unique_ptr<CURL, decltype(&curl_easy_cleanup)>;
   using List = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
@@ -82,9 +85,11 @@ class Exchange::Impl {
   Result<void> check(const Hop& hop) const;
   void set_up(const Hop& hop);
   void set_request(const Hop& hop);
-  List make_header_list(const Hop& hop);
   std::string next_url();
-  void redirect(Hop* hop, std::string url) const;
+  bool is_redirected() const;
+  bool is_gzipped() const;
+  bool receive(std::string_view bytes);
+  bool deliver(std::string_view bytes);
   bool is_canceled() const { return options_.canceled != nullptr && options_.canceled->load(); }
   void finish_headers();
 
@@ -111,7 +116,9 @@ class Exchange::Impl {
   FetchResult answer_;
   Result<FetchResult> result_;
   CappedBody body_;
-  bool asks_for_gzip_ = false;
+  std::optional<GzipDecoder> gzip_;
+  std::optional<Error> body_error_;
+  std::string proxy_;
   std::size_t header_bytes_ = 0;
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
@@ -137,7 +144,7 @@ Result<void> Exchange::Impl::prepare() {
     if (options_.timeout < Duration::max() - now) deadline_ = now + options_.timeout;
   }
   hop_ = {options_.method.empty() ? "GET" : options_.method, options_.url, options_.headers,
-          !options_.body.empty()};
+          !options_.body.empty(), ""};
   if (!is_token(hop_.method)) {
     return fail(ErrorCode::InvalidArgument, "net/http: invalid method " + go::quote(hop_.method));
   }
@@ -151,6 +158,7 @@ CURL* Exchange::Impl::next_transfer() {
   if (is_canceled()) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
   answer_ = FetchResult();
   body_.clear();
+  gzip_.reset();
   header_bytes_ = 0;
   has_enough_ = is_connected_ = has_final_head_ = false;
   first_peer_.clear();
@@ -161,13 +169,15 @@ CURL* Exchange::Impl::next_transfer() {
 
 CURL* Exchange::Impl::go_on(CURLcode code) {
   if (is_refused_) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
+  if (body_error_) return end(fail(*body_error_));
+  if (code == CURLE_OK && gzip_ && !gzip_->is_complete()) code = CURLE_PARTIAL_FILE;
   if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && has_enough_)) {
     return end(transport_error(hop_, code));
   }
   long status = 0;
   curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
   answer_.status = static_cast<int>(status);
-  std::string url = options_.redirect_limit > 0 ? next_url() : "";
+  std::string url = is_redirected() ? next_url() : "";
   if (url.empty()) {
     answer_.body_truncated = body_.is_truncated();
     answer_.body = body_.take();
@@ -178,7 +188,8 @@ CURL* Exchange::Impl::go_on(CURLcode code) {
     return end(failed(hop_, ErrorCode::Io,
                       fmt::format("stopped after {} redirects", options_.redirect_limit)));
   }
-  redirect(&hop_, std::move(url));
+  hop_ = follow_redirect(std::move(hop_), answer_.status, std::move(url));
+  if (options_.hides_url) hop_.referer.clear();
   return next_transfer();
 }
 
@@ -207,14 +218,15 @@ Result<void> Exchange::Impl::check(const Hop& hop) const {
 void Exchange::Impl::set_up(const Hop& hop) {
   CURL* curl = easy_.get();
   curl_easy_reset(curl);  // Keeps the connection.
-  curl_easy_setopt(curl, CURLOPT_URL, with_escaped_blanks(hop.url).c_str());
+  curl_easy_setopt(curl, CURLOPT_URL, with_escaped_target(hop.url).c_str());
+  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // No waiting for a resolver that hangs.
-  if (!options_.uses_proxy) {
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
-  } else if (const char* proxy = upper_case_proxy(hop.url)) {
-    curl_easy_setopt(curl, CURLOPT_PROXY, proxy);
-  }
+  proxy_ = options_.uses_proxy ? choose_proxy(proxy_settings_from_environment(), hop.url) : "";
+  // With both options set, libcurl reads no proxy variable itself.
+  curl_easy_setopt(curl, CURLOPT_PROXY, proxy_.c_str());
+  curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
+  curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
@@ -254,10 +266,7 @@ void Exchange::Impl::set_up(const Hop& hop) {
     // Else OpenSSL asks for the password of an encrypted one, at the terminal.
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
   }
-  if (!options_.ca_file.empty()) {
-    curl_easy_setopt(curl, CURLOPT_CAINFO, options_.ca_file.c_str());
-    curl_easy_setopt(curl, CURLOPT_CAPATH, nullptr);  // The system's would be trusted beside it.
-  }
+  set_up_client_tls(curl, options_.ca_file);
   set_request(hop);
 }
 
@@ -274,67 +283,55 @@ void Exchange::Impl::set_request(const Hop& hop) {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, options_.body.data());
   }
   if (!is_head) curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, hop.method.c_str());
-  asks_for_gzip_ = find_header(hop.headers, "Accept-Encoding").empty() &&
-                   find_header(hop.headers, "Range").empty() && !is_head;
-  if (asks_for_gzip_) curl_easy_setopt(curl, CURLOPT_ACCEPT_ENCODING, "gzip");
-  list_ = make_header_list(hop);
+  list_.reset();
+  for (const std::string& line : curl_header_lines(hop))
+    list_.reset(curl_slist_append(list_.release(), line.c_str()));
   curl_easy_setopt(curl, CURLOPT_HTTPHEADER, list_.get());
 }
 
-// curl's own additions are switched off: the request holds what the caller says.
-Exchange::Impl::List Exchange::Impl::make_header_list(const Hop& hop) {
-  curl_slist* list = nullptr;
-  const auto add = [&list](const std::string& line) {
-    list = curl_slist_append(list, line.c_str());
-  };
-  for (const char* name : {"Accept", "Content-Type", "Expect"}) {
-    const bool is_given =
-        std::any_of(hop.headers.begin(), hop.headers.end(),
-                    [name](const auto& h) { return is_same_header(h.first, name); });
-    if (!is_given) add(std::string(name) + ":");
-  }
-  for (const auto& [name, value] : hop.headers) {
-    add(value.empty() ? name + ";" : name + ": " + value);
-  }
-  return List(list, &curl_slist_free_all);
+bool Exchange::Impl::is_redirected() const {
+  return options_.redirect_limit > 0 && is_redirect_status(answer_.status) &&
+         !find_header(answer_.headers, "Location").empty();
 }
 
 // Where the answer sends us; empty when it is the end.
 std::string Exchange::Impl::next_url() {
-  const std::array<int, 5> codes = {301, 302, 303, 307, 308};
-  if (std::find(codes.begin(), codes.end(), answer_.status) == codes.end()) return "";
   char* url = nullptr;
   curl_easy_getinfo(easy_.get(), CURLINFO_REDIRECT_URL, &url);
-  return url == nullptr ? "" : url;
+  return url == nullptr ? "" : without_dot_segments(url);
 }
 
-// 301 to 303 turn into GET without body, 307 and 308 repeat the request; another host gets no
-// secrets.
-void Exchange::Impl::redirect(Hop* hop, std::string url) const {
-  const bool repeats = answer_.status == 307 || answer_.status == 308;
-  if (!repeats) {
-    if (hop->method != "HEAD") hop->method = "GET";
-    hop->has_body = false;
+bool Exchange::Impl::is_gzipped() const {
+  return asks_for_gzip(hop_) &&
+         is_same_header(find_header(answer_.headers, "Content-Encoding"), "gzip");
+}
+
+// Takes a part of the body as it arrives. Returns false to end the transfer.
+bool Exchange::Impl::receive(std::string_view bytes) {
+  if (is_redirected()) {
+    has_enough_ = !body_.append(bytes);
+    return !has_enough_;
   }
-  const std::string from = url_host(hop->url);
-  const std::string to = url_host(url);
-  const bool is_same_domain = to == from || to.ends_with("." + from);
-  std::erase_if(hop->headers, [&](const auto& header) {
-    for (const char* name : {"Authorization", "Cookie", "Cookie2", "Www-Authenticate"}) {
-      if (!is_same_domain && is_same_header(header.first, name)) return true;
-    }
-    if (!is_same_domain && is_same_header(header.first, "Host")) return true;
-    return !repeats && is_same_header(header.first, "Content-Type");
-  });
-  hop->url = std::move(url);
+  if (!gzip_ && is_gzipped()) gzip_.emplace();
+  if (!gzip_) return deliver(bytes);
+  const auto decoded = gzip_->decode(bytes, [this](auto part) { return deliver(part); });
+  if (!decoded) body_error_ = decoded.error();
+  return decoded.value_or(false);
+}
+
+bool Exchange::Impl::deliver(std::string_view bytes) {
+  if (options_.on_body && answer_.status / 100 == 2) {
+    is_refused_ = !options_.on_body(bytes);
+    return !is_refused_;
+  }
+  if (options_.on_part) options_.on_part(bytes);
+  has_enough_ = !body_.append(bytes) && !options_.reads_to_end;
+  return !has_enough_;
 }
 
 // What was unpacked on the way is not packed any more.
 void Exchange::Impl::finish_headers() {
-  if (!asks_for_gzip_ ||
-      !is_same_header(find_header(answer_.headers, "Content-Encoding"), "gzip")) {
-    return;
-  }
+  if (!is_gzipped()) return;
   std::erase_if(answer_.headers, [](const auto& header) {
     return is_same_header(header.first, "Content-Encoding") ||
            is_same_header(header.first, "Content-Length");
@@ -372,14 +369,8 @@ std::size_t Exchange::Impl::on_body(char* data, std::size_t size, std::size_t co
   const std::size_t bytes = size * count;
   long status = 0;
   curl_easy_getinfo(exchange.easy_.get(), CURLINFO_RESPONSE_CODE, &status);
-  if (exchange.options_.on_body && status >= 200 && status < 300) {
-    if (exchange.options_.on_body({data, bytes})) return bytes;
-    exchange.is_refused_ = true;
-    return bytes == 0 ? 1 : 0;
-  }
-  if (exchange.options_.on_part && status / 100 != 3) exchange.options_.on_part({data, bytes});
-  if (exchange.body_.append({data, bytes})) return bytes;
-  exchange.has_enough_ = true;
+  exchange.answer_.status = static_cast<int>(status);
+  if (exchange.receive({data, bytes})) return bytes;
   return bytes == 0 ? 1 : 0;  // Anything but `bytes` ends the transfer.
 }
 
@@ -417,7 +408,8 @@ tl::unexpected<Error> Exchange::Impl::failed(const Hop& hop, ErrorCode code,
 std::string Exchange::Impl::socket_error(std::string_view call, int error) const {
   std::string text = std::strerror(error);
   if (text[0] >= 'A' && text[0] <= 'Z') text[0] = static_cast<char>(text[0] + 32);
-  return fmt::format("dial tcp {}: {}: {}", first_peer_, call, text);
+  return fmt::format("{}dial tcp {}: {}: {}",
+                     proxy_.empty() ? "" : "proxyconnect tcp: ", first_peer_, call, text);
 }
 
 // "127.0.0.1:40000->127.0.0.1:80"

@@ -5,6 +5,7 @@
 #include <sys/eventfd.h>
 
 #include <csignal>
+#include <cstdlib>
 #include <future>
 #include <memory>
 
@@ -127,6 +128,22 @@ TEST(HttpTls, trusts_the_given_certificates) {
   const testing_support::TemporaryDirectory directory;
   const TlsServer server("IP:127.0.0.1");
   EXPECT_EQ(fetch(server.url(), server.write_certificate(directory.path() / "ca")), "hello");
+}
+
+TEST(HttpTls, trusts_the_certificates_that_the_environment_names) {
+  const testing_support::TemporaryDirectory directory;
+  const TlsServer server("IP:127.0.0.1");
+  const TlsServer other("IP:127.0.0.1");
+  const Path file = server.write_certificate(directory.path() / "any name");
+  ::setenv("SSL_CERT_FILE", file.c_str(), 1);
+  EXPECT_EQ(fetch(server.url(), ""), "hello");
+  EXPECT_NE(fetch(other.url(), ""), "hello");
+  ::unsetenv("SSL_CERT_FILE");
+  ::setenv("SSL_CERT_DIR", ("/nowhere:" + directory.path().string()).c_str(), 1);
+  EXPECT_EQ(fetch(server.url(), ""), "hello");
+  EXPECT_NE(fetch(server.url(), other.write_certificate(directory.path() / "other")), "hello");
+  ::unsetenv("SSL_CERT_DIR");
+  EXPECT_NE(fetch(server.url(), ""), "hello");
 }
 
 TEST(HttpTls, trusts_no_other_certificates) {

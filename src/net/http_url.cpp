@@ -1,5 +1,7 @@
 #include "net/http_url.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/ascii.h"
@@ -37,6 +39,11 @@ std::string_view authority(std::string_view url) {
   if (!url.starts_with("//")) return {};
   url.remove_prefix(2);
   return url.substr(0, url.find_first_of("/?#"));
+}
+
+std::size_t target_offset(std::string_view url) {
+  const std::string_view whole = authority(url);
+  return whole.empty() ? 0 : static_cast<std::size_t>(whole.data() - url.data()) + whole.size();
 }
 
 std::string_view host_and_port(std::string_view url) {
@@ -88,8 +95,7 @@ Result<void> check_url_syntax(std::string_view url) {
 }
 
 Result<void> check_url_target(std::string_view url) {
-  const std::size_t size = scheme_size(url);
-  const std::string scheme = ascii_lower(url.substr(0, size == url.npos ? 0 : size));
+  const std::string scheme = url_scheme(url);
   if (scheme != "http" && scheme != "https") {
     return fail(ErrorCode::InvalidArgument, "unsupported protocol scheme " + go::quote(scheme));
   }
@@ -115,17 +121,36 @@ std::string url_origin(std::string_view url) {
   return std::string(url.substr(0, url.find("//") + 2)).append(host);
 }
 
-std::string with_escaped_blanks(std::string_view url) {
+std::string escaped_target(std::string_view url) {
+  url = url.substr(0, url.find('#'));
+  url.remove_prefix(target_offset(url));
+  const std::size_t query = url.find('?');
   std::string escaped;
-  escaped.reserve(url.size());
-  for (const char c : url) {
-    if (c == ' ') {
-      escaped += "%20";
+  for (std::size_t i = 0; i < url.size(); ++i) {
+    const bool is_unsafe = static_cast<unsigned char>(url[i]) >= 0x80 ||
+                           std::string_view("\"<>\\^`{|}").find(url[i]) != url.npos;
+    if (url[i] == ' ' || (is_unsafe && i < query)) {
+      escaped += fmt::format("%{:02X}", static_cast<unsigned char>(url[i]));
     } else {
-      escaped += c;
+      escaped += url[i];
     }
   }
   return escaped;
+}
+
+std::string with_escaped_target(std::string_view url) {
+  return std::string(url.substr(0, target_offset(url))) + escaped_target(url);
+}
+
+std::string url_scheme(std::string_view url) {
+  const std::size_t size = scheme_size(url);
+  return ascii_lower(url.substr(0, size == url.npos ? 0 : size));
+}
+
+std::string url_port(std::string_view url) {
+  const std::string_view port = port_text(host_and_port(url));
+  if (port.size() > 1) return std::string(port.substr(1));
+  return url_scheme(url) == "https" ? "443" : "80";
 }
 
 std::string url_host(std::string_view url) {

@@ -21,8 +21,16 @@ std::string without_password(std::string_view url);
 // "https://user:secret@host:8080/token" -> "https://host:8080"; "" when there is no host.
 std::string url_origin(std::string_view url);
 
-// Blanks behind the host become %20, as Go sends them.
-std::string with_escaped_blanks(std::string_view url);
+// Path and query as Go sends them: the path with everything escaped that a URL cannot hold, and the
+// query with its blanks escaped.
+std::string escaped_target(std::string_view url);
+// The URL with that target and without a fragment.
+std::string with_escaped_target(std::string_view url);
+
+// In lower case; "" when there is none.
+std::string url_scheme(std::string_view url);
+// The port in the URL, or else "443" for https and "80" for any other scheme.
+std::string url_port(std::string_view url);
 
 // Host of "http://user@host:80/x", lower case, without port and brackets.
 std::string url_host(std::string_view url);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
@@ -11,6 +12,7 @@
 
 #include "executor/builtin.h"
 #include "executor/http/http_config.h"
+#include "net/capped_body.h"
 #include "net/worker_pool.h"
 
 namespace dkron::executor {
@@ -38,6 +40,21 @@ struct Shown {
   bool is_over = false;
 };
 
+// A body is always read to its end. Past the request's limit, only this much of its end is kept.
+constexpr std::size_t kBodyTailLimit = std::size_t{8} * 1024 * 1024;
+
+// Written on the fetcher's thread, and read after the exchange.
+struct BodyTail {
+  std::size_t body_size = 0;
+  net::CappedBody bytes{kBodyTailLimit, true};
+
+  void add(std::string_view part, std::size_t head_limit) {
+    const std::size_t room = head_limit - std::min(head_limit, body_size);
+    body_size += part.size();
+    if (part.size() > room) bytes.append(part.substr(room));
+  }
+};
+
 // What threads share of a run.
 struct Exchange {
   std::uint64_t id = 0;
@@ -48,6 +65,7 @@ struct Exchange {
   HttpPlan plan;
   std::atomic<bool> is_canceled{false};
   Shown shown;
+  BodyTail tail;
   // Locked on the loop's thread only, so the events never leave it. Gone: nobody waits.
   std::weak_ptr<Waiter> waiter;
 };
@@ -72,6 +90,7 @@ Result<void> prepare(Exchange* exchange) {
   if (exchange->inputs != nullptr && exchange->inputs->payload)
     request.body = *exchange->inputs->payload;
   request.canceled = &exchange->is_canceled;
+  request.reads_to_end = true;
   return {};
 }
 
@@ -99,15 +118,27 @@ void show_more(Exchange& exchange) {
   if (!shown.is_over) static_cast<void>(append_to(exchange.spool_path, more));
 }
 
-RunResult conclude(Exchange& exchange, const Result<net::FetchResult>& answer) {
+// Completes a truncated body with its end. Returns how many bytes are missing in between.
+std::size_t append_tail(BodyTail* tail, std::string* body) {
+  const std::string end = tail->bytes.take();
+  const std::size_t omitted = tail->body_size - body->size() - end.size();
+  if (omitted > 0) *body += "\n[" + std::to_string(omitted) + " bytes omitted]\n";
+  *body += end;
+  return omitted;
+}
+
+RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
   RunResult result;
   std::string output = exchange.plan.preamble;
   if (answer) {
+    const std::size_t omitted =
+        answer->body_truncated ? append_tail(&exchange.tail, &answer->body) : 0;
     output += answer->body;
     result.error = check_answer(exchange.plan, answer->status, answer->body);
-    if (answer->body_truncated) {
-      result.trailer = "Warning: the response body was truncated after " +
-                       std::to_string(answer->body.size()) + " bytes.";
+    if (omitted > 0) {
+      result.trailer = "Warning: the response body has " + std::to_string(exchange.tail.body_size) +
+                       " bytes; " + std::to_string(omitted) + " in the middle were not kept" +
+                       (exchange.plan.expect_body ? " or searched for expectBody." : ".");
     }
   } else {
     result.error = answer.error().message;
@@ -193,7 +224,9 @@ class HttpExecutor final : public Executor {
       const std::lock_guard lock(exchange->shown.mutex);
       exchange->shown.waiting = exchange->plan.preamble;
     }
-    exchange->plan.request.on_part = [this, exchange](std::string_view part) {
+    const std::size_t head_limit = exchange->plan.request.body_limit_bytes;
+    exchange->plan.request.on_part = [this, exchange, head_limit](std::string_view part) {
+      exchange->tail.add(part, head_limit);
       show(exchange, part);
     };
     fetcher_->fetch(exchange->id, std::move(exchange->plan.request),

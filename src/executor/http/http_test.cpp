@@ -286,11 +286,28 @@ TEST_F(HttpTest, hides_secrets_in_the_debug_dump) {
   EXPECT_NE(output().find("X-A: 1"), std::string::npos) << output();
 }
 
-TEST_F(HttpTest, reports_errors_of_the_transport_and_a_cut_body) {
+TEST_F(HttpTest, reports_errors_of_the_transport) {
   answer_ = fail(ErrorCode::Io, "Get \"x\": EOF");
   EXPECT_EQ(get({}).error, "Get \"x\": EOF");
-  answer_ = net::FetchResult{200, {}, "abc", true};
-  EXPECT_EQ(get({}).trailer, "Warning: the response body was truncated after 3 bytes.");
+}
+
+TEST_F(HttpTest, keeps_the_start_and_the_end_of_a_long_body) {
+  std::string body;
+  executor_ = make_http_executor(
+      loop_, std::make_shared<FakeFetcher>([&body](const net::FetchOptions& options) {
+        EXPECT_TRUE(options.reads_to_end);
+        options.on_part(body);
+        return Result<net::FetchResult>({200, {}, body.substr(0, options.body_limit_bytes), true});
+      }));
+  body = "start" + std::string(std::size_t{17} << 20, '.') + "end";
+  EXPECT_EQ(get({}).trailer, "");
+  EXPECT_TRUE(output() == body);
+  body.insert(5, std::size_t{7} << 20, '.');
+  const RunResult result = get({{"expectBody", "end$"}});
+  EXPECT_EQ(result.error, "");
+  EXPECT_EQ(result.trailer,
+            "Warning: the response body has 25165832 bytes; 8 in the middle were not kept or "
+            "searched for expectBody.");
 }
 
 TEST_F(HttpTest, reports_an_output_file_that_cannot_be_written) {
