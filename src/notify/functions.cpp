@@ -8,6 +8,7 @@
 #include "model/job_json.h"
 #include "net/http.h"
 #include "notify/template.h"
+#include "notify/time_format.h"
 
 namespace dkron::notify {
 namespace {
@@ -21,13 +22,15 @@ tl::unexpected<Error> wrong(const std::string& what) {
 // Negative, 0, positive; nullopt: they cannot be compared.
 std::optional<int> compare(const Value& a, const Value& b) {
   const auto sign = [](auto x, auto y) { return x < y ? -1 : x > y ? 1 : 0; };
+  if (a.to_integer() && b.to_integer()) return sign(*a.to_integer(), *b.to_integer());
+  // Dkron differs: a month or a weekday also compares with its name.
+  if (a.as<NamedNumber>() != nullptr) return compare(a.print(), b);
+  if (b.as<NamedNumber>() != nullptr) return compare(a, b.print());
   if (a.data.index() != b.data.index()) return std::nullopt;
-  if (const auto* number = a.as<std::int64_t>()) return sign(*number, *b.as<std::int64_t>());
   if (const auto* real = a.as<double>()) return sign(*real, *b.as<double>());
-  if (const auto* text = a.as<std::string>()) return sign(*text, *b.as<std::string>());
+  if (const auto* text = a.as<std::string>()) return text->compare(*b.as<std::string>());
   if (const auto* flag = a.as<bool>()) return sign(*flag, *b.as<bool>());
-  if (const auto* time = a.as<Instant>()) return sign(*time, *b.as<Instant>());
-  if (const auto* duration = a.as<Duration>()) return sign(*duration, *b.as<Duration>());
+  if (const auto* time = a.as<Time>()) return sign(time->instant, b.as<Time>()->instant);
   if (a.is_nil()) return 0;
   return std::nullopt;
 }
@@ -179,8 +182,10 @@ std::string to_json(const Value& value) {
     }
     return json.empty() ? "{}" : json + "}";
   }
-  const Instant* time = value.as<Instant>();
-  model::append_json_string(&json, time != nullptr ? format_rfc3339(*time) : value.print());
+  const Time* time = value.as<Time>();
+  model::append_json_string(&json, time != nullptr
+                                       ? format_time(*time, "2006-01-02T15:04:05.999999999Z07:00")
+                                       : value.print());
   return json;
 }
 
@@ -193,14 +198,7 @@ constexpr Function kFunctions[] = {{"and"},   {"or"},    {"not"},      {"eq"},  
                                    {"index"}, {"slice"}, {"print", 0}, {"println", 0}, {"printf"},
                                    {"html"},  {"js"},    {"urlquery"}, {"call"},       {"json"}};
 
-}  // namespace
-
-bool is_function(std::string_view name) {
-  return std::any_of(std::begin(kFunctions), std::end(kFunctions),
-                     [name](const Function& function) { return function.name == name; });
-}
-
-Result<Value> call_function(std::string_view name, const Arguments& arguments) {
+Result<Value> apply_function(std::string_view name, const Arguments& arguments) {
   const auto* function = std::find_if(std::begin(kFunctions), std::end(kFunctions),
                                       [name](const Function& one) { return one.name == name; });
   if (function == std::end(kFunctions) || arguments.size() < function->least)
@@ -221,6 +219,39 @@ Result<Value> call_function(std::string_view name, const Arguments& arguments) {
   if (name == "json") return Value(to_json(arguments[0]));
   if (name == "call") return wrong("call: the value is not a function");
   return compare_by(name, arguments);
+}
+
+bool has_quoting_verb(std::string_view format) {
+  for (std::size_t at = format.find('%'); at != format.npos; at = format.find('%', at + 1)) {
+    at = format.find_first_not_of("+-# .*[]0123456789", at + 1);
+    if (at == format.npos) return false;
+    if (format[at] == 'q') return true;
+  }
+  return false;
+}
+
+// Whether every backslash in the result of this call comes from the template.
+bool gives_escaped_text(std::string_view name, const Arguments& arguments) {
+  if (name == "js" || name == "json") return true;
+  if (name == "printf" && has_quoting_verb(arguments[0].print())) return true;
+  return std::all_of(arguments.begin(), arguments.end(), [name](const Value& argument) {
+    return argument.is_escaped ||
+           (name != "index" && argument.print().find('\\') == std::string::npos);
+  });
+}
+
+}  // namespace
+
+bool is_function(std::string_view name) {
+  return std::any_of(std::begin(kFunctions), std::end(kFunctions),
+                     [name](const Function& function) { return function.name == name; });
+}
+
+Result<Value> call_function(std::string_view name, const Arguments& arguments) {
+  auto result = apply_function(name, arguments);
+  if (result && result->as<std::string>() != nullptr)
+    result->is_escaped = gives_escaped_text(name, arguments);
+  return result;
 }
 
 }  // namespace dkron::notify

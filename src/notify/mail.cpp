@@ -8,71 +8,17 @@
 #include <memory>
 
 #include "base/go_text.h"
-#include "notify/value.h"
+#include "net/client_trust.h"
+#include "notify/mail_message.h"
 
 namespace dkron::notify {
 namespace {
 
-constexpr std::size_t kLineBytes = 76;
 constexpr int kImplicitTlsPort = 465;
-
-// Nothing of a job may begin a header of its own.
-std::string one_line(std::string text) {
-  std::replace_if(
-      text.begin(), text.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
-  return text;
-}
-
-void append_escape(std::string* out, char c) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  const auto byte = static_cast<unsigned char>(c);
-  *out += '=';
-  *out += kDigits[byte >> 4];
-  *out += kDigits[byte & 15];
-}
-
-// RFC 2047, when it is needed.
-std::string encode_word(const std::string& text) {
-  const bool is_ascii = std::none_of(text.begin(), text.end(), [](char c) { return c < 0; });
-  if (is_ascii) return text;
-  std::string encoded = "=?UTF-8?q?";
-  for (const char c : text) {
-    const bool is_plain =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_plain || c == ' ') {
-      encoded += is_plain ? c : '_';
-    } else {
-      append_escape(&encoded, c);
-    }
-  }
-  return encoded + "?=";
-}
-
-std::string quoted_printable(std::string_view text) {
-  std::string encoded;
-  std::size_t line = 0;  // Its beginning.
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\n' || text.substr(i, 2) == "\r\n") {
-      i += text[i] == '\r' ? 1 : 0;
-      encoded += "\r\n";
-      line = encoded.size();
-      continue;
-    }
-    if (encoded.size() - line > kLineBytes - 4) {
-      encoded += "=\r\n";
-      line = encoded.size();
-    }
-    const bool ends_line = i + 1 == text.size() || text[i + 1] == '\n' || text[i + 1] == '\r';
-    const bool is_blank = text[i] == ' ' || text[i] == '\t';
-    const bool is_plain = text[i] > ' ' && text[i] < 0x7f && text[i] != '=';
-    if (is_plain || (is_blank && !ends_line)) {
-      encoded += text[i];
-    } else {
-      append_escape(&encoded, text[i]);
-    }
-  }
-  return encoded;
-}
+// Tried in this order until the server supports one. On its own, libcurl prefers GSSAPI, CRAM-MD5
+// and NTLM, which many servers offer although they do not work for a user name and password.
+constexpr std::array kLoginOptions = {"AUTH=PLAIN;AUTH=LOGIN", "AUTH=LOGIN",
+                                      "AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM"};
 
 struct Source {
   std::string_view rest;
@@ -135,66 +81,6 @@ bool is_this_machine(const std::string& host) {
   return host == "localhost" || host == "127.0.0.1" || host == "::1";
 }
 
-}  // namespace
-
-std::string bare_address(std::string_view address) {
-  const auto open = address.rfind('<');
-  if (open != address.npos) {
-    const auto close = address.find('>', open);
-    address =
-        close == address.npos ? std::string_view() : address.substr(open + 1, close - open - 1);
-  }
-  std::string bare(go::trim_space(address));
-  const auto at = bare.find('@');
-  const bool is_good = at != bare.npos && at > 0 && at + 1 < bare.size() &&
-                       std::none_of(bare.begin(), bare.end(), [](unsigned char c) {
-                         return c <= 0x20 || c == 0x7f || c == '<' || c == '>' || c == ',';
-                       });
-  return is_good ? bare : "";
-}
-
-std::vector<std::string> bare_addresses(const std::vector<std::string>& addresses) {
-  std::vector<std::string> bare;
-  for (const std::string& one : addresses) bare.push_back(bare_address(one));
-  std::erase(bare, "");
-  return bare;
-}
-
-std::vector<std::string> split_addresses(std::string_view addresses) {
-  std::vector<std::string> parts;
-  bool is_quoted = false;
-  std::string part;
-  for (const char c : addresses) {
-    if (c == '"') is_quoted = !is_quoted;
-    if (c == ',' && !is_quoted) {
-      parts.push_back(std::exchange(part, {}));
-    } else {
-      part += c;
-    }
-  }
-  parts.push_back(std::move(part));
-  for (std::string& one : parts) one = go::trim_space(one);
-  std::erase(parts, "");
-  return parts;
-}
-
-std::string render_mail(const Mail& mail) {
-  std::string to;
-  for (const std::string& one : mail.to) to += (to.empty() ? "" : ", ") + one_line(one);
-  std::string message = "From: " + one_line(mail.from) + "\r\nTo: " + to +
-                        "\r\nSubject: " + encode_word(one_line(mail.subject)) +
-                        "\r\nDate: " + format_time(mail.date, "Mon, 02 Jan 2006 15:04:05 -0700") +
-                        "\r\nMessage-Id: <" + one_line(mail.message_id) + ">\r\n";
-  message +=
-      "MIME-Version: 1.0\r\n"
-      "Content-Type: text/plain; charset=UTF-8\r\n"
-      "Content-Transfer-Encoding: quoted-printable\r\n"
-      "Auto-Submitted: auto-generated\r\n\r\n";
-  return message + quoted_printable(mail.body) + "\r\n";
-}
-
-namespace {
-
 // One try. What curl holds on to lives as long as its handle, which says goodbye at its end.
 class Delivery {
  public:
@@ -204,7 +90,12 @@ class Delivery {
       list_.reset(curl_slist_append(list_.release(), one.c_str()));
   }
 
-  Result<void> perform(const std::atomic<bool>& canceled);
+  Result<void> perform(const char* login_options, const std::atomic<bool>& canceled);
+  // The server offered none of these mechanisms, or refused one as unsupported.
+  bool needs_other_login() const {
+    const std::string& refusal = dialogue_.refusal();
+    return code_ == CURLE_LOGIN_DENIED && (refusal.empty() || refusal.starts_with("504"));
+  }
   std::vector<std::string> rest() const;  // Whom another try may reach.
 
  private:
@@ -227,9 +118,10 @@ class Delivery {
   CURLcode code_ = CURLE_OK;
 };
 
-Result<void> Delivery::perform(const std::atomic<bool>& canceled) {
+Result<void> Delivery::perform(const char* login_options, const std::atomic<bool>& canceled) {
   if (easy_ == nullptr) return fail(ErrorCode::Internal, "cannot initialize libcurl");
   set_up(canceled);
+  set(CURLOPT_LOGIN_OPTIONS, login_options);
   code_ = curl_easy_perform(easy_.get());
   if (code_ != CURLE_OK) return failed();
   const std::string refused = refusals();
@@ -259,6 +151,11 @@ std::string Delivery::refusals() const {
 Result<void> Delivery::failed() const {
   if (code_ == CURLE_ABORTED_BY_CALLBACK)
     return fail(ErrorCode::Canceled, "mail delivery was canceled");
+  if (code_ == CURLE_LOGIN_DENIED && dialogue_.refusal().empty()) {
+    return fail(ErrorCode::Io,
+                "the mail server offers no login with a password; enable PLAIN or LOGIN there, or "
+                "remove mail-username");
+  }
   const std::string refused = refusals();
   const std::string& refusal = dialogue_.refusal();
   const std::string& reply = refusal.empty() ? refused : refusal;
@@ -290,6 +187,7 @@ void Delivery::set_up(const std::atomic<bool>& canceled) {
                           std::to_string(mail_.port) + "/localhost";
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_PROXY, "");
+  net::set_up_client_tls(easy_.get(), "");
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_QUICK_EXIT, 1L);  // No waiting for a resolver that hangs.
   set(CURLOPT_ERRORBUFFER, why_.data());
@@ -319,6 +217,11 @@ void Delivery::set_up(const std::atomic<bool>& canceled) {
 
 }  // namespace
 
+std::string bare_address(std::string_view address) {
+  const auto parsed = model::parse_mail_addresses(address);
+  return parsed.valid.empty() ? "" : parsed.valid.front().address;
+}
+
 Result<void> send_mail(const Mail& mail, std::vector<std::string>* addressees,
                        const std::atomic<bool>& canceled) {
   static const bool is_ready = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
@@ -327,10 +230,13 @@ Result<void> send_mail(const Mail& mail, std::vector<std::string>* addressees,
     return fail(ErrorCode::InvalidArgument,
                 "Must specify at least one From address and one To address");
   }
-  Delivery delivery(mail, *addressees);
-  auto sent = delivery.perform(canceled);
-  *addressees = delivery.rest();
-  return sent;
+  for (std::size_t i = 0;; ++i) {
+    Delivery delivery(mail, *addressees);
+    auto sent = delivery.perform(kLoginOptions[i], canceled);
+    if (delivery.needs_other_login() && i + 1 < kLoginOptions.size()) continue;
+    *addressees = delivery.rest();
+    return sent;
+  }
 }
 
 }  // namespace dkron::notify

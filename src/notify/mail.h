@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/time.h"
+#include "model/mail_addresses.h"
 
 namespace dkron::notify {
 
@@ -24,7 +25,7 @@ struct Mail {
   std::string username;  // With a password only.
   std::string password;
   std::string from;             // Perhaps with a name: "Dkron <dkron@example.com>".
-  std::vector<std::string> to;  // The same.
+  std::vector<model::MailAddress> to;
   std::string subject;
   std::string body;  // UTF-8
   std::string message_id;
@@ -36,12 +37,7 @@ struct Mail {
 Result<void> send_mail(const Mail& mail, std::vector<std::string>* addressees,
                        const std::atomic<bool>& canceled);
 
-// The message as it travels.
-std::string render_mail(const Mail& mail);
 // "dkron@example.com" of "Dkron <dkron@example.com>"; empty when there is none.
 std::string bare_address(std::string_view address);
-std::vector<std::string> bare_addresses(const std::vector<std::string>& addresses);
-// The parts of "a@example.com, B <b@example.com>".
-std::vector<std::string> split_addresses(std::string_view addresses);
 
 }  // namespace dkron::notify

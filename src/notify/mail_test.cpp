@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "base/file.h"
+#include "notify/mail_message.h"
 
 namespace dkron::notify {
 namespace {
@@ -19,16 +20,14 @@ namespace {
 TEST(Mail, finds_the_address) {
   EXPECT_EQ(bare_address("Dkron <dkron@example.com>"), "dkron@example.com");
   EXPECT_EQ(bare_address(" a@b "), "a@b");
-  for (const char* bad : {"", "a", "@b", "a@", "a b@c", "<a@b", "a@b\r\nBcc: x@y"})
+  for (const char* bad : {"", "a", "@b", "a@", "a b@c", "<a@b"})
     EXPECT_EQ(bare_address(bad), "") << bad;
-  EXPECT_EQ(split_addresses("a@b, \"X, Y\" <x@y>,,"),
-            (std::vector<std::string>{"a@b", "\"X, Y\" <x@y>"}));
 }
 
 TEST(Mail, is_a_message_that_no_text_of_a_job_can_break) {
   Mail mail;
   mail.from = "dkron@example.com";
-  mail.to = {"a@b"};
+  mail.to = {{"", "a@b"}};
   mail.subject = "Success j\r\nBcc: evil@x";
   mail.body =
       "tr\xC3\xBC"
@@ -45,6 +44,21 @@ TEST(Mail, is_a_message_that_no_text_of_a_job_can_break) {
       "gr\xC3\xBC\xC3\x9F"
       "e";
   EXPECT_NE(render_mail(mail).find("Subject: =?UTF-8?q?gr=C3=BC=C3=9Fe?=\r\n"), text.npos);
+}
+
+TEST(Mail, encodes_and_folds_its_headers) {
+  Mail mail;
+  mail.from = "Ops, night <a@b>";
+  mail.to = {{"J\xC3\xBCrg", "j@x"}};
+  mail.message_id = "1-n <1>@dkron";
+  for (int i = 0; i < 300; ++i) mail.subject += "\xE2\x82\xAC";
+  const std::string text = render_mail(mail);
+  EXPECT_TRUE(text.starts_with("From: \"Ops, night\" <a@b>\r\nTo: =?UTF-8?q?J=C3=BCrg?=\r\n <j@x>"))
+      << text;
+  EXPECT_NE(text.find("Message-Id: <1-n=20=3C1=3E@dkron>\r\n"), text.npos) << text;
+  EXPECT_NE(text.find("=AC?=\r\n =?UTF-8?q?=E2"), text.npos) << text;
+  for (std::size_t at = 0; at < text.size(); at = text.find('\n', at) + 1)
+    EXPECT_LE(text.find('\r', at) - at, 76U) << text.substr(at, 100);
 }
 
 // A mail server on a thread of its own. It says what the test wants to commands that begin as told,
@@ -89,7 +103,7 @@ class Smtp {
         if (is_message && text != ".") continue;
         if (!is_message) said_.push_back(text);
         const std::string usual = text == "DATA" ? "354 go on" : "250 fine";
-        is_message = answer(connection.get(), text, usual).starts_with('3');
+        is_message = answer(connection.get(), text, usual).starts_with("354");
       }
     }
   }
@@ -120,7 +134,7 @@ class SendMail : public testing::Test {
   SendMail() {
     mail_.host = "127.0.0.1";
     mail_.from = "Dkron <a@b>";
-    mail_.to = {"C <c@x>", "d@x"};
+    mail_.to = {{"C", "c@x"}, {"", "d@x"}};
   }
   std::string send() { return text_of(send_mail(mail_, &addressees_, canceled_)); }
 
@@ -134,6 +148,24 @@ TEST_F(SendMail, says_why_it_was_not_sent) {
   EXPECT_TRUE(send().starts_with("later: ")) << send();
   addressees_.clear();
   EXPECT_EQ(send(), "never: Must specify at least one From address and one To address");
+}
+
+TEST_F(SendMail, logs_in_with_plain_then_login_then_any_other_mechanism) {
+  mail_.username = "u";
+  mail_.password = "p";
+  const auto log_in = [this](const std::string& offered, const char* reply) {
+    Smtp server(Smtp::Answers{{"EHLO", "250-here\r\n250 AUTH " + offered}, {"AUTH", reply}});
+    mail_.port = server.port();
+    const std::string result = send();
+    std::string commands;
+    for (const std::string& line : server.stop()) commands += line.starts_with("AUTH") ? line : "";
+    return commands.empty() ? result : commands;
+  };
+  EXPECT_EQ(log_in("GSSAPI NTLM CRAM-MD5 LOGIN PLAIN", "535 no"), "AUTH PLAIN");
+  EXPECT_EQ(log_in("GSSAPI NTLM LOGIN", "535 no"), "AUTH LOGIN");
+  EXPECT_EQ(log_in("PLAIN LOGIN", "504 unsupported"), "AUTH PLAINAUTH LOGIN");
+  EXPECT_EQ(log_in("GSSAPI CRAM-MD5", "535 no"), "AUTH CRAM-MD5");
+  EXPECT_TRUE(log_in("GSSAPI", "").starts_with("never: the mail server offers no login"));
 }
 
 TEST_F(SendMail, who_is_refused_keeps_it_from_nobody_else) {

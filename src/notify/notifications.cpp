@@ -164,7 +164,7 @@ void add_webhook(const config::Webhook& hook, const Report& report, const char* 
   net::FetchOptions request = request_to(hook.endpoint, kWebhookLimit);
   request.method = "POST";
   request.headers = hook.headers;
-  request.body = render_or_say_why(hook.payload, template_data(report));
+  request.body = render_or_say_why(hook.payload, template_data(report), Escaping::Json);
   if (net::find_header(request.headers, "Content-Type").empty() && is_json(request.body))
     request.headers.emplace_back("Content-Type", "application/json");
   if (net::find_header(request.headers, "User-Agent").empty())
@@ -196,7 +196,12 @@ void add_mail(const config::Notifications& settings, const Report& report,
   mail.username = settings.mail_username;
   mail.password = settings.mail_password;
   mail.from = settings.mail_from;
-  mail.to = split_addresses(report.job.owner_email);
+  auto recipients = model::parse_mail_addresses(report.job.owner_email);
+  for (const std::string& entry : recipients.invalid) {
+    log::warning("notifier: Skipping an entry of owner_email that is not an address",
+                 {{"job", e.job_name}, {"entry", entry}});
+  }
+  mail.to = std::move(recipients.valid);
   mail.subject =
       settings.mail_subject_prefix + subject_word(report.news) + e.job_name + " execution report";
   mail.body = settings.mail_payload.empty()
@@ -206,7 +211,8 @@ void add_mail(const config::Notifications& settings, const Report& report,
   mail.date = system_clock().wall();
   const std::size_t size_bytes = mail.body.size();
   // Tries follow each other, each for those whom the last one did not reach.
-  auto addressees = std::make_shared<std::vector<std::string>>(bare_addresses(mail.to));
+  auto addressees = std::make_shared<std::vector<std::string>>();
+  for (const model::MailAddress& recipient : mail.to) addressees->push_back(recipient.address);
   std::string destination = "smtp://" + mail.host;
   out->push_back({"email", std::move(destination), size_bytes,
                   [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {

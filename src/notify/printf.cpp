@@ -13,6 +13,10 @@ namespace dkron::notify {
 namespace {
 
 constexpr int kNumberLimit = 1'000'000;  // Of width and precision.
+constexpr int kDirectiveLimit = 1000;
+constexpr std::size_t kIndexLimitBytes = 24;
+// A double has no more significant digits.
+constexpr int kSignificantDigitLimit = 767;
 
 struct Flags {
   bool minus = false, plus = false, sharp = false, space = false, zero = false;
@@ -39,7 +43,8 @@ std::string type_name(const Value& value) {
     std::string operator()(std::int64_t) const { return "int"; }
     std::string operator()(double) const { return "float64"; }
     std::string operator()(const std::string&) const { return "string"; }
-    std::string operator()(Instant) const { return "time.Time"; }
+    std::string operator()(const NamedNumber&) const { return "int"; }
+    std::string operator()(const Time&) const { return "time.Time"; }
     std::string operator()(Duration) const { return "time.Duration"; }
     std::string operator()(const Value::ListPtr&) const { return "[]interface {}"; }
     std::string operator()(const Value::ObjectPtr&) const { return "map[string]interface {}"; }
@@ -114,13 +119,14 @@ std::optional<std::string> print_real(char verb, double value, const Flags& flag
     if (verb == 'G') std::replace(digits.begin(), digits.end(), 'e', 'E');
   } else {
     const int precision = flags.precision.value_or(6);
+    const int significant = std::min(precision, kSignificantDigitLimit);
     switch (verb) {
       case 'e': digits = fmt::format("{:.{}e}", size, precision); break;
       case 'E': digits = fmt::format("{:.{}E}", size, precision); break;
       case 'f':
       case 'F': digits = fmt::format("{:.{}f}", size, precision); break;
-      case 'g': digits = fmt::format("{:.{}g}", size, precision); break;
-      case 'G': digits = fmt::format("{:.{}G}", size, precision); break;
+      case 'g': digits = fmt::format("{:.{}g}", size, significant); break;
+      case 'G': digits = fmt::format("{:.{}G}", size, significant); break;
       default: return std::nullopt;
     }
   }
@@ -166,13 +172,16 @@ std::string print_value(char verb, const Value& value, const Flags& flags) {
   if (value.is_nil()) return verb == 'v' ? padded("<nil>", flags, ' ') : wrong_verb(verb, value);
   if (const auto* list = value.as<Value::ListPtr>()) {
     std::string text = "[";
-    for (const Value& one : **list)
+    for (const Value& one : **list) {
+      if (text.size() > Template::kOutputLimitBytes) break;  // The caller reports it.
       text += (text.size() > 1 ? " " : "") + print_value(verb, one, flags);
+    }
     return text + "]";
   }
   if (const auto* object = value.as<Value::ObjectPtr>(); object != nullptr) {
     std::string text = "map[";
     for (const auto& [name, member] : (*object)->members) {
+      if (text.size() > Template::kOutputLimitBytes) break;
       text += (text.size() > 4 ? " " : "") + print_value(verb, name, flags) + ":" +
               print_value(verb, member, flags);
     }
@@ -185,10 +194,11 @@ std::string print_value(char verb, const Value& value, const Flags& flags) {
     text = print_whole(verb, *whole, flags);
   } else if (const auto* real = value.as<double>()) {
     text = print_real(verb, *real, flags);
+  } else if (const auto* string = value.as<std::string>()) {
+    text = print_text(verb, *string, flags);
   } else {
     text = print_text(verb, value.print(), flags);
-    const auto* duration = value.as<Duration>();
-    if (!text && duration != nullptr) text = print_whole(verb, duration->count(), flags);
+    if (!text && value.to_integer()) text = print_whole(verb, *value.to_integer(), flags);
   }
   return text ? std::move(*text) : wrong_verb(verb, value);
 }
@@ -200,15 +210,18 @@ class Formatter {
       : format_(*arguments[0].as<std::string>()), arguments_(arguments) {}
 
   Result<std::string> run() {
+    int directives = 0;
     while (!format_.empty()) {
       const std::size_t plain = std::min(format_.find('%'), format_.size());
       text_ += format_.substr(0, plain);
       format_.remove_prefix(plain);
       if (format_.empty()) break;
       format_.remove_prefix(1);
+      if (++directives > kDirectiveLimit)
+        return invalid("printf: the format exceeds the limit of 1000 verbs");
       directive();
       if (text_.size() > Template::kOutputLimitBytes)
-        return fail(ErrorCode::InvalidArgument, "printf: the output is too long");
+        return invalid("printf: the output exceeds the limit of 4 MiB");
     }
     if (!has_numbers_ && next_ < arguments_.size()) add_extra();
     return std::move(text_);
@@ -273,7 +286,7 @@ class Formatter {
   void read_index() {
     if (!format_.starts_with('[')) return;
     has_numbers_ = true;
-    const std::size_t end = format_.find(']');
+    const std::size_t end = format_.substr(0, kIndexLimitBytes).find(']');
     const auto index = go::parse_int(format_.substr(1, end == format_.npos ? 0 : end - 1));
     format_.remove_prefix(end == format_.npos ? 1 : end + 1);
     is_bad_ = !index || *index < 1 || *index >= static_cast<std::int64_t>(arguments_.size());
@@ -287,7 +300,8 @@ class Formatter {
       const auto* number =
           next_ < arguments_.size() ? arguments_[next_].as<std::int64_t>() : nullptr;
       next_ = std::min(next_ + 1, arguments_.size());
-      if (number != nullptr && std::abs(*number) <= kNumberLimit) return static_cast<int>(*number);
+      if (number != nullptr && *number >= -kNumberLimit && *number <= kNumberLimit)
+        return static_cast<int>(*number);
       text_ += complaint;
       return std::nullopt;
     }

@@ -1,7 +1,7 @@
 // Template: Go's text/template, as far as notifications need it (spec notifications 2).
 //
-// Parsed once, then rendered with any data; a value that threads may share. The output and the
-// depth of templates in templates are limited, so that no text of a user runs without end.
+// Parsed once, then rendered with any data; a value that threads may share. Nesting, output and
+// work are limited, so no template can exhaust the stack, the memory or a thread's time.
 #pragma once
 
 #include <map>
@@ -39,16 +39,25 @@ struct Node {
   std::string text;  // Or the template's name.
   Pipeline pipeline;
   std::vector<Node> body;
+  std::vector<Node> else_branches;  // `else if` and `else with`: a list, so that it adds no depth.
   std::vector<Node> otherwise;
+};
+
+enum class Escaping {
+  None,
+  Json,  // If the output is JSON, values inside its strings are escaped (notify/json_payload.h).
 };
 
 class Template {
  public:
-  static constexpr std::size_t kOutputLimitBytes = std::size_t{1} << 20;
+  static constexpr std::size_t kTextLimitBytes = std::size_t{1} << 20;
+  // Also of each intermediate value. A job's whole output fits, however it is escaped.
+  static constexpr std::size_t kOutputLimitBytes = std::size_t{4} << 20;
+  // Of blocks, of parentheses, and of template calls.
   static constexpr int kDepthLimit = 64;
 
   static Result<Template> parse(std::string_view text);
-  Result<std::string> render(const Value& data) const;
+  Result<std::string> render(const Value& data, Escaping escaping = Escaping::None) const;
 
  private:
   friend class TemplateParser;
@@ -56,7 +65,8 @@ class Template {
 };
 
 // With the texts that Go's users see in place of a payload that failed.
-std::string render_or_say_why(std::string_view text, const Value& data);
+std::string render_or_say_why(std::string_view text, const Value& data,
+                              Escaping escaping = Escaping::None);
 
 // The functions that templates can call, `and` and `or` aside.
 Result<Value> call_function(std::string_view name, const std::vector<Value>& arguments);

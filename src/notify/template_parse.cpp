@@ -72,8 +72,15 @@ class Lexer {
 
   Result<Token> number() {
     std::size_t end = 1;
-    while (end < rest_.size() && (is_word(rest_[end]) || rest_[end] == '.')) ++end;
-    const std::string_view text = rest_.substr(0, end);
+    const auto is_exponent_sign = [this](std::size_t at) {
+      return (rest_[at] == '+' || rest_[at] == '-') &&
+             (rest_[at - 1] == 'e' || rest_[at - 1] == 'E');
+    };
+    while (end < rest_.size() &&
+           (is_word(rest_[end]) || rest_[end] == '.' || is_exponent_sign(end)))
+      ++end;
+    std::string text(rest_.substr(0, end));
+    std::erase(text, '_');
     rest_.remove_prefix(end);
     std::int64_t whole = 0;
     auto read = std::from_chars(text.data(), text.data() + text.size(), whole);
@@ -83,7 +90,7 @@ class Lexer {
     read = std::from_chars(text.data(), text.data() + text.size(), real);
     if (read.ec == std::errc() && read.ptr == text.data() + text.size())
       return Token{Token::Kind::Literal, {}, Value(real), false};
-    return fail(ErrorCode::InvalidArgument, "bad number syntax: \"" + std::string(text) + "\"");
+    return fail(ErrorCode::InvalidArgument, "bad number syntax: \"" + text + "\"");
   }
 
   Result<Token> raw() {
@@ -160,7 +167,7 @@ class TemplateParser {
   // Reads up to an action that it does not know how to go on with ("end", "else ..."), and answers
   // that one's text; "" at the end of the text.
   Result<std::string> parse_nodes(std::vector<Node>* nodes) {
-    if (++depth_ > Template::kDepthLimit) return error("too deeply nested");
+    if (++depth_ > Template::kDepthLimit) return error("blocks are nested more than 64 deep");
     while (true) {
       const std::size_t begin = std::min(text_.find("{{", position_), text_.size());
       std::string plain(text_.substr(position_, begin - position_));
@@ -190,7 +197,7 @@ class TemplateParser {
   }
 
   static void add_text(std::vector<Node>* nodes, std::string text) {
-    if (!text.empty()) nodes->push_back({Node::Kind::Text, std::move(text), {}, {}, {}});
+    if (!text.empty()) nodes->push_back({Node::Kind::Text, std::move(text), {}, {}, {}, {}});
   }
 
   // What stands between the braces, without trim markers, which act on the texts beside it.
@@ -248,7 +255,7 @@ class TemplateParser {
     if (word == "define" || word == "block") return parse_named(word == "block", nodes);
     if (word == "break" || word == "continue") {
       nodes->push_back(
-          {word == "break" ? Node::Kind::Break : Node::Kind::Continue, {}, {}, {}, {}});
+          {word == "break" ? Node::Kind::Break : Node::Kind::Continue, {}, {}, {}, {}, {}});
       return {};
     }
     Node node;
@@ -270,24 +277,25 @@ class TemplateParser {
     return {};
   }
 
+  // A condition and its body. Returns the action that ends it, as parse_nodes() does.
+  Result<std::string> parse_branch(const std::string& word, Node* node) {
+    node->kind = word == "if"     ? Node::Kind::If
+                 : word == "with" ? Node::Kind::With
+                                  : Node::Kind::Range;
+    if (auto read = parse_pipeline(&node->pipeline); !read) return fail(read.error());
+    return parse_nodes(&node->body);
+  }
+
   Result<void> parse_block(const std::string& word, std::vector<Node>* nodes) {
     Node node;
-    node.kind = word == "if"     ? Node::Kind::If
-                : word == "with" ? Node::Kind::With
-                                 : Node::Kind::Range;
-    if (auto read = parse_pipeline(&node.pipeline); !read) return read;
-    auto end = parse_nodes(&node.body);
-    if (end && *end == "else") {
-      end = parse_nodes(&node.otherwise);
-    } else if (end && end->starts_with("else")) {
-      // "else if": its block ends with ours.
+    auto end = parse_branch(word, &node);
+    while (end && end->starts_with("else") && *end != "else") {
       const std::string next = peek(1).text;
       if (next != "if" && next != "with") return error("unexpected {{" + *end + "}}");
       at_ = 2;
-      if (auto read = parse_block(next, &node.otherwise); !read) return read;
-      nodes->push_back(std::move(node));
-      return {};
+      end = parse_branch(next, &node.else_branches.emplace_back());
     }
+    if (end && *end == "else") end = parse_nodes(&node.otherwise);
     if (!end) return fail(end.error());
     if (*end != "end")
       return error(end->empty() ? "unexpected EOF" : "unexpected {{" + *end + "}}");
@@ -353,7 +361,10 @@ class TemplateParser {
     const Token& token = peek();
     switch (token.kind) {
       case Token::Kind::End: return std::nullopt;
-      case Token::Kind::Literal: operand.literal = token.literal; break;
+      case Token::Kind::Literal:
+        operand.literal = token.literal;
+        operand.literal.is_escaped = true;
+        break;
       case Token::Kind::Variable:
         operand.kind = Operand::Kind::Variable;
         operand.name = token.text;
@@ -376,7 +387,8 @@ class TemplateParser {
         if (!take_mark("(")) return std::nullopt;
         auto group = std::make_shared<Pipeline>();
         ++groups_;
-        if (groups_ > Template::kDepthLimit) return error("too deeply nested");
+        if (groups_ > Template::kDepthLimit)
+          return error("parentheses are nested more than 64 deep");
         if (auto read = parse_pipeline(group.get()); !read) return fail(read.error());
         --groups_;
         if (peek().kind != Token::Kind::Mark || peek().text != ")")
@@ -406,6 +418,8 @@ class TemplateParser {
 };
 
 Result<Template> Template::parse(std::string_view text) {
+  if (text.size() > kTextLimitBytes)
+    return invalid("template: the text exceeds the limit of 1 MiB");
   return TemplateParser(text).parse();
 }
 

@@ -1,8 +1,9 @@
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "base/log.h"
+#include "notify/json_payload.h"
+#include "notify/methods.h"
 #include "notify/template.h"
 
 namespace dkron::notify {
@@ -12,75 +13,19 @@ tl::unexpected<Error> cannot(std::string why) {
   return fail(ErrorCode::InvalidArgument, std::move(why));
 }
 
-// The methods of time.Duration; nullopt: there is none of that name.
-Result<std::optional<Value>> call_method(Duration duration, const std::string& name,
-                                         const std::vector<Value>& arguments) {
-  const auto in = [duration](double unit) {
-    return std::optional(Value(double(duration.count()) / unit));
-  };
-  if (name == "Round" || name == "Truncate") {
-    const auto* number = arguments.size() == 1 ? arguments[0].as<std::int64_t>() : nullptr;
-    if (number == nullptr) return cannot("wrong arguments for " + name + ": want nanoseconds");
-    if (*number <= 0) return std::optional(Value(duration));
-    const std::int64_t half = name == "Round" ? *number / 2 : 0;
-    return std::optional(Value(Duration((duration.count() + half) / *number * *number)));
-  }
-  if (!arguments.empty()) return cannot("wrong number of args for " + name + ": want 0");
-  if (name == "Hours") return in(3600e9);
-  if (name == "Minutes") return in(60e9);
-  if (name == "Seconds") return in(1e9);
-  if (name == "Milliseconds")
-    return std::optional(Value(std::int64_t{duration.count() / 1'000'000}));
-  if (name == "Microseconds") return std::optional(Value(std::int64_t{duration.count() / 1'000}));
-  if (name == "Nanoseconds") return std::optional(Value(std::int64_t{duration.count()}));
-  if (name == "String") return std::optional(Value(format_duration(duration)));
-  return std::optional<Value>();
+// The work of one rendering is counted in bytes that it copies or compares, plus a fixed amount for
+// each step. That bounds its time and its memory, and gives the same result on every machine.
+constexpr std::size_t kWorkLimitBytes = std::size_t{64} << 20;
+constexpr std::size_t kStepBytes = 64;
+// Of blocks and template calls together.
+constexpr int kRunDepthLimit = 256;
+
+tl::unexpected<Error> too_long() {
+  return cannot("the output exceeds the limit of 4 MiB");
 }
 
-bool compares_times(const std::string& name) {
-  return name == "Sub" || name == "Before" || name == "After" || name == "Equal";
-}
-
-Result<std::optional<Value>> compare_time(Instant time, const std::string& name,
-                                          const std::vector<Value>& arguments) {
-  const Instant* other = arguments.size() == 1 ? arguments[0].as<Instant>() : nullptr;
-  if (other == nullptr) return cannot("wrong arguments for " + name + ": want a time");
-  if (name == "Sub") return std::optional(Value(time - *other));
-  return std::optional(Value(name == "Before"  ? time < *other
-                             : name == "After" ? time > *other
-                                               : time == *other));
-}
-
-// The methods of time.Time; nullopt: there is none of that name.
-Result<std::optional<Value>> call_method(Instant time, const std::string& name,
-                                         const std::vector<Value>& arguments) {
-  if (compares_times(name)) return compare_time(time, name, arguments);
-  const auto number = [&time](std::string_view layout) {
-    return std::optional(Value(std::int64_t{std::stoll(format_time(time, layout))}));
-  };
-  if (name == "Format") {
-    const std::string* layout = arguments.size() == 1 ? arguments[0].as<std::string>() : nullptr;
-    if (layout == nullptr) return cannot("wrong arguments for Format: want a layout");
-    return std::optional(Value(format_time(time, *layout)));
-  }
-  if (!arguments.empty()) return cannot("wrong number of args for " + name + ": want 0");
-  if (name == "Unix") return std::optional(Value(time.unix_seconds()));
-  if (name == "UnixMilli")
-    return std::optional(Value(time.unix_seconds() * 1000 + time.nanos() / 1'000'000));
-  if (name == "UnixNano") return std::optional(Value(time.unix_nanos()));
-  if (name == "Year") return number("2006");
-  if (name == "Month") return std::optional(Value(format_time(time, "January")));
-  if (name == "Day") return number("2");
-  if (name == "Weekday") return std::optional(Value(format_time(time, "Monday")));
-  if (name == "YearDay") return number("002");
-  if (name == "Hour") return number("15");
-  if (name == "Minute") return number("4");
-  if (name == "Second") return number("5");
-  if (name == "Nanosecond") return std::optional(Value(std::int64_t{time.nanos()}));
-  if (name == "IsZero") return std::optional(Value(time.is_zero()));
-  if (name == "String") return std::optional(Value(Value(time).print()));
-  if (name == "UTC" || name == "Local") return std::optional(Value(time));
-  return std::optional<Value>();
+tl::unexpected<Error> too_much_work() {
+  return cannot("the template exceeds the limit of a million steps or 64 MiB of values");
 }
 
 class Renderer {
@@ -90,9 +35,13 @@ class Renderer {
     variables_.emplace_back("", data);
   }
 
-  Result<std::string> render(const Value& data) {
+  Result<std::string> render(const Value& data, Escaping escaping) {
     auto flow = run(named_.at(""), data);
     if (!flow) return fail(flow.error());
+    if (escaping == Escaping::Json) {
+      if (auto json = escape_json_payload(output_, insertions_)) output_ = std::move(*json);
+    }
+    if (output_.size() > Template::kOutputLimitBytes) return too_long();
     return std::move(output_);
   }
 
@@ -108,17 +57,29 @@ class Renderer {
     std::size_t size_;
   };
 
+  // Counts one step. Returns false once the limit is exceeded.
+  bool spend(std::size_t bytes) {
+    work_bytes_ += kStepBytes + bytes;
+    return work_bytes_ <= kWorkLimitBytes;
+  }
+
+  // An error ends the rendering, so it need not restore the depth.
   Result<Flow> run(const std::vector<Node>& nodes, const Value& dot) {
+    if (++run_depth_ > kRunDepthLimit)
+      return cannot("blocks and template calls are nested more than 256 deep");
     const Scope scope(variables_);
+    Result<Flow> flow = Flow::On;
     for (const Node& node : nodes) {
-      auto flow = run(node, dot);
-      if (!flow || *flow != Flow::On) return flow;
-      if (output_.size() > Template::kOutputLimitBytes) return cannot("the output is too long");
+      flow = run(node, dot);
+      if (!flow || *flow != Flow::On) break;
+      if (output_.size() > Template::kOutputLimitBytes) return too_long();
     }
-    return Flow::On;
+    --run_depth_;
+    return flow;
   }
 
   Result<Flow> run(const Node& node, const Value& dot) {
+    if (!spend(node.text.size())) return too_much_work();
     switch (node.kind) {
       case Node::Kind::Text: output_ += node.text; return Flow::On;
       case Node::Kind::Break: return Flow::Break;
@@ -130,21 +91,33 @@ class Renderer {
       // `{{$x := 1}}` lives on behind its action.
       const auto value = evaluate(node.pipeline, dot, false);
       if (!value) return fail(value.error());
-      if (node.pipeline.variables.empty()) output_ += value->print();
+      if (!node.pipeline.variables.empty()) return Flow::On;
+      const std::string text = value->print();
+      insertions_.push_back({output_.size(), text.size(), value->is_escaped});
+      output_ += text;
       return Flow::On;
     }
     const Scope scope(variables_);
     const auto value = evaluate(node.pipeline, dot, node.kind == Node::Kind::Range);
     if (!value) return fail(value.error());
     if (node.kind == Node::Kind::Range) return run_range(node, dot, *value);
-    if (!value->is_true()) return run(node.otherwise, dot);
+    if (!value->is_true()) return run_else(node, dot);
     return run(node.body, node.kind == Node::Kind::With ? *value : dot);
+  }
+
+  Result<Flow> run_else(const Node& node, const Value& dot) {
+    for (const Node& branch : node.else_branches) {
+      const auto value = evaluate(branch.pipeline, dot, false);
+      if (!value) return fail(value.error());
+      if (value->is_true()) return run(branch.body, branch.kind == Node::Kind::With ? *value : dot);
+    }
+    return run(node.otherwise, dot);
   }
 
   Result<Flow> run_template(const Node& node, const Value& dot) {
     const auto found = named_.find(node.text);
     if (found == named_.end()) return cannot("template \"" + node.text + "\" not defined");
-    if (++depth_ > Template::kDepthLimit) return cannot("exceeded maximum template depth");
+    if (++depth_ > Template::kDepthLimit) return cannot("exceeded maximum template depth (64)");
     Value data;
     if (!node.pipeline.commands.empty()) {
       auto value = evaluate(node.pipeline, dot, false);
@@ -159,6 +132,7 @@ class Renderer {
   }
 
   Result<Flow> run_range(const Node& node, const Value& dot, const Value& value) {
+    if (!spend(value.size_bytes())) return too_much_work();
     std::vector<std::pair<Value, Value>> entries;
     if (const auto* list = value.as<Value::ListPtr>()) {
       for (const Value& one : **list) entries.emplace_back(std::int64_t(entries.size()), one);
@@ -167,9 +141,11 @@ class Renderer {
     } else if (!value.is_nil()) {
       return cannot("range can't iterate over " + value.print());
     }
-    if (entries.empty()) return run(node.otherwise, dot);
+    if (entries.empty()) return run_else(node, dot);
     const auto& names = node.pipeline.variables;
     for (const auto& [key, entry] : entries) {
+      if (!spend(names.empty() ? 0 : names.front().size() + names.back().size()))
+        return too_much_work();
       const Scope scope(variables_);
       if (names.size() == 2) variables_.emplace_back(names[0], key);
       if (!names.empty()) variables_.emplace_back(names.back(), entry);
@@ -189,6 +165,7 @@ class Renderer {
     }
     if (is_range || pipeline.variables.empty()) return value;
     const std::string& name = pipeline.variables.back();
+    if (!spend(name.size())) return too_much_work();
     if (pipeline.declares) {
       variables_.emplace_back(name, value);
       return value;
@@ -242,7 +219,7 @@ class Renderer {
         value = *variable;
         break;
       }
-      case Operand::Kind::Function: return call_function(operand.name, arguments);
+      case Operand::Kind::Function: return call(operand.name, arguments);
       case Operand::Kind::Group: {
         auto group = evaluate(*operand.group, dot, false);
         if (!group) return group;
@@ -251,6 +228,7 @@ class Renderer {
       }
     }
     for (std::size_t i = 0; i < operand.fields.size(); ++i) {
+      if (!spend(operand.fields[i].size())) return too_much_work();
       const bool is_last = i + 1 == operand.fields.size();
       auto member =
           get_member(value, operand.fields[i], is_last ? arguments : std::vector<Value>());
@@ -259,29 +237,40 @@ class Renderer {
     }
     if (!arguments.empty() && operand.fields.empty())
       return cannot("can't give argument to non-function");
+    const auto* text = value.as<std::string>();  // Lists and objects are shared, not copied.
+    if (!spend(text == nullptr ? 0 : text->size())) return too_much_work();
     return value;
+  }
+
+  Result<Value> call(const std::string& name, const std::vector<Value>& arguments) {
+    std::size_t input_bytes = 0;
+    for (const Value& argument : arguments) {
+      input_bytes += argument.size_bytes();
+      if (input_bytes > Template::kOutputLimitBytes)
+        return cannot("the arguments of " + name + " exceed the limit of 4 MiB");
+    }
+    auto result = call_function(name, arguments);
+    if (!result) return result;
+    const std::size_t result_bytes = result->size_bytes();
+    if (result_bytes > Template::kOutputLimitBytes) return too_long();
+    if (!spend(input_bytes + result_bytes)) return too_much_work();
+    return result;
   }
 
   static Result<Value> get_member(const Value& value, const std::string& name,
                                   const std::vector<Value>& arguments) {
-    const Instant* time = value.as<Instant>();
-    const Duration* duration = value.as<Duration>();
-    if (time != nullptr || duration != nullptr) {
-      auto called = time != nullptr ? call_method(*time, name, arguments)
-                                    : call_method(*duration, name, arguments);
-      if (!called) return fail(called.error());
-      if (*called) return std::move(**called);
-    } else if (const auto* object = value.as<Value::ObjectPtr>()) {
+    if (const auto* object = value.as<Value::ObjectPtr>()) {
       if (!arguments.empty())
         return cannot(name + " has arguments but cannot be invoked as function");
       const auto member = (*object)->members.find(name);
       if (member != (*object)->members.end()) return member->second;
       if (!(*object)->is_structure) return Value();
     }
-    return cannot("can't evaluate field " + name);
+    return call_method(value, name, arguments);
   }
 
   Value* find_variable(const std::string& name) {
+    work_bytes_ += variables_.size() * (name.size() + 1);  // The next step checks the limit.
     const auto found =
         std::find_if(variables_.rbegin(), variables_.rend(),
                      [&name](const auto& variable) { return variable.first == name; });
@@ -291,22 +280,25 @@ class Renderer {
   const std::map<std::string, std::vector<Node>>& named_;
   std::vector<std::pair<std::string, Value>> variables_;  // Innermost last; "" is `$`.
   std::string output_;
-  int depth_ = 0;
+  std::vector<Insertion> insertions_;
+  std::size_t work_bytes_ = 0;
+  int depth_ = 0;  // Of template calls.
+  int run_depth_ = 0;
 };
 
 }  // namespace
 
-Result<std::string> Template::render(const Value& data) const {
-  return Renderer(named_, data).render(data);
+Result<std::string> Template::render(const Value& data, Escaping escaping) const {
+  return Renderer(named_, data).render(data, escaping);
 }
 
-std::string render_or_say_why(std::string_view text, const Value& data) {
+std::string render_or_say_why(std::string_view text, const Value& data, Escaping escaping) {
   const auto parsed = Template::parse(text);
   if (!parsed) {
     log::error("notifier: error parsing template", {{"error", parsed.error()}});
     return "Failed to parse template: " + parsed.error().message;
   }
-  auto rendered = parsed->render(data);
+  auto rendered = parsed->render(data, escaping);
   if (rendered) return std::move(*rendered);
   log::error("notifier: error executing template", {{"error", rendered.error()}});
   return "Failed to execute template:" + rendered.error().message;

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <ctime>
+
 namespace dkron::notify {
 namespace {
 
@@ -81,7 +84,7 @@ TEST(Template, has_variables_and_templates_of_its_own) {
           R"({{define "t"}}[{{.}}]{{end}}{{template "t" .JobName}}{{block "b" .Count}}{{.}}{{end}})"),
       "[job1]7");
   EXPECT_EQ(render(R"({{define "t"}}{{template "t"}}{{end}}{{template "t"}})"),
-            "E:exceeded maximum template depth");
+            "E:exceeded maximum template depth (64)");
 }
 
 TEST(Template, trims_and_leaves_comments_out) {
@@ -124,8 +127,8 @@ TEST(Template, printf_cuts_no_text_and_has_an_end) {
   const std::string longest(100'000, 'x');
   EXPECT_EQ(render("{{printf \"%s\" \"" + longest + "\"}}"), longest);
   EXPECT_EQ(render("{{printf \"%600d\" 1}}"), std::string(599, ' ') + "1");
-  EXPECT_EQ(render(R"({{printf "%999999d%999999d%999999d" 1 1 1}})"),
-            "E:printf: the output is too long");
+  EXPECT_EQ(render(R"({{printf "%999999d%999999d%999999d%999999d%999999d" 1 1 1 1 1}})"),
+            "E:printf: the output exceeds the limit of 4 MiB");
 }
 
 TEST(Template, js_leaves_nothing_that_breaks_a_script) {
@@ -145,6 +148,70 @@ TEST(Template, says_what_is_wrong) {
   }
   EXPECT_EQ(render_or_say_why("{{.Nothing}}", data()),
             "Failed to execute template:can't evaluate field Nothing");
+}
+
+TEST(Template, calculates_with_times_as_go_does) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"{{.StartTime.Add 7200000000000}}", "2025-12-20 12:28:11.12 +0000 UTC"},
+      {"{{(.StartTime.Add -3.6e+12).Hour}} {{(.StartTime.Add 60_000_000_000).Minute}}", "9 29"},
+      {R"({{(.StartTime.Add (.End.Sub .StartTime)).Equal .End}} {{(.End.Add "2h").Hour}})",
+       "true 12"},
+      {R"({{(.StartTime.AddDate 0 2 11).Format "2006-01-02 15"}})", "2026-03-03 10"},
+      {"{{.StartTime.Truncate 3600e9}}", "2025-12-20 10:00:00 +0000 UTC"},
+      {"{{(.End.Round 1e9).Second}} {{(.StartTime.Sub .End).Round 1e9}}", "13 -1m2s"},
+      {"{{(.StartTime.Sub .End).Abs}} {{.StartTime.Compare .End}}", "1m1.5s -1"},
+      {R"({{printf "%02d %s" .End.Month .End.Month}} {{.End.Weekday.String}})",
+       "12 December Saturday"},
+      {R"({{eq .End.Weekday 6}} {{eq .End.Weekday "Saturday"}})", "true true"},
+      {"{{gt (.End.Sub .StartTime) 60000000000}} {{.End.UnixMicro}}", "true 1766226552620000"},
+      {R"({{.End.Format "Month _2006 __2 Z07"}})", "Month _2025 354 Z"},
+  };
+  for (const auto& [text, wanted] : cases) EXPECT_EQ(render(text), wanted) << text;
+}
+
+TEST(Template, shows_local_times_in_the_zone_of_the_process) {
+  ::setenv("TZ", "America/St_Johns", 1);
+  ::tzset();
+  EXPECT_EQ(render("{{.StartTime.Local}}|{{.StartTime.Local.UTC.Hour}}|{{json .End.Local}}"),
+            "2025-12-20 06:58:11.12 -0330 NST|10|\"2025-12-20T06:59:12.62-03:30\"");
+  EXPECT_EQ(render(R"({{(.StartTime.Local.AddDate 0 6 0).Format "15:04 MST -07:00:00"}})"),
+            "06:58 NDT -02:30:00");
+  ::unsetenv("TZ");
+  ::tzset();
+}
+
+std::string repeated(std::string_view text, int count) {
+  std::string all;
+  for (int i = 0; i < count; ++i) all += text;
+  return all;
+}
+
+TEST(Template, a_chain_of_else_if_is_not_nesting) {
+  EXPECT_EQ(render("{{if 0}}" + repeated("{{else if 0}}", 50'000) + "{{else}}last{{end}}"), "last");
+  EXPECT_EQ(render("{{range .Metadata.none}}{{else with .Count}}{{.}}{{end}}"), "7");
+}
+
+TEST(Template, names_the_limit_that_it_exceeds) {
+  const std::pair<std::string, const char*> cases[] = {
+      {repeated("{{if 1}}", 100'000), "blocks are nested more than 64 deep"},
+      {repeated("{{block \"a\" 1}}", 50'000), "blocks are nested more than 64 deep"},
+      {"{{" + repeated("(", 100'000) + "}}", "parentheses are nested more than 64 deep"},
+      {repeated("x", 1'100'000), "1 MiB"},
+      {"{{define \"t\"}}" + repeated("{{if 1}}", 60) + "{{template \"t\"}}" +
+           repeated("{{end}}", 61) + "{{template \"t\"}}",
+       "256 deep"},
+      {repeated("{{range $.Names}}", 40) + repeated("{{end}}", 40), "a million steps"},
+      {"{{$x := \"ab\"}}" + repeated("{{$x = print $x $x}}", 60), "4 MiB"},
+      {"{{\"\\\\\"" + repeated("|js", 60) + "}}", "4 MiB"},
+      {repeated("{{$x := printf \"%999999d\" 1}}", 1000), "64 MiB"},
+      {repeated("{{printf \"%999999d\" 1}}", 5), "4 MiB"},
+      {"{{printf \"%999999v\" .}}", "4 MiB"},
+      {"{{printf \"" + repeated("%.0[1]s", 2000) + "\" .Output}}", "1000 verbs"},
+  };
+  for (const auto& [text, limit] : cases) {
+    const std::string result = render(text).substr(0, 200);
+    EXPECT_NE(result.find(limit), result.npos) << text.substr(0, 60) << ": " << result;
+  }
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,12 +26,26 @@ struct Object {
   bool is_structure = false;
 };
 
+struct Time {
+  Instant instant;
+  bool is_local = false;  // Shown in the zone of this process instead of UTC.
+};
+
+// A month or a weekday: it prints as its name, and is a number to `printf "%d"`.
+struct NamedNumber {
+  std::int64_t number = 0;
+  std::string name;
+};
+
 struct Value {
   using ListPtr = std::shared_ptr<const List>;
   using ObjectPtr = std::shared_ptr<const Object>;
-  std::variant<std::monostate, bool, std::int64_t, double, std::string, Instant, Duration, ListPtr,
-               ObjectPtr>
+  std::variant<std::monostate, bool, std::int64_t, double, std::string, Time, Duration, NamedNumber,
+               ListPtr, ObjectPtr>
       data;
+  // The backslashes in this text come from the template, through a literal or a function such as
+  // `js`, so they start escapes. Those in a job's text are ordinary characters.
+  bool is_escaped = false;
 
   Value() = default;
   Value(bool v) : data(v) {}
@@ -39,7 +54,9 @@ struct Value {
   Value(std::string v) : data(std::move(v)) {}
   Value(std::string_view v) : data(std::string(v)) {}
   Value(const char* v) : data(std::string(v)) {}
-  Value(Instant v) : data(v) {}
+  Value(Instant v) : data(Time{v}) {}
+  Value(Time v) : data(v) {}
+  Value(NamedNumber v) : data(std::move(v)) {}
   Value(Duration v) : data(v) {}
   Value(List v) : data(std::make_shared<const List>(std::move(v))) {}
   Value(Object v) : data(std::make_shared<const Object>(std::move(v))) {}
@@ -51,12 +68,13 @@ struct Value {
   bool is_nil() const { return data.index() == 0; }
   bool is_true() const;       // As `if` sees it.
   std::string print() const;  // As %v.
+  // Of the types that are integers in Go.
+  std::optional<std::int64_t> to_integer() const;
+  // An estimate of the memory that it takes, with its elements.
+  std::size_t size_bytes() const;
 };
 
 // One character; U+FFFD for what is none.
 std::string utf8(std::uint32_t rune);
-
-// time.Time.Format of UTC times: a layout is the time 2006-01-02 15:04:05 as it shall look.
-std::string format_time(Instant time, std::string_view layout);
 
 }  // namespace dkron::notify

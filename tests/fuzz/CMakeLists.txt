@@ -22,6 +22,7 @@ dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
 dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
+dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 500)
 dkron_fuzz(dns_answer SOURCES dns_answer.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dns_answer)
 dkron_fuzz(pod_list SOURCES pod_list.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/pod_list)
 dkron_fuzz(cloud_answer SOURCES cloud_answer.cpp DEPS dkron_discovery
