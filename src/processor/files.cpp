@@ -22,6 +22,8 @@ class FilesProcessor final : public Processor {
  public:
   std::string_view name() const override { return "files"; }
 
+  std::vector<std::string_view> setting_names() const override { return {"log_dir"}; }
+
   std::string destination(const Settings& settings) const override {
     const std::string_view directory = setting(settings, "log_dir");
     return std::string(directory.empty() ? kUsualDirectory : directory);

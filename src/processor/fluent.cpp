@@ -7,6 +7,8 @@ namespace dkron::processor {
 namespace {
 
 constexpr char kBin32 = '\xc6';
+constexpr const char* kNoFluentAddress =
+    "no Fluent address: set `address` or the environment variable FLUENTBIT_HOST";
 constexpr int kTries = 3;  // Of one that fails at once, as a server does while it restarts.
 
 // Message mode: [tag, time, record, options].
@@ -52,19 +54,23 @@ class FluentProcessor final : public Processor {
   std::string destination(const Settings& settings) const override {
     std::string address(setting(settings, "address"));
     if (address.empty()) address = address_;
-    return address.empty() || address.find("://") != address.npos ? address : "tcp://" + address;
+    if (!address.empty() && address.find("://") == address.npos) address.insert(0, "tcp://");
+    return with_default_port(std::move(address), "24224");
   }
 
-  Result<void> check(const Settings& settings) const override {
-    if (!destination(settings).empty()) return {};
-    return fail(ErrorCode::InvalidArgument,
-                "no Fluent address: set `address` or the environment variable FLUENTBIT_HOST");
+  std::vector<std::string_view> setting_names() const override { return {"address", "tag"}; }
+
+  std::vector<std::string> warnings(const Settings& settings) const override {
+    const std::string address = destination(settings);
+    if (address.empty()) return {kNoFluentAddress};
+    if (is_socket_address(address)) return {};
+    return {must_be(settings, "address", "host:port or unix:///path")};
   }
 
   Result<std::string> process(const model::Execution& execution,
                               const Settings& settings) override {
-    if (auto checked = check(settings); !checked) return fail(checked.error());
     const std::string address = destination(settings);
+    if (address.empty()) return invalid(kNoFluentAddress);
     const std::string_view tag = setting(settings, "tag");
     const std::string message = encode(tag.empty() ? tag_ : tag, execution);
     Result<void> sent;

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,8 +36,10 @@ class Processor {
   virtual std::string_view name() const = 0;
   // Who may keep process() waiting with these settings.
   virtual std::string destination(const Settings& settings) const = 0;
-  // What of these settings it cannot use.
-  virtual Result<void> check(const Settings& /*settings*/) const { return {}; }
+  // The settings that it reads, apart from those that every processor has.
+  virtual std::vector<std::string_view> setting_names() const { return {}; }
+  // The values among these settings that it cannot use as written.
+  virtual std::vector<std::string> warnings(const Settings& /*settings*/) const { return {}; }
   // Blocks.
   // Answers the note that stands for the output when it is not forwarded.
   virtual Result<std::string> process(const model::Execution& execution,
@@ -64,7 +67,9 @@ class Processors {
                       Duration patience = kPatience);
   ~Processors();
 
-  // What of a job's settings will not work as it stands there.
+  // One text for an unknown processor, and for each setting that is unknown or unusable.
+  std::vector<std::string> warnings(const std::string& name, const Settings& settings) const;
+  // All warnings as one error.
   Result<void> check(const std::string& name, const Settings& settings) const;
   // From any thread of `lanes` or inside of the call, several at a time, also behind the answer.
   using OnFailure = std::function<void(const std::string& processor, const Error& error)>;
@@ -84,5 +89,9 @@ class Processors {
 std::string_view setting(const Settings& settings, std::string_view name);
 // Whether the output is recorded as it is, and not the note that stands for it.
 bool is_forwarded(const Settings& settings);
+
+// Parts of warnings: '`name` must be WANTED, not "value"', and ' (did you mean "word"?)' or "".
+std::string must_be(const Settings& settings, std::string_view name, std::string_view wanted);
+std::string suggestion(std::string_view word, std::span<const std::string_view> known);
 
 }  // namespace dkron::processor

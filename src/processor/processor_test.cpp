@@ -11,8 +11,10 @@
 #include <semaphore>
 
 #include "base/file.h"
+#include "base/saved_text.h"
 #include "base/test_directory.h"
 #include "codec/msgpack.h"
+#include "processor/syslog_message.h"
 
 namespace dkron::processor {
 namespace {
@@ -262,6 +264,45 @@ TEST_F(SyslogTest, cuts_what_is_long_and_tells_lines_apart_when_asked) {
   EXPECT_TRUE(receive().starts_with("<131>"));
   EXPECT_TRUE(receive().ends_with("]: b\n"));
   EXPECT_EQ(receive(), "");
+}
+
+TEST_F(SyslogTest, a_tag_cannot_forge_a_message) {
+  settings_["tag"] = "a\n<0>b: \x1b";
+  ASSERT_TRUE(processor_->process(execution(), settings_));
+  EXPECT_NE(receive().find(" a\\n<0>b__\\x1b["), std::string::npos);
+}
+
+TEST(SyslogMessages, fit_after_the_daemon_has_escaped_them_and_hold_whole_characters) {
+  std::string output;
+  for (int i = 0; i < 5000; ++i) output += "\xE2\x82\xAC\n";
+  std::string joined;
+  for (const std::string& message : syslog_messages("<78>h: ", output, false)) {
+    EXPECT_LE(frame_by_newline(message).size(), kSyslogMessageBytes);
+    EXPECT_FALSE(find_invalid_utf8(message));
+    const std::size_t start = message.find(") ") + 2;
+    joined += message.substr(start, message.size() - start - 1);
+  }
+  EXPECT_EQ(joined + "\n", output);
+  EXPECT_EQ(frame_by_length("a\nb\n"), "4 a\nb\n");
+  EXPECT_EQ(frame_by_newline("a\nb\n"), "a#012b\n");
+}
+
+TEST(Processors, warn_about_every_setting_that_has_no_effect) {
+  std::vector<std::unique_ptr<Processor>> all;
+  all.push_back(make_files_processor());
+  all.push_back(make_syslog_processor());
+  const Processors processors(std::move(all));
+  using Texts = std::vector<std::string>;
+  EXPECT_EQ(processors.warnings("file", {}),
+            Texts{"unknown processor file is ignored (did you mean \"files\"?)"});
+  EXPECT_EQ(processors.warnings("files", {{"logdir", "/x"}, {"forward", "yes"}}),
+            (Texts{"processor files: `forward` must be true or false, not \"yes\"",
+                   "processor files: unknown setting \"logdir\" is ignored (did you mean "
+                   "\"log_dir\"?)"}));
+  const Settings wrong = {
+      {"address", "h:514"}, {"severity", "error"}, {"split", "line"}, {"tag", "a b"}};
+  EXPECT_EQ(processors.warnings("syslog", wrong).size(), 4U);
+  EXPECT_TRUE(processors.check("syslog", {{"address", "udp://h"}, {"order", "1"}}));
 }
 
 TEST_F(SyslogTest, without_a_daemon_it_fails) {

@@ -157,28 +157,6 @@ bool is_forwarded(const Settings& settings) {
   return go::parse_bool(setting(settings, "forward")).value_or(false);
 }
 
-Result<void> Processors::check(const std::string& name, const Settings& settings) const {
-  const auto found = processors_.find(name);
-  if (found == processors_.end())
-    return fail(ErrorCode::NotFound, "unknown processor " + name + " is ignored");
-  const auto complain = [&](const std::string& key, const char* wanted) {
-    return fail(ErrorCode::InvalidArgument, "processor " + name + ": `" + key + "` must be " +
-                                                wanted + ", not " +
-                                                go::quote(setting(settings, key)));
-  };
-  const std::string_view only = setting(settings, "only");
-  if (!only.empty() && only != "success" && only != "failure")
-    return complain("only", "success or failure");
-  const auto is_set = [&](const char* key) { return !setting(settings, key).empty(); };
-  if (is_set("order") && !go::parse_int(setting(settings, "order")))
-    return complain("order", "a whole number");
-  if (is_set("forward") && !go::parse_bool(setting(settings, "forward")))
-    return complain("forward", "true or false");
-  auto checked = found->second->check(settings);
-  if (checked) return checked;
-  return fail(checked.error().code, "processor " + name + ": " + checked.error().message);
-}
-
 Processors::Processors(std::vector<std::unique_ptr<Processor>> processors, Duration patience)
     : destinations_(std::make_unique<Destinations>(patience)) {
   for (auto& processor : processors) {

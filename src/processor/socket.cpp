@@ -18,6 +18,10 @@ void set_limits(int fd) {
   ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
 }
 
+bool is_inet_address(std::string_view address) {
+  return address.starts_with("tcp://") || address.starts_with("udp://");
+}
+
 Result<UniqueFd> connect_unix(const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -73,6 +77,19 @@ Result<UniqueFd> connect_to(const std::string& address) {
   if (address.starts_with("tcp://")) return connect_inet(address.substr(6), SOCK_STREAM);
   return fail(ErrorCode::InvalidArgument,
               address + ": the address must begin with unix://, udp:// or tcp://");
+}
+
+bool is_socket_address(std::string_view address) {
+  if (address.starts_with("unix://")) return address.size() > 7;
+  if (!is_inet_address(address)) return false;
+  const std::size_t colon = address.rfind(':');
+  return colon > 6 && colon + 1 < address.size() && address.find_first_of("/ ", 6) == address.npos;
+}
+
+std::string with_default_port(std::string address, std::string_view port) {
+  if (is_inet_address(address) && (address.ends_with(']') || address.find(':', 6) == address.npos))
+    address.append(":").append(port);
+  return address;
 }
 
 Result<void> send_all(int fd, std::string_view bytes, const std::string& address) {

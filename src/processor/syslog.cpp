@@ -1,20 +1,17 @@
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <optional>
 
 #include "base/clock.h"
-#include "base/time_zone.h"
+#include "base/go_text.h"
+#include "base/host_name.h"
 #include "processor/processor.h"
 #include "processor/socket.h"
+#include "processor/syslog_message.h"
 
 namespace dkron::processor {
 namespace {
 
-// Daemons cut what is longer; RFC 5424 asks for 2 KiB at least, and all of Debian take 8.
-constexpr std::size_t kPieceBytes = std::size_t{8} * 1024;
 constexpr std::array<const char*, 3> kSockets = {"unix:///dev/log", "unix:///var/run/syslog",
                                                  "unix:///var/run/log"};
 constexpr std::array<std::string_view, 24> kFacilities = {
@@ -30,31 +27,9 @@ Result<int> find_word(const std::array<std::string_view, N>& words, std::string_
   if (word.empty()) return standard;
   const auto found = std::find(words.begin(), words.end(), word);
   if (found == words.end())
-    return fail(ErrorCode::InvalidArgument,
-                "unknown syslog facility or severity \"" + std::string(word) + "\"");
+    return fail(ErrorCode::InvalidArgument, "unknown syslog facility or severity \"" +
+                                                std::string(word) + "\"" + suggestion(word, words));
   return static_cast<int>(found - words.begin());
-}
-
-// The form of local sockets: no host name.
-std::string header(int priority, std::string_view tag) {
-  static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                            "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const Civil now = TimeZone::local().to_civil(system_clock().wall()).civil;
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "<%d>%s %2d %02d:%02d:%02d ", priority,
-                kMonths[now.month - 1], now.day, now.hour, now.minute, now.second);
-  return text.data() + std::string(tag) + "[" + std::to_string(::getpid()) + "]: ";
-}
-
-std::vector<std::string_view> pieces_of(std::string_view output, bool by_line) {
-  std::vector<std::string_view> pieces;
-  do {
-    const std::size_t line = by_line ? output.find('\n') : output.npos;
-    const std::size_t size = std::min({output.size(), kPieceBytes, line});
-    if (size > 0 || !by_line) pieces.push_back(output.substr(0, size));
-    output.remove_prefix(std::min(output.size(), size + (line == size ? 1 : 0)));
-  } while (!output.empty());
-  return pieces;
 }
 
 class SyslogProcessor final : public Processor {
@@ -62,17 +37,33 @@ class SyslogProcessor final : public Processor {
   std::string_view name() const override { return "syslog"; }
 
   std::string destination(const Settings& settings) const override {
-    return std::string(setting(settings, "address"));
+    return with_default_port(std::string(setting(settings, "address")), "514");
   }
 
-  Result<void> check(const Settings& settings) const override {
-    const auto facility = find_word(kFacilities, setting(settings, "facility"), 0);
-    if (!facility) return fail(facility.error());
-    for (const char* key : {"severity", "severity_on_failure"}) {
-      const auto severity = find_word(kSeverities, setting(settings, key), 0);
-      if (!severity) return fail(severity.error());
+  std::vector<std::string_view> setting_names() const override {
+    return {"address", "facility", "framing", "severity", "severity_on_failure", "split", "tag"};
+  }
+
+  std::vector<std::string> warnings(const Settings& settings) const override {
+    std::vector<std::string> all;
+    for (const auto& word : {find_word(kFacilities, setting(settings, "facility"), 0),
+                             find_word(kSeverities, setting(settings, "severity"), 0),
+                             find_word(kSeverities, setting(settings, "severity_on_failure"), 0)}) {
+      if (!word) all.push_back(word.error().message);
     }
-    return {};
+    if (const std::string address = destination(settings);
+        !address.empty() && !is_socket_address(address))
+      all.push_back(
+          must_be(settings, "address", "udp://host:port, tcp://host:port or unix:///path"));
+    const std::string_view split = setting(settings, "split");
+    if (!split.empty() && split != "lines" && split != "whole")
+      all.push_back(must_be(settings, "split", "lines or whole"));
+    const std::string_view framing = setting(settings, "framing");
+    if (!framing.empty() && framing != "octet-counting" && framing != "newline")
+      all.push_back(must_be(settings, "framing", "octet-counting or newline"));
+    if (const std::string_view tag = setting(settings, "tag"); syslog_tag(tag) != tag)
+      all.push_back("`tag` is sent as " + go::quote(syslog_tag(tag)));
+    return all;
   }
 
   Result<std::string> process(const model::Execution& execution,
@@ -85,18 +76,17 @@ class SyslogProcessor final : public Processor {
     if (!facility) return fail(facility.error());
     if (!severity) return fail(severity.error());
     const std::string_view tag = setting(settings, "tag");
-    const std::string begin = header(*facility * 8 + *severity, tag.empty() ? "[dkron]" : tag);
-    std::string address(setting(settings, "address"));
+    std::string address = destination(settings);
     auto connection = connect_first(&address);
     if (!connection) return fail(connection.error());
-    const auto pieces = pieces_of(execution.output, setting(settings, "split") == "lines");
-    for (std::size_t i = 0; i < pieces.size(); ++i) {
-      std::string message = begin;
-      const bool is_cut = pieces.size() > 1 && setting(settings, "split") != "lines";
-      if (is_cut)
-        message += "(" + std::to_string(i + 1) + "/" + std::to_string(pieces.size()) + ") ";
-      message += pieces[i];
-      if (message.back() != '\n') message += '\n';
+    const std::string header = syslog_header(
+        *facility * 8 + *severity, TimeZone::local().to_civil(system_clock().wall()).civil,
+        address.starts_with("unix://") ? "" : host_name(), tag.empty() ? "[dkron]" : tag);
+    const auto frame =
+        setting(settings, "framing") == "newline" ? &frame_by_newline : &frame_by_length;
+    for (std::string& message :
+         syslog_messages(header, execution.output, setting(settings, "split") == "lines")) {
+      if (address.starts_with("tcp://")) message = frame(message);
       if (auto sent = send_all(connection->get(), message, address); !sent)
         return fail(sent.error());
     }
