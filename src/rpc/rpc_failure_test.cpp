@@ -361,19 +361,22 @@ TEST_F(RpcFailure, tells_its_health) {
 // One call of the reflection service, which stays open behind its answer.
 class Reflection final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
-  explicit Reflection(const std::shared_ptr<grpc::Channel>& channel) : stub_(channel) {
+  Reflection(const std::shared_ptr<grpc::Channel>& channel, const std::string& version,
+             bool writes = true)
+      : stub_(channel) {
     const grpc::Slice list_services(std::string("\x3a\0", 2));
     request_ = grpc::ByteBuffer(&list_services, 1);
     stub_.PrepareBidiStreamingCall(
-        &context_, "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", {}, this);
-    StartWrite(&request_);
+        &context_, "/grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo", {},
+        this);
+    if (writes) StartWrite(&request_);
     StartRead(&response_);
     StartCall();
   }
   void OnReadDone(bool ok) override {
     if (ok) answered.set_value();
   }
-  void OnDone(const grpc::Status&) override { done.set_value(); }
+  void OnDone(const grpc::Status& status) override { done.set_value(status.error_code()); }
   std::string text() const {
     std::vector<grpc::Slice> slices;
     std::string bytes;
@@ -383,7 +386,7 @@ class Reflection final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::
     return bytes;
   }
   std::promise<void> answered;
-  std::promise<void> done;
+  std::promise<grpc::StatusCode> done;
 
  private:
   grpc::GenericStub stub_;
@@ -393,13 +396,26 @@ class Reflection final : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::
 };
 
 TEST_F(RpcFailure, shows_its_services_and_ends_although_somebody_looks) {
-  Reflection reflection(other_channel());
+  Reflection reflection(other_channel(), "v1");
+  Reflection old(other_channel(), "v1alpha");
+  ASSERT_EQ(old.answered.get_future().wait_for(kPatience), std::future_status::ready);
   ASSERT_EQ(reflection.answered.get_future().wait_for(kPatience), std::future_status::ready);
   for (const char* name : {"types.v1.Dkron", "types.Dkron", "types.v1.AgentService", "types.Agent",
                            "dkron.v1.Cluster", "grpc.health.v1.Health"})
     EXPECT_NE(reflection.text().find(name), std::string::npos) << name;
+  EXPECT_EQ(old.text(), reflection.text());
   far_.run([&] { server_.reset(); });
   EXPECT_EQ(reflection.done.get_future().wait_for(kPatience), std::future_status::ready);
+  EXPECT_EQ(old.done.get_future().wait_for(kPatience), std::future_status::ready);
+}
+
+TEST_F(RpcFailure, refuses_an_unknown_method_while_the_client_keeps_its_stream_open) {
+  for (const bool writes : {true, false}) {
+    Reflection unknown(other_channel(), "v9", writes);
+    auto done = unknown.done.get_future();
+    ASSERT_EQ(done.wait_for(kPatience), std::future_status::ready);
+    EXPECT_EQ(done.get(), grpc::StatusCode::UNIMPLEMENTED);
+  }
 }
 
 class RpcAgent : public RpcFailure {

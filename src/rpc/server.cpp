@@ -18,6 +18,7 @@
 #include "cluster.grpc.pb.h"
 #include "model/twin_messages.h"
 #include "model/wire.h"
+#include "rpc/generic_service.h"
 #include "rpc/grpc_setup.h"
 #include "rpc/handlers.h"
 #include "rpc/metadata.h"
@@ -223,31 +224,6 @@ using Agent = AgentMethods<
 using OldAgent =
     AgentMethods<old_family::Agent::WithRawCallbackMethod_AgentRun<old_family::Agent::Service>>;
 
-// Says what is unknown, in the words of the reference; by itself the library says nothing.
-class UnknownMethods final : public grpc::CallbackGenericService {
- public:
-  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* ctx) override {
-    // Takes the request first: some clients report a stream that ends while they write as broken.
-    class Refusal final : public grpc::ServerGenericBidiReactor {
-     public:
-      explicit Refusal(std::string why) : why_(std::move(why)) { StartRead(&message_); }
-      void OnReadDone(bool ok) override {
-        if (ok && !std::exchange(has_read_, true)) return StartRead(&message_);
-        Finish(grpc::Status(grpc::StatusCode::UNIMPLEMENTED, why_));
-      }
-      void OnDone() override { delete this; }
-
-     private:
-      const std::string why_;
-      ByteBuffer message_;
-      bool has_read_ = false;
-    };
-    const std::string& path = ctx->method();  // "/types.v1.Dkron/GetJob"
-    const std::size_t slash = path.rfind('/');
-    return new Refusal("unknown service " + path.substr(1, std::max<std::size_t>(slash, 1) - 1));
-  }
-};
-
 class GrpcServer final : public Server {
  public:
   GrpcServer(TaskLoop& loop, const Services& services)
@@ -281,7 +257,7 @@ class GrpcServer final : public Server {
   Agent agent_;
   OldAgent old_agent_;
   TableService<dkron::v1::Cluster> cluster_;
-  UnknownMethods unknown_;
+  GenericService generic_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<grpc::Server> server_;
 };
@@ -293,7 +269,7 @@ Result<void> GrpcServer::open() {
   builder.RegisterService(&agent_);
   builder.RegisterService(&old_agent_);
   builder.RegisterService(&cluster_);  // Agents answer a part of it.
-  builder.RegisterCallbackGenericService(&unknown_);
+  generic_.register_with(builder);
   builder.SetMaxReceiveMessageSize(kMessageLimitBytes);
   builder.SetResourceQuota(grpc::ResourceQuota("rpc").SetMaxThreads(kReflectionThreads));
   builder.SetSyncServerOption(grpc::ServerBuilder::NUM_CQS, 1);
@@ -309,6 +285,7 @@ Result<void> GrpcServer::open() {
       Type::FROM_FD, grpc::InsecureServerCredentials());
   server_ = builder.BuildAndStart();
   if (server_ == nullptr) return fail(ErrorCode::Internal, "gRPC did not start");
+  generic_.start(*server_);
   show_health(true);
   return {};
 }

@@ -7,17 +7,15 @@
 #include <future>
 #include <mutex>
 #include <optional>
-#include <sstream>
 #include <utility>
 #include <vector>
 
-#include "base/ascii.h"
 #include "base/file.h"
-#include "base/go_text.h"
 #include "base/log.h"
-#include "net/http.h"
+#include "net/client_trust.h"
 #include "otlp.pb.h"
 #include "rpc/grpc_setup.h"
+#include "rpc/otel_environment.h"
 
 namespace dkron::rpc {
 namespace {
@@ -28,36 +26,17 @@ constexpr char kExport[] = "/opentelemetry.proto.collector.trace.v1.TraceService
 constexpr char kHttp[] = "http://";
 constexpr char kHttps[] = "https://";
 
-// Of the variables that every exporter of OpenTelemetry reads; the one for traces alone wins.
-std::string read_variable(const std::string& name) {
-  for (const char* start : {"OTEL_EXPORTER_OTLP_TRACES_", "OTEL_EXPORTER_OTLP_"}) {
-    const char* value = std::getenv((std::string(start) + name).c_str());
-    if (value != nullptr && *value != '\0') return value;
-  }
-  return "";
+OtelEnvironment read_and_report_environment() {
+  OtelEnvironment environment = read_otel_environment([](const std::string& name) {
+    const char* value = std::getenv(name.c_str());
+    return std::string(value == nullptr ? "" : value);
+  });
+  for (const std::string& warning : environment.warnings)
+    log::warning("agent: Ignoring an OpenTelemetry setting", {{"error", warning}});
+  return environment;
 }
 
-using Headers = std::vector<std::pair<std::string, std::string>>;
-
-// "name=value,name=value", the values percent-encoded.
-Headers read_headers() {
-  Headers headers;
-  std::istringstream list(read_variable("HEADERS"));
-  for (std::string item; std::getline(list, item, ',');) {
-    const auto equals = item.find('=');
-    std::string value;
-    if (equals == item.npos || !net::decode_segment(item.substr(equals + 1), &value)) {
-      log::warning("agent: Ignoring a header in OTEL_EXPORTER_OTLP_HEADERS that is not name=value");
-      continue;
-    }
-    headers.emplace_back(ascii_lower(go::trim_space(item.substr(0, equals))),
-                         go::trim_space(value));
-  }
-  return headers;
-}
-
-std::string read_certificate(const std::string& variable) {
-  const std::string path = read_variable(variable);
+std::string read_certificate(const std::string& path) {
   if (path.empty()) return "";
   constexpr std::size_t kLimitBytes = std::size_t{1024} * 1024;
   auto text = read_file(path, kLimitBytes);
@@ -66,10 +45,15 @@ std::string read_certificate(const std::string& variable) {
   return text.value_or("");
 }
 
-std::shared_ptr<grpc::ChannelCredentials> make_credentials(bool has_tls) {
+std::shared_ptr<grpc::ChannelCredentials> make_credentials(bool has_tls,
+                                                           const OtelEnvironment& environment) {
   if (!has_tls) return grpc::InsecureChannelCredentials();
-  return grpc::SslCredentials({read_certificate("CERTIFICATE"), read_certificate("CLIENT_KEY"),
-                               read_certificate("CLIENT_CERTIFICATE")});
+  grpc::SslCredentialsOptions tls{read_certificate(environment.ca_file),
+                                  read_certificate(environment.key_file),
+                                  read_certificate(environment.certificate_file)};
+  if (tls.pem_root_certs.empty()) tls.pem_root_certs = net::roots_from_environment();
+  if (tls.pem_cert_chain.empty()) tls.pem_private_key.clear();
+  return grpc::SslCredentials(tls);
 }
 
 struct Target {
@@ -77,8 +61,8 @@ struct Target {
   bool has_tls = true;
 };
 
-Result<Target> read_endpoint(const std::string& endpoint) {
-  Target target{endpoint, ascii_lower(read_variable("INSECURE")) != "true"};
+Result<Target> read_endpoint(const std::string& endpoint, bool is_insecure) {
+  Target target{endpoint, !is_insecure};
   for (const auto& [scheme, has_tls] : {std::pair(kHttp, false), std::pair(kHttps, true)}) {
     if (endpoint.starts_with(scheme))
       target = {endpoint.substr(std::string_view(scheme).size()), has_tls};
@@ -126,12 +110,18 @@ struct ExportCall {
 
 class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::Impl> {
  public:
-  Impl(TaskLoop& loop, const Options& options, std::shared_ptr<grpc::Channel> channel)
-      : stub_(std::move(channel)), post_(loop.poster()), timer_(loop.make_timer()) {
+  Impl(TaskLoop& loop, const Options& options, OtelEnvironment environment,
+       std::shared_ptr<grpc::Channel> channel)
+      : stub_(std::move(channel)),
+        post_(loop.poster()),
+        timer_(loop.make_timer()),
+        environment_(std::move(environment)) {
+    auto attributes = environment_.resource;
+    attributes.insert({{"service.name", "dkron"},
+                       {"service.version", options.version},
+                       {"service.instance.id", options.node_name}});
     auto* resource = head_.add_resource_spans()->mutable_resource();
-    add_attribute("service.name", "dkron", resource);
-    add_attribute("service.version", options.version, resource);
-    add_attribute("service.instance.id", options.node_name, resource);
+    for (const auto& [key, value] : attributes) add_attribute(key, value, resource);
     auto* scope = head_.mutable_resource_spans(0)->add_scope_spans()->mutable_scope();
     scope->set_name("dkron");
     scope->set_version(options.version);
@@ -172,11 +162,12 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
     const std::vector<Span> spans = take();
     if (spans.empty()) return false;
     is_sending_ = true;
-    send(spans, kSendLimit, [weak = weak_from_this(), post = post_](const grpc::Status& status) {
-      post([weak, status] {
-        if (const auto self = weak.lock()) self->on_sent(status);
-      });
-    });
+    send(spans, environment_.timeout,
+         [weak = weak_from_this(), post = post_](const grpc::Status& status) {
+           post([weak, status] {
+             if (const auto self = weak.lock()) self->on_sent(status);
+           });
+         });
     return true;
   }
 
@@ -185,7 +176,7 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
     auto* scope = request.mutable_resource_spans(0)->mutable_scope_spans(0);
     for (const Span& span : spans) write_span(span, scope->add_spans());
     const auto call = std::make_shared<ExportCall>();
-    for (const auto& [name, value] : headers_) call->context.AddMetadata(name, value);
+    for (const auto& [name, value] : environment_.headers) call->context.AddMetadata(name, value);
     const grpc::Slice bytes(request.SerializeAsString());
     call->sent = grpc::ByteBuffer(&bytes, 1);
     call->context.set_deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
@@ -207,7 +198,7 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
   Post post_;
   std::unique_ptr<Timer> timer_;
   otlp::ExportRequest head_;  // Without spans.
-  const Headers headers_ = read_headers();
+  const OtelEnvironment environment_;
   bool is_sending_ = false;
   bool has_failed_ = false;
   std::mutex mutex_;  // Of what follows.
@@ -215,15 +206,17 @@ class TraceExporter::Impl : public std::enable_shared_from_this<TraceExporter::I
 };
 
 Result<std::unique_ptr<TraceExporter>> TraceExporter::make(TaskLoop& loop, const Options& options) {
-  const auto target = read_endpoint(options.endpoint);
+  const OtelEnvironment environment = read_and_report_environment();
+  const auto target = read_endpoint(options.endpoint, environment.is_insecure);
   if (!target) return fail(target.error());
   set_up_grpc();
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  if (environment.uses_gzip) arguments.SetCompressionAlgorithm(GRPC_COMPRESS_GZIP);
   auto impl = std::make_shared<Impl>(
-      loop, options,
-      grpc::CreateCustomChannel("dns:///" + target->address, make_credentials(target->has_tls),
-                                arguments));
+      loop, options, environment,
+      grpc::CreateCustomChannel("dns:///" + target->address,
+                                make_credentials(target->has_tls, environment), arguments));
   impl->flush_later();
   return std::unique_ptr<TraceExporter>(new TraceExporter(std::move(impl)));
 }

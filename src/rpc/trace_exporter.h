@@ -18,7 +18,6 @@ namespace dkron::rpc {
 class TraceExporter {
  public:
   static constexpr Duration kFlushEvery = seconds(1);
-  static constexpr Duration kSendLimit = seconds(10);
   static constexpr Duration kLastFlush = seconds(2);
   static constexpr std::size_t kWaitingSpans = 8192;  // More are dropped.
 
@@ -29,8 +28,7 @@ class TraceExporter {
     std::string node_name;
     std::string version;
   };
-  // Reads the environment: OTEL_EXPORTER_OTLP_INSECURE, _HEADERS, _CERTIFICATE, _CLIENT_KEY and
-  // _CLIENT_CERTIFICATE, also with _TRACES before these words.
+  // Reads the environment (rpc/otel_environment.h).
   static Result<std::unique_ptr<TraceExporter>> make(TaskLoop& loop, const Options& options);
   ~TraceExporter();
 

@@ -49,10 +49,13 @@ class Traces(ServerTest):
         self.collector = Collector()
         self.addCleanup(self.collector.close)
         s = self.server(arguments=[f"--otel-endpoint={self.collector.address}"], environment={
-            "OTEL_EXPORTER_OTLP_INSECURE": "True", "OTEL_EXPORTER_OTLP_HEADERS": "X-Team=ops,authorization=Basic%20abc"})
+            "OTEL_EXPORTER_OTLP_INSECURE": "True", "OTEL_SERVICE_NAME": "cron",
+            "OTEL_EXPORTER_OTLP_HEADERS": "X-Team=ops,Api-Key: abc==,authorization=Basic%20abc"})
         s.start()
         s.call("GET", "/v1/jobs")
-        eventually(lambda: self.collector.find("GET /v1/jobs"), "the request is told")
+        spans = eventually(lambda: self.collector.find("GET /v1/jobs"), "the request is told")
+        self.assertEqual(spans[0]["resource"]["service.name"], "cron")
+        s.wait_log("entry 2 of OTEL_EXPORTER_OTLP_HEADERS")
         for text in (b"x-team", b"ops", b"authorization", b"Basic abc"):
             self.assertIn(text, self.collector.heads)
 
