@@ -65,8 +65,12 @@ void add_process_metrics(Metrics& metrics) {
   const auto started = metrics.gauge("process_start_time_seconds",
                                      "Start time of the process since the Unix epoch.");
   started.set(static_cast<double>(system_clock().wall().unix_seconds()));
-  const auto cpu =
-      metrics.gauge("process_cpu_seconds_total", "Total user and system CPU time in seconds.");
+  metrics.add_series([] {
+    Series cpu{Reading::Kind::Counter, "process_cpu_seconds_total",
+               "Total user and system CPU time in seconds."};
+    cpu.values.emplace_back(Labels(), cpu_seconds());
+    return std::vector{std::move(cpu)};
+  });
   const auto resident =
       metrics.gauge("process_resident_memory_bytes", "Resident memory size in bytes.");
   const auto virtual_size =
@@ -79,7 +83,6 @@ void add_process_metrics(Metrics& metrics) {
   const auto system = metrics.gauge("dkron.runtime.sys_bytes", "Resident memory size in bytes.");
   metrics.on_collect([=] {
     const Memory memory = read_memory();
-    cpu.set(cpu_seconds());
     resident.set(memory.resident_bytes);
     system.set(memory.resident_bytes);
     heap.set(static_cast<double>(read_heap_use().allocated_bytes));

@@ -1,18 +1,19 @@
 #include "telemetry/statsd.h"
 
-#include <netdb.h>
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <cstdio>
-#include <memory>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "telemetry/statsd_socket.h"
 
 namespace dkron::telemetry {
 namespace {
 
 constexpr std::size_t kPacketBytes = 1400;
+constexpr std::size_t kUnixPacketBytes = 8192;  // What the Datadog agent reads at once.
 
 // What separates the parts of a line must not stand in one.
 std::string word(std::string text, std::string_view separators) {
@@ -57,48 +58,45 @@ std::string statsd_line(const StatsdOptions& options, const Reading& reading) {
 }
 
 Result<void> StatsdSink::connect() {
-  const std::string& address = options_.address;
-  const std::size_t colon = address.rfind(':');
-  std::string host = address.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  const std::string port = colon == address.npos ? "8125" : address.substr(colon + 1);
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_DGRAM;
-  addrinfo* list = nullptr;
-  if (::getaddrinfo(host.empty() ? "127.0.0.1" : host.c_str(), port.c_str(), &hints, &list) != 0)
-    return fail(ErrorCode::NotFound, "lookup " + address + ": no such host");
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner(list, &::freeaddrinfo);
-  UniqueFd socket(::socket(list->ai_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!socket.is_open() || ::connect(socket.get(), list->ai_addr, list->ai_addrlen) != 0)
-    return fail(ErrorCode::Io, "cannot open a socket to " + address);
-  socket_ = std::move(socket);
+  auto opened = open_statsd_socket(options_.address);
+  // A Unix socket is replaced whenever its server restarts, and connecting to it is cheap.
+  if (!is_unix_address(options_.address))
+    next_connect_ = system_clock().steady() + options_.resolve_interval;
+  if (!opened) return fail(opened.error());
+  socket_ = std::move(*opened);
   return {};
 }
 
 void StatsdSink::send(const std::vector<Reading>& readings) {
-  if (!socket_.is_open()) {
-    if (system_clock().steady() < next_try_) return;
-    const auto connected = connect();
-    const bool is_first = next_try_ == Duration(0);
-    next_try_ = system_clock().steady() + kAgain;
-    if (!connected) {
-      if (is_first)
-        log::warning("Cannot send metrics to StatsD; retrying", {{"error", connected.error()}});
-      return;
-    }
+  if (system_clock().steady() >= next_connect_) connected_ = connect();
+  const Result<void> sent = socket_.is_open() ? send_lines(readings) : Result<void>();
+  const Result<void>& outcome = connected_ ? sent : connected_;
+  if (std::exchange(is_failing_, !outcome) == !outcome) return;
+  if (outcome) {
+    log::info("metrics: Sending to StatsD works again", {{"address", options_.address}});
+  } else {
+    log::warning("Cannot send metrics to StatsD; retrying", {{"error", outcome.error()}});
   }
+}
+
+// UDP reports an error for an earlier packet, if at all, so only those of a Unix socket count.
+Result<void> StatsdSink::send_lines(const std::vector<Reading>& readings) {
+  const bool is_unix = is_unix_address(options_.address);
   std::string packet;
   const auto flush = [&] {
-    if (!packet.empty()) [[maybe_unused]]
-      const ssize_t sent = ::send(socket_.get(), packet.data(), packet.size(), MSG_NOSIGNAL);
+    const bool is_sent =
+        packet.empty() || ::send(socket_.get(), packet.data(), packet.size(), MSG_NOSIGNAL) >= 0;
     packet.clear();
+    return is_sent || !is_unix;
   };
   for (const Reading& reading : readings) {
     const std::string line = statsd_line(options_, reading);
-    if (packet.size() + line.size() > kPacketBytes) flush();
+    if (packet.size() + line.size() > (is_unix ? kUnixPacketBytes : kPacketBytes) && !flush())
+      return fail_errno(options_.address, errno);
     packet += line;
   }
-  flush();
+  if (!flush()) return fail_errno(options_.address, errno);
+  return {};
 }
 
 }  // namespace dkron::telemetry

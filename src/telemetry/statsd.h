@@ -1,4 +1,4 @@
-// StatsdSink: sends readings over UDP, as StatsD or DogStatsD lines (spec metrics 1).
+// StatsdSink: sends readings as StatsD or DogStatsD lines, over UDP or a Unix socket.
 //
 // Nothing is confirmed, and what cannot be sent is dropped. One thread at a time; looking up the
 // address blocks.
@@ -17,10 +17,12 @@
 namespace dkron::telemetry {
 
 struct StatsdOptions {
-  std::string address;            // host:port
+  std::string address;            // See telemetry/statsd_socket.h.
   bool is_dog = false;            // Labels become tags, instead of words of the name.
   std::vector<std::string> tags;  // Of all metrics, as "name:value"; DogStatsD only.
   std::string host_name;          // A word in the names of gauges; "": left out.
+  // A name is resolved again this often, because the server may move.
+  Duration resolve_interval = seconds(30);
 };
 
 // One line, with its line break.
@@ -32,16 +34,18 @@ class StatsdSink {
 
   // Looks the address up.
   Result<void> connect();
-  // Connects when that has not happened yet, and tries it again after kAgain at the earliest.
+  // Connects again when that is due. If the lookup fails, the previous address stays in use.
   void send(const std::vector<Reading>& readings);
   void set_tags(std::vector<std::string> tags) { options_.tags = std::move(tags); }
 
  private:
-  static constexpr Duration kAgain = seconds(30);  // A name server may take long to say nothing.
+  Result<void> send_lines(const std::vector<Reading>& readings);
 
   StatsdOptions options_;
   UniqueFd socket_;
-  Duration next_try_{0};
+  Duration next_connect_{0};
+  Result<void> connected_;  // The result of the last attempt.
+  bool is_failing_ = false;
 };
 
 }  // namespace dkron::telemetry

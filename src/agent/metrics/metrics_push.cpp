@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/host_name.h"
 #include "telemetry/statsd.h"
+#include "telemetry/statsd_socket.h"
 
 namespace dkron::agent {
 namespace {
@@ -37,8 +38,9 @@ Result<std::unique_ptr<MetricsPush>> MetricsPush::start(Services services,
   if (!settings.dog.empty()) {
     made->sinks_->dog.emplace_back(
         telemetry::StatsdOptions{settings.dog, true, {}, host == node_name ? "" : host});
-    if (auto connected = made->sinks_->dog.front().connect(); !connected)
-      return fail(connected.error());
+    // The Datadog agent may create its socket later.
+    const auto connected = made->sinks_->dog.front().connect();
+    if (!connected && !telemetry::is_unix_address(settings.dog)) return fail(connected.error());
   }
   made->dog_tags_ = settings.dog_tags;
   if (made->sinks_->plain.empty() && made->sinks_->dog.empty()) return made;
