@@ -169,7 +169,8 @@ Result<cluster::Membership::Options> membership_options(const config::Config& co
                   config.retry_max,
                   config.retry_interval,
                   addresses.bind.port != 0 ? addresses.bind.port : kDefaultGossipPort,
-                  {}};
+                  {},
+                  config.discovery_timeout};
   return options;
 }
 

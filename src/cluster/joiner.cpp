@@ -11,7 +11,6 @@
 namespace dkron::cluster {
 namespace {
 
-constexpr Duration kLookUpTimeout = seconds(10);
 constexpr std::size_t kRejoinAtOnce = 4;
 // Nodes that start together do not find each other at the first attempt: the first pauses are
 // short, and count for nothing.
@@ -195,9 +194,10 @@ void Joiner::on_attempt(const Result<std::size_t>& joined) {
 
 void Joiner::find(const std::vector<std::string>& texts, const OnFound& on_found) {
   const auto alive = token();
-  const bool is_posted = workers_.try_post(
-      [texts, port = options_.default_port, post = loop_.poster(), alive, on_found] {
-        post([alive, on_found, found = look_up(texts, port)] {
+  const bool is_posted =
+      workers_.try_post([texts, port = options_.default_port, timeout = options_.discovery_timeout,
+                         post = loop_.poster(), alive, on_found] {
+        post([alive, on_found, found = look_up(texts, port, timeout)] {
           if (!alive.expired()) on_found(found);
         });
       });
@@ -207,10 +207,11 @@ void Joiner::find(const std::vector<std::string>& texts, const OnFound& on_found
   });
 }
 
-Joiner::Found Joiner::look_up(const std::vector<std::string>& texts, std::uint16_t default_port) {
+Joiner::Found Joiner::look_up(const std::vector<std::string>& texts, std::uint16_t default_port,
+                              Duration timeout) {
   Found found;
   for (const std::string& text : texts) {
-    const auto addresses = discovery::discover(text, default_port, kLookUpTimeout);
+    const auto addresses = discovery::discover(text, default_port, timeout);
     if (!addresses) {
       found.errors.push_back(addresses.error().message);
       continue;

@@ -36,7 +36,8 @@ class Joiner {
   using OnFound = std::function<void(Found)>;
 
   void find(const std::vector<std::string>& texts, const OnFound& on_found);
-  static Found look_up(const std::vector<std::string>& texts, std::uint16_t default_port);
+  static Found look_up(const std::vector<std::string>& texts, std::uint16_t default_port,
+                       Duration timeout);
   void join_once();
   void rejoin_later(Duration delay);
   void rejoin(std::size_t first);

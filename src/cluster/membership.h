@@ -41,6 +41,7 @@ class Membership {
     Duration retry_interval = seconds(30);
     std::uint16_t default_port = 0;
     std::vector<gossip::Endpoint> remembered;  // Of an earlier life; a few at a time.
+    Duration discovery_timeout = seconds(10);  // For each entry.
   };
   struct Options {
     gossip::Service::Options gossip;

@@ -118,6 +118,7 @@ Result<void> read_times(const Settings& settings, Config* config) {
   const std::pair<std::string_view, Duration*> times[] = {
       {"retry-interval", &config->retry_interval},
       {"serf-reconnect-timeout", &config->serf_reconnect_timeout},
+      {"discovery-timeout", &config->discovery_timeout},
       {"drain-timeout", &config->drain_timeout},
       {"dead-server-timeout", &config->dead_server_limit},
       {"lost-run-timeout", &config->lost_run_limit},
@@ -131,6 +132,8 @@ Result<void> read_times(const Settings& settings, Config* config) {
     if (*time < Duration(0)) return undecodable(name, "must not be negative");
     *target = *time;
   }
+  if (config->discovery_timeout == Duration(0))
+    return undecodable("discovery-timeout", "must be greater than 0");
   return {};
 }
 

@@ -113,6 +113,7 @@ struct Config {
   std::vector<std::string> retry_join;  // Tried until one answers.
   int retry_max = 0;                    // Attempts; 0: without end.
   Duration retry_interval{0};
+  Duration discovery_timeout{0};
   Duration serf_reconnect_timeout{0};
   int raft_multiplier = 1;
   std::uint64_t max_cluster_version = 0;  // 0: the highest that this build supports.

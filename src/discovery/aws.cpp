@@ -36,9 +36,7 @@ std::string filter(int number, const std::string& name, const std::string& value
 
 Result<ApiUrl> find_api(const CloudSession& session, const std::string& region) {
   std::string url = session.setting("endpoint", {"AWS_ENDPOINT_URL_EC2", "AWS_ENDPOINT_URL"});
-  if (url.empty()) {
-    url = "https://ec2." + region + ".amazonaws.com" + (region.starts_with("cn-") ? ".cn" : "");
-  }
+  if (url.empty()) url = aws_service_url("ec2", region);
   auto api = split_api_url(url);
   if (!api) return session.failed(api.error().code, api.error().message);
   if (api->path.find_first_of("?#") == api->path.npos) return api;
@@ -69,7 +67,7 @@ Result<AwsListing> make_aws_listing(CloudSession* session) {
   auto api = find_api(*session, listing.region);
   if (!api) return fail(std::move(api.error()));
   listing.api = std::move(*api);
-  auto credentials = find_aws_credentials(session);
+  auto credentials = find_aws_credentials(session, listing.region);
   if (!credentials) return fail(std::move(credentials.error()));
   listing.credentials = std::move(*credentials);
   listing.parameters = "Action=DescribeInstances&Version=2016-11-15" +
@@ -102,6 +100,11 @@ Result<AddressPage> ask_aws_page(const CloudSession& session, const AwsListing& 
 }
 
 }  // namespace
+
+std::string aws_service_url(const std::string& service, const std::string& region) {
+  return "https://" + service + "." + region + ".amazonaws.com" +
+         (region.starts_with("cn-") ? ".cn" : "");
+}
 
 Result<Addresses> aws_provider(const Query& query) {
   return find_aws_instances(query, &process_environment);

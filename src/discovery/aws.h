@@ -19,6 +19,9 @@ namespace dkron::discovery {
 Result<Addresses> aws_provider(const Query& query);
 Result<Addresses> find_aws_instances(const Query& query, const Environment& environment);
 
+// The public endpoint of a service, such as "ec2".
+std::string aws_service_url(const std::string& service, const std::string& region);
+
 enum class AwsAddressType { PrivateV4, PublicV4, PublicV6 };
 
 // The addresses in one answer: one of each running instance, all when they are PublicV6. Corrupt

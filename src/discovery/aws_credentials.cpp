@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 
 #include "base/file.h"
 #include "base/go_text.h"
+#include "discovery/aws_web_identity.h"
 #include "discovery/json_fields.h"
 #include "discovery/lines.h"
 #include "net/http_url.h"
@@ -144,9 +146,15 @@ bool is_this_machine(const std::string& host) {
 
 }  // namespace
 
-Result<AwsCredentials> find_aws_credentials(CloudSession* session) {
-  for (const auto& source :
-       {&from_keys, &from_environment, &from_file, &from_container, &from_instance}) {
+Result<AwsCredentials> find_aws_credentials(CloudSession* session, const std::string& region) {
+  const std::function<Found(CloudSession*)> sources[] = {
+      &from_keys,
+      &from_environment,
+      [&region](CloudSession* own) { return assume_web_identity(own, region); },
+      &from_file,
+      &from_container,
+      &from_instance};
+  for (const auto& source : sources) {
     auto found = source(session);
     if (!found) return fail(std::move(found.error()));
     if (!*found) continue;

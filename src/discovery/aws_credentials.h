@@ -14,10 +14,11 @@
 namespace dkron::discovery {
 
 // The first that there are of: the keys access_key_id, secret_access_key and session_token; the
-// variables AWS_ACCESS_KEY_ID and so on; the profile AWS_PROFILE of AWS_SHARED_CREDENTIALS_FILE
-// (`default` of ~/.aws/credentials); those of the container (ECS, EKS); the role of the instance.
+// variables AWS_ACCESS_KEY_ID and so on; a web identity (IRSA); the profile AWS_PROFILE of
+// AWS_SHARED_CREDENTIALS_FILE (`default` of ~/.aws/credentials); those of the container (ECS, EKS);
+// the role of the instance.
 // A source that was asked for and is broken is an error, lest another identity is taken.
-Result<AwsCredentials> find_aws_credentials(CloudSession* session);
+Result<AwsCredentials> find_aws_credentials(CloudSession* session, const std::string& region);
 
 // The key `region`, AWS_REGION, AWS_DEFAULT_REGION, else the region of this instance.
 Result<std::string> find_aws_region(CloudSession* session);

@@ -55,7 +55,8 @@ Result<AddressPage> parse_aws_instances(std::string_view xml, AwsAddressType typ
 std::string explain_aws_error(std::string_view xml) {
   pugi::xml_document document;
   if (!parse(&document, xml)) return "";
-  const pugi::xml_node error = document.child("Response").child("Errors").child("Error");
+  pugi::xml_node error = document.child("Response").child("Errors").child("Error");
+  if (!error) error = document.child("ErrorResponse").child("Error");  // The form of STS.
   const std::string code = error.child_value("Code");
   return code.empty() ? "" : code + ": " + error.child_value("Message");
 }

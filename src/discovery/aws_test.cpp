@@ -120,6 +120,34 @@ TEST_F(AwsTest, asks_for_running_instances_with_the_tag) {
   EXPECT_TRUE(header(0, "User-Agent").ends_with(" (+https://dkron.io/;)"));
 }
 
+TEST_F(AwsTest, assumes_the_role_of_a_web_identity_or_fails) {
+  const Parameters region = {{"region", "eu-west-1"}};
+  variables_["AWS_ENDPOINT_URL_STS"] = url_ + "/sts";
+  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = directory_.path() / "token";
+  EXPECT_NE(ask(region).find("AWS_ROLE_ARN is required"), std::string::npos);
+  variables_["AWS_ROLE_ARN"] = "arn:r";
+  EXPECT_NE(ask(region).find("web identity token: "), std::string::npos);
+  write("token", "ey.t0ken\n");
+  on("POST /sts",
+     "<ErrorResponse><Error><Code>ExpiredToken</Code><Message>ey.t0ken</Message></Error>"
+     "</ErrorResponse>",
+     400);
+  EXPECT_EQ(ask(region),
+            "error: discover-aws: error assuming the role arn:r: 400 ExpiredToken: ***");
+  on("POST /sts",
+     "<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>"
+     "<AccessKeyId>POD</AccessKeyId><SecretAccessKey>s3</SecretAccessKey>"
+     "<SessionToken>session</SessionToken></Credentials></AssumeRoleWithWebIdentityResult>"
+     "</AssumeRoleWithWebIdentityResponse>");
+  EXPECT_EQ(ask(region), "10.0.0.1:8946");
+  ASSERT_EQ(targets(), (std::vector<std::string>{"POST /sts", "POST /sts", "POST /"}));
+  EXPECT_EQ(requests()[1].body,
+            "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn=arn%3Ar&"
+            "RoleSessionName=dkron&WebIdentityToken=ey.t0ken");
+  EXPECT_EQ(signer(), "POD");
+  EXPECT_EQ(header(2, "X-Amz-Security-Token"), "session");
+}
+
 TEST_F(AwsTest, follows_the_pages) {
   on("POST /", [](const net::Request& request) {
     const bool is_second = request.body.ends_with("&NextToken=to%2Bken%3D");

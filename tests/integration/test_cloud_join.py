@@ -8,10 +8,10 @@ from cluster import ClusterTest
 from harness import eventually
 
 # What this machine has of its own must not count.
-CLEAN = {"no_proxy": "*", "HOME": "/nowhere"} | dict.fromkeys(
+CLEAN = {"NO_PROXY": "*", "HOME": "/nowhere"} | dict.fromkeys(
     ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_REGION",
      "AWS_DEFAULT_REGION", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
-     "AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_EC2_METADATA_DISABLED"), "")
+     "AWS_CONTAINER_CREDENTIALS_FULL_URI", "AWS_EC2_METADATA_DISABLED", "AWS_WEB_IDENTITY_TOKEN_FILE"), "")
 
 
 class CloudJoin(ClusterTest):
