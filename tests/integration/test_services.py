@@ -4,17 +4,14 @@ import email
 import email.policy
 import http.server
 import json
-import queue
 import re
+import select
 import shutil
 import socket
 import subprocess
 
-from aiosmtpd.controller import Controller
-from aiosmtpd.smtp import AuthResult
-
 import cases
-from harness import DEADLINE_S, ServerTest, eventually
+from harness import DEADLINE_S, ROOT, ServerTest, eventually
 from receivers import Receiver, WebServer, open_web
 
 RSYSLOG_CONFIG = """
@@ -23,22 +20,6 @@ template(name="plain" type="string" string="%syslogtag%|%msg:2:$%\\n")
 input(type="imtcp" address="{ip}" port="0" listenPortFileName="{directory}/port" ruleset="jobs")
 ruleset(name="jobs") {{ action(type="omfile" file="{directory}/messages" template="plain") }}
 """
-
-
-class Mailbox:
-    """An aiosmtpd handler. Like many real servers, it offers mechanisms that do not work with a password."""
-
-    def __init__(self):
-        self.received = queue.Queue()
-
-    async def handle_DATA(self, server, session, envelope):
-        self.received.put((session.auth_data, envelope))
-        return "250 OK"
-
-    async def auth_GSSAPI(self, server, arguments):
-        return AuthResult(success=False, handled=False)
-
-    auth_NTLM = auth_CRAM__MD5 = auth_GSSAPI
 
 
 class LargeResponse(http.server.BaseHTTPRequestHandler):
@@ -54,14 +35,21 @@ class LargeResponse(http.server.BaseHTTPRequestHandler):
 
 
 class Services(ServerTest):
+    def start_program(self, *command):
+        process = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE))
+        self.addCleanup(process.kill)
+        return process
+
+    def read_json_line(self, process):
+        self.assertTrue(select.select([process.stdout], [], [], DEADLINE_S)[0], "the program printed nothing")
+        return json.loads(process.stdout.readline())
+
     def start_rsyslog(self, server):
         """Returns its address."""
         directory = server.directory
         (directory / "rsyslog.conf").write_text(RSYSLOG_CONFIG.format(ip=server.ip, directory=directory))
         program = shutil.which("rsyslogd") or "/usr/sbin/rsyslogd"
-        daemon = subprocess.Popen([program, "-n", "-iNONE", "-f", directory / "rsyslog.conf"])
-        self.addCleanup(daemon.wait)
-        self.addCleanup(daemon.kill)
+        self.start_program(program, "-n", "-iNONE", "-f", directory / "rsyslog.conf")
         port = directory / "port"
         address = (server.ip, int(eventually(lambda: port.exists() and port.read_text(), "rsyslog has a port")))
 
@@ -92,13 +80,8 @@ class Services(ServerTest):
             self.assertTrue(text.replace("#012", "\n") == output, framing)
 
     def test_mail_logs_in_and_reaches_every_recipient(self):
-        with socket.create_server(("127.0.0.1", 0)) as reserved:
-            port = reserved.getsockname()[1]
-        mailbox = Mailbox()
-        smtp = Controller(mailbox, "127.0.0.1", port, ready_timeout=DEADLINE_S, auth_require_tls=False,
-                          authenticator=lambda *call: AuthResult(success=True, auth_data=(call[3], *call[4])))
-        smtp.start()
-        self.addCleanup(smtp.stop)
+        smtp = self.start_program("/usr/bin/python3", "-B", ROOT / "tests/integration/smtp_server.py")
+        port = self.read_json_line(smtp)
         prefix = "[Überwachung der nächtlichen Läufe, Rechenzentrum Köln-Süd] "
         s = self.server(environment={"TZ": "Asia/Tokyo"}, arguments=[
             "--mail-host=127.0.0.1", f"--mail-port={port}", "--mail-username=u", "--mail-password=p",
@@ -106,9 +89,9 @@ class Services(ServerTest):
             '--mail-payload={{(.StartTime.Add 1e9).Local.Format "-0700 MST"}}']).start()
         s.set_job("job", owner_email='"Müller, Jürg" <j@example.com>; ops@example.com')
         s.run("job")
-        login, envelope = mailbox.received.get(timeout=DEADLINE_S)
-        self.assertEqual((login, envelope.rcpt_tos), (("PLAIN", b"u", b"p"), ["j@example.com", "ops@example.com"]))
-        message = email.message_from_string(envelope.content.decode("ascii"), policy=email.policy.default)
+        mail = self.read_json_line(smtp)
+        self.assertEqual((mail["login"], mail["to"]), (["PLAIN", "u", "p"], ["j@example.com", "ops@example.com"]))
+        message = email.message_from_string(mail["content"], policy=email.policy.default)
         self.assertEqual(message["Subject"], prefix + "Success job execution report")
         self.assertEqual([message[name].addresses[0].display_name for name in ("From", "To")],
                          ["Zeitpläne", "Müller, Jürg"])
