@@ -15,7 +15,7 @@ function(dkron_generate variable name suffix)
   set(${variable} ${${variable}} ${outputs} PARENT_SCOPE)
 endfunction()
 
-foreach(name store journal reaper cluster otlp types/v1/dkron types/dkron)
+foreach(name store journal reaper cluster health otlp types/v1/dkron types/dkron)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()
 add_library(dkron_proto STATIC ${MESSAGES})

@@ -11,6 +11,7 @@
 
 #include "base/test_directory.h"
 #include "net/http_fetcher.h"
+#include "net/http_url.h"
 #include "net/test_certificates.h"
 #include "net/test_support.h"
 
@@ -100,9 +101,12 @@ class TlsServer {
     if (SSL_accept(session.get()) != 1) return;  // The client did not trust us.
     char request[4096];
     if (SSL_read(session.get(), request, sizeof request) <= 0) return;
-    const std::string_view answer = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
+    const bool closes_plainly = std::string_view(request, 10) == "GET /close";
+    const std::string_view answer = closes_plainly
+                                        ? "HTTP/1.0 200 OK\r\n\r\nhello"
+                                        : "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
     SSL_write(session.get(), answer.data(), static_cast<int>(answer.size()));
-    SSL_shutdown(session.get());
+    if (!closes_plainly) SSL_shutdown(session.get());
   }
 
   Key key_{EVP_EC_gen("P-256"), &EVP_PKEY_free};
@@ -144,6 +148,14 @@ TEST(HttpTls, trusts_the_certificates_that_the_environment_names) {
   EXPECT_NE(fetch(server.url(), other.write_certificate(directory.path() / "other")), "hello");
   ::unsetenv("SSL_CERT_DIR");
   EXPECT_NE(fetch(server.url(), ""), "hello");
+}
+
+TEST(HttpTls, accepts_a_body_that_ends_without_close_notify) {
+  const testing_support::TemporaryDirectory directory;
+  const TlsServer server("IP:127.0.0.1");
+  EXPECT_EQ(fetch(net::url_origin(server.url()) + "/close",
+                  server.write_certificate(directory.path() / "ca")),
+            "hello");
 }
 
 TEST(HttpTls, trusts_no_other_certificates) {

@@ -404,6 +404,9 @@ TEST_F(RpcFailure, shows_its_services_and_ends_although_somebody_looks) {
                            "dkron.v1.Cluster", "grpc.health.v1.Health"})
     EXPECT_NE(reflection.text().find(name), std::string::npos) << name;
   EXPECT_EQ(old.text(), reflection.text());
+  EXPECT_NE(google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(
+                "grpc.health.v1.Health"),
+            nullptr);
   far_.run([&] { server_.reset(); });
   EXPECT_EQ(reflection.done.get_future().wait_for(kPatience), std::future_status::ready);
   EXPECT_EQ(old.done.get_future().wait_for(kPatience), std::future_status::ready);

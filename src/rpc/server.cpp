@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "cluster.grpc.pb.h"
+#include "health.pb.h"
 #include "model/twin_messages.h"
 #include "model/wire.h"
 #include "rpc/generic_service.h"
@@ -136,6 +137,8 @@ class Desk {
 
 // The older family defines no messages, so nothing else makes the linker keep its descriptors.
 [[gnu::used]] const void* const kOldFamilyDescriptors = &::descriptor_table_types_2fdkron_2eproto;
+// Only reflection uses these.
+[[gnu::used]] const void* const kHealthDescriptors = &::descriptor_table_health_2eproto;
 
 struct MethodHandler {
   const char* name;

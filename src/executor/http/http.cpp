@@ -121,7 +121,8 @@ void show_more(Exchange& exchange) {
 // Completes a truncated body with its end. Returns how many bytes are missing in between.
 std::size_t append_tail(BodyTail* tail, std::string* body) {
   const std::string end = tail->bytes.take();
-  const std::size_t omitted = tail->body_size - body->size() - end.size();
+  const std::size_t omitted =
+      tail->body_size - std::min(tail->body_size, body->size() + end.size());
   if (omitted > 0) *body += "\n[" + std::to_string(omitted) + " bytes omitted]\n";
   *body += end;
   return omitted;
