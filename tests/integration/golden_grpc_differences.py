@@ -103,4 +103,5 @@ DIFFERENCES = [
                fails("not found")),
     Difference("the older services are served, too (decision 5): runs", steps("unimplemented", "types.Agent/AgentRun"),
                fails("the job is missing", "InvalidArgument")),
+    Difference("server reflection is served", steps("unimplemented", "grpc.reflection.v1.ServerReflection/"), works),
 ]
