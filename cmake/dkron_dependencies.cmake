@@ -46,7 +46,8 @@ function(dkron_use_archives)
   endwhile()
 endfunction()
 
-dkron_require_pkg(RAFT "raft>=0.22.1")
+# Exactly this version: see src/raft/libraft.h.
+dkron_require_pkg(RAFT "raft=0.22.1")
 # Linked statically: Debian 12 itself has an older one, and the package must run there without backports.
 find_library(DKRON_LIBRAFT_ARCHIVE libraft.a)
 find_library(DKRON_LZ4 lz4)

@@ -22,6 +22,7 @@
 
 #include "raft/answer_box.h"
 #include "raft/board.h"
+#include "raft/disk_watch.h"
 #include "raft/environment.h"
 #include "raft/group_changes.h"
 #include "raft/guards.h"
@@ -46,6 +47,8 @@ struct CoreSetup {
   Options options;
   Identity identity;
   std::uint64_t acknowledged_index = 0;
+  // The same without the state machine, which may have applied entries that were never stored.
+  std::uint64_t stored_index = 0;
   std::uint64_t committed_index = 0;  // As noted by Environment::on_commit().
 };
 
@@ -106,7 +109,7 @@ class Core {
   using ConfigurationStamp = std::array<std::uint64_t, 3>;
 
   // core_start.cpp
-  Guards::Hooks guard_hooks();
+  Guards::Hooks guard_hooks(std::uint64_t stored_index);
   void begin_to_belong(StoredIdentity stored, const Node::OnDone& done);
   Result<void> start_raft(bool is_founding);
   Result<void> init();
@@ -171,6 +174,7 @@ class Core {
 
   GroupChanges changes_;
   StallWatch stall_watch_;
+  DiskWatch disk_watch_{[this] { return environment_.free_bytes(); }};
   Seldom seldom_;
 
   ProposalQueue queue_;

@@ -28,7 +28,7 @@ Core::Core(Environment& environment, CoreSetup setup, StateMachine& machine, Sha
       machine_(machine),
       shared_(shared),
       address_(server_address(options_.node_name, options_.address)),
-      guards_(setup.acknowledged_index, guard_hooks()),
+      guards_(setup.acknowledged_index, guard_hooks(setup.stored_index)),
       snapshots_(raft_, guards_, machine, options_,
                  [this](std::string_view manifest) { environment_.on_manifest(manifest); }),
       noted_commit_(setup.committed_index),
@@ -40,7 +40,7 @@ Core::Core(Environment& environment, CoreSetup setup, StateMachine& machine, Sha
 
 Core::~Core() = default;
 
-Guards::Hooks Core::guard_hooks() {
+Guards::Hooks Core::guard_hooks(std::uint64_t stored_index) {
   Guards::Hooks hooks;
   hooks.on_loaded = [this](const Guards::Loaded& loaded) {
     snapshots_.on_loaded(loaded);
@@ -53,6 +53,11 @@ Guards::Hooks Core::guard_hooks() {
   if (options_.observer != nullptr)
     hooks.meter = &meter_.emplace(*options_.observer, *options_.clock);
   hooks.may_install = [this](const struct raft_message& message) { return may_install(message); };
+  // A sole voter applies only what it has stored, so its state is the last copy of what is missing.
+  hooks.on_short_log = [this, stored_index](std::uint64_t last_index, bool is_sole_voter) {
+    if (last_index >= stored_index && !is_sole_voter && options_.on_state_ahead)
+      options_.on_state_ahead(last_index);
+  };
   return hooks;
 }
 

@@ -163,6 +163,10 @@ void Core::observe_role(const Status& now) const {
 void Core::publish_status() {
   Status now = read_status();
   now.silent = silent_voters(now.has_leader);
+  if (is_started_) {
+    now.disk_problem =
+        disk_watch_.update(options_.clock->steady(), now.last_log_index, raft_.last_stored);
+  }
   observe_role(now);
   // A configuration is replaced, never changed in place without one of these moving.
   const ConfigurationStamp stamp = {raft_.configuration_committed_index,

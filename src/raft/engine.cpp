@@ -3,7 +3,6 @@
 #include "raft/address.h"
 #include "raft/errors.h"
 #include "raft/log_files.h"
-#include "raft/tracer.h"
 #include "raft/uv_timer.h"
 
 namespace dkron::raft {
@@ -52,6 +51,7 @@ Result<void> Engine::start() {
   prepare_.data = check_.data = this;
   uv_prepare_start(&prepare_, [](uv_prepare_t* handle) noexcept {
     auto* self = static_cast<Engine*>(handle->data);
+    self->write_guard_.check();
     self->core_.on_turn();
     self->busy_share_.before_wait();
   });
@@ -70,7 +70,7 @@ Result<struct raft_io*> Engine::open_io(const Identity& identity) {
   has_io_ = true;
   raft_uv_set_auto_recovery(&io_, false);
   raft_uv_set_connect_retry_delay(&io_, kConnectRetryMs);
-  raft_uv_set_tracer(&io_, log_tracer());
+  write_guard_.install(io_);
   commit_mark_.open(directory_);
   return &io_;
 }

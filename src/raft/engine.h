@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -17,6 +18,7 @@
 #include "raft/snapshot_fetcher.h"
 #include "raft/snapshot_senders.h"
 #include "raft/transport.h"
+#include "raft/write_guard.h"
 
 namespace dkron::raft {
 
@@ -46,6 +48,7 @@ class Engine final : public Environment {
   Result<void> write_acknowledged(std::uint64_t index) override;
   Result<void> remove_acknowledged() override;
   void on_commit(std::uint64_t index) override { commit_mark_.set(index); }
+  std::optional<std::uint64_t> free_bytes() const override { return free_bytes_in(directory_); }
   Result<bool> may_install(const Server& leader, std::string_view manifest) override;
   void on_manifest(std::string_view manifest) override { senders_.remember(manifest); }
   void stop() override;
@@ -63,6 +66,7 @@ class Engine final : public Environment {
   SnapshotSenders senders_;
   Transport transport_;
   SnapshotFetcher fetcher_;
+  WriteGuard write_guard_{directory_};
   struct raft_io io_ = {};
   bool has_io_ = false;  // raft_uv_init succeeded.
   uv_prepare_t prepare_ = {};

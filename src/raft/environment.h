@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "base/task_loop.h"
@@ -32,6 +33,8 @@ class Environment {
   // The log on disk reaches `index` and is committed up to there, as a next start is to know
   // (commit_mark.h). Never blocks.
   virtual void on_commit(std::uint64_t index) = 0;
+  // On the disk of the log; nullopt if it is not known.
+  virtual std::optional<std::uint64_t> free_bytes() const { return std::nullopt; }
 
   // Whether the leader's snapshot with this manifest may be installed now; if not, sees to it that
   // it will (snapshot_fetcher.h).

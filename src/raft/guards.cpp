@@ -153,6 +153,8 @@ int Guards::load(struct raft_io* io, raft_term* term, raft_id* voted_for,
                   std::to_string(acknowledged_index_) + ": entries " +
                   std::to_string(last_index + 1) + " to " + std::to_string(acknowledged_index_) +
                   " are missing. A copy of the log segments is in the newest unclean-* directory"};
+    if (hooks_.on_short_log)
+      hooks_.on_short_log(last_index, is_sole_voter(*snapshot, *entries, *n_entries));
     free_loaded(*snapshot, *entries, *n_entries);
     *snapshot = nullptr;
     *entries = nullptr;

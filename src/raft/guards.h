@@ -76,6 +76,8 @@ class Guards {
     // Whether libraft may see this InstallSnapshot now.
     std::function<bool(const struct raft_message& message)> may_install;
     Meter* meter = nullptr;  // Is told of all that passes; may be null.
+    // The log is refused because it is too short; may be null.
+    std::function<void(std::uint64_t last_index, bool is_sole_voter)> on_short_log{};
   };
 
   static constexpr std::uint64_t kInstallSnapshotIntervalMs = 1000;

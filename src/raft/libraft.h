@@ -33,8 +33,9 @@ extern "C" {
 void LegacyFireCompletedRequests(struct raft* r);
 }
 
-// 0.15 can lose committed entries, 0.22.0 frees received entries twice.
-static_assert(RAFT_VERSION_NUMBER >= 2201, "libraft >= 0.22.1 is needed");
+// guards.h and write_guard.h correct faults of this version, and rely on its internals and on the
+// texts of its trace messages. Review both before you accept another one.
+static_assert(RAFT_VERSION_NUMBER == 2201, "exactly libraft 0.22.1 is needed");
 
 namespace dkron::raft {
 

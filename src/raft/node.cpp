@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "raft/commit_mark.h"
 #include "raft/core_node.h"
+#include "raft/host_check.h"
 #include "raft/identity.h"
 #include "raft/log_files.h"
 #include "raft/raft_thread.h"
@@ -130,8 +131,8 @@ Result<CoreSetup> inspect(Options options, const StateMachine& machine) {
   }
   CoreSetup setup;
   setup.committed_index = read_commit_mark(options.directory).index;
-  setup.acknowledged_index =
-      std::max({*acknowledged, machine.applied_index(), *committed, setup.committed_index});
+  setup.stored_index = std::max({*acknowledged, *committed, setup.committed_index});
+  setup.acknowledged_index = std::max(setup.stored_index, machine.applied_index());
   setup.options = std::move(options);
   if (auto inspected = inspect_identity(setup); !inspected) return fail(inspected.error());
   auto saved = save_open_segments(setup.options.directory, system_clock().wall());
@@ -152,6 +153,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, StateMachine& machine)
   if (auto made = make_directories(options.directory); !made) return fail(made.error());
   auto lock = lock_file(options.directory / "LOCK");
   if (!lock) return fail(lock.error());
+  if (auto checked = check_host(options.directory); !checked) return fail(checked.error());
   ignore_sigpipe();
 
   const Post post = options.post;

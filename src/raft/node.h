@@ -179,6 +179,9 @@ struct Options {
   std::function<void(Error)> on_fatal;
   // Called through `post` after each change of leader, term, role or configuration.
   std::function<void()> on_change;
+  // Called before open() fails only because the state machine has applied entries that this server
+  // never stored. Other servers have them, so it is safe to open again with an empty state machine.
+  std::function<void(std::uint64_t last_log_index)> on_state_ahead{};
 };
 
 struct Status {
@@ -211,6 +214,8 @@ struct Status {
   // Without a leader: the other voters of whom nothing arrived for kSilence. All ask each other for
   // votes meanwhile, so they are down or out of reach, whatever the members' list says.
   std::vector<std::uint64_t> silent;
+  // Why the log cannot grow, or soon will not; empty if it can. See disk_watch.h.
+  std::string disk_problem{};
 
   bool operator==(const Status&) const = default;
 };

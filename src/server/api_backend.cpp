@@ -122,6 +122,10 @@ api::Health ApiBackend::health() const {
   if (!is_voter)
     health.why_not_ready = "this server is not a voter yet: it is catching up with the leader";
   if (!status.has_leader) health.why_not_ready = services_.leaderless.why();
+  if (!status.disk_problem.empty()) {
+    health.is_ready = false;
+    health.why_not_ready = status.disk_problem;
+  }
   if (services_.replica.store().is_out_of_space()) {
     health.is_ready = false;
     health.why_not_ready = "the disk is full";

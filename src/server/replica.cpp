@@ -1,6 +1,7 @@
 #include "server/replica.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -8,6 +9,7 @@
 #include "model/rows.h"
 #include "state/command_table.h"
 #include "state/views.h"
+#include "store/rebuild.h"
 
 namespace dkron::server {
 namespace {
@@ -28,6 +30,24 @@ Replica::~Replica() {
 
 Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store_directory,
                                                raft::Options raft) {
+  const auto log_end = std::make_shared<std::optional<std::uint64_t>>();
+  raft.on_state_ahead = [log_end](std::uint64_t last_index) { *log_end = last_index; };
+  auto replica = open_as_is(loop, store_directory, raft);
+  if (!replica && *log_end) {
+    log::warning(
+        "store: Rebuilding the store, which is ahead of the Raft log, probably because the disk "
+        "was full. Nothing is lost: the leader will send the remaining entries again",
+        {{"last_log_index", **log_end}});
+    if (auto moved = store::set_database_aside(store_directory); !moved) return fail(moved.error());
+    replica = open_as_is(loop, store_directory, std::move(raft));
+    if (!replica) store::put_database_back(store_directory);
+  }
+  if (replica) store::drop_database_aside(store_directory);
+  return replica;
+}
+
+Result<std::unique_ptr<Replica>> Replica::open_as_is(TaskLoop& loop, const Path& store_directory,
+                                                     raft::Options raft) {
   std::unique_ptr<Replica> replica(new Replica(loop, raft.on_fatal));
   if (auto opened = replica->open_parts(store_directory, std::move(raft)); !opened)
     return fail(opened.error());

@@ -25,7 +25,8 @@ namespace dkron::server {
 
 class Replica {
  public:
-  // `raft.post` and `raft.on_change` are set here.
+  // `raft.post`, `raft.on_change` and `raft.on_state_ahead` are set here. A store that is ahead of
+  // the Raft log is rebuilt from the snapshot and the log.
   static Result<std::unique_ptr<Replica>> open(TaskLoop& loop, const Path& store_directory,
                                                raft::Options raft);
   ~Replica();
@@ -64,6 +65,8 @@ class Replica {
 
  private:
   Replica(TaskLoop& loop, std::function<void(Error)> on_fatal);
+  static Result<std::unique_ptr<Replica>> open_as_is(TaskLoop& loop, const Path& store_directory,
+                                                     raft::Options raft);
   Result<void> open_parts(const Path& store_directory, raft::Options raft);
   Result<void> load();
   Result<void> check_proposal(const std::vector<raft::Command>& commands) const;

@@ -1,5 +1,6 @@
 dkron_library(store
-  SOURCES generations.cpp keys.cpp offline.cpp overlay.cpp rocks_reads.cpp row_bytes.cpp store.cpp
+  SOURCES generations.cpp keys.cpp offline.cpp overlay.cpp rebuild.cpp rocks_reads.cpp row_bytes.cpp
+          store.cpp
   DEPS dkron_base RocksDB::rocksdb)
 if(DKRON_TESTS OR DKRON_FUZZ)
   dkron_library(memory_store SOURCES memory_store.cpp DEPS dkron_store)

@@ -11,8 +11,8 @@ def unmount(directory):
     subprocess.run(["umount", "-l", str(directory)], check=True)
 
 
-def fill(directory):
-    """Leaves no free byte; gives the file to be removed."""
+def fill(directory, free_bytes=0):
+    """Leaves only so many bytes free; gives the file to be removed."""
     path = directory / "ballast"
     with open(path, "wb", buffering=0) as ballast:
         for size in (1 << 20, 4096, 1):
@@ -21,4 +21,5 @@ def fill(directory):
                     ballast.write(b"x" * size)
             except OSError:
                 continue
+        ballast.truncate(ballast.tell() - free_bytes)
     return path

@@ -201,6 +201,18 @@ class OneServer(ServerTest):
         segment.write_bytes(content[:content.index(b"job3")])
         self.assertEqual(self.go_on_without(s, data), ["job0", "job1", "job2"])
 
+    def test_the_only_server_keeps_a_state_that_is_newer_than_its_log(self):
+        s = self.server().start()
+        data = s.directory / "data"
+        self.assertEqual(s.stop(), 0)
+        shutil.copytree(data / "raft", s.directory / "old")
+        s.start().set_job("a")
+        self.assertEqual(s.stop(), 0)
+        shutil.rmtree(data / "raft")
+        os.rename(s.directory / "old", data / "raft")
+        self.refused(s)
+        self.begin_anew(s, data, ["a"])
+
     def test_a_server_at_work_reports_no_damage(self):
         s = self.server().start()
         done = threading.Event()

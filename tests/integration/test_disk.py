@@ -163,6 +163,28 @@ class FullNode(ClusterTest):
         self.assertIn("this server's disk is full; free some space, or use another server",
                       full.dkron("raft", "list-peers").stderr)
 
+    def test_a_follower_on_a_nearly_full_disk_is_not_ready_and_rebuilds_its_store(self):
+        cluster = self.cluster(servers=3)
+        full, *others = cluster.servers
+        data = self.put_on_small_disk(full)
+        cluster.start()
+        if cluster.wait_leader() is full:
+            self.assertEqual(full.dkron("raft", "transfer-leadership").returncode, 0)
+            cluster.wait_successor(full)
+        leader = cluster.wait_leader()
+        ballast = disks.fill(data, free_bytes=6 << 20)
+        full.wait_log("level=warning.*not ready because of its disk.*nearly full")
+        self.assertRegex(eventually(lambda: full.ready().get("issues"), "it is not ready")[0], "nearly full")
+        for i in range(120):  # More than its allocated segments hold.
+            leader.set_job(f"job{i}", metadata={"text": "y" * 250_000})
+        eventually(lambda: full.call("GET", "/v1/jobs/job119").status == 200, "it applies what it cannot store")
+        self.assertEqual(full.stop(), 0)
+        full.start().wait_log("Rebuilding the store")
+        ballast.unlink()
+        eventually(lambda: full.leader() and full.call("GET", "/v1/jobs/job119").status == 200, "it has caught up")
+        self.assertEqual(full.call("GET", "/v1/jobs?_end=1").headers["X-Total-Count"], "120")
+        self.assertFalse((data / "store/db.aside").exists())
+
     def test_jobs_run_on_a_node_whose_disk_is_full_and_only_their_output_is_lost(self):
         cluster = self.cluster(servers=1, agents=1)
         server, agent = cluster.nodes.values()
