@@ -125,6 +125,7 @@ void RemoteRuns::order(Attempt& attempt) {
   rpc::RunRequest request;
   request.job = *attempt.opened.job;
   request.execution = attempt.last;
+  if (attempt.last.started_at.is_zero()) request.execution.started_at = attempt.opened.started_at;
   request.launch =
       rpc::Launch{attempt.opened.job->uid, attempt.opened.fence,   attempt.opened.scheduled_at,
                   identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,

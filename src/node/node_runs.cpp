@@ -60,9 +60,11 @@ NodeRuns::Known NodeRuns::start(RunOrder order) {
   }
   Run& run = entry->second;
   run.order = std::move(order);
-  run.started_at = env_.clock.wall();
-  if (run.order.journal != 0 && run.order.journal != journal_id_) {
-    settle(key, run, lost_result(kJournalLost));
+  const bool has_started = never_began_.erase(key) == 0 && !run.order.started_at.is_zero();
+  run.started_at = has_started ? run.order.started_at : env_.clock.wall();
+  const bool is_for_other_journal = run.order.journal != 0 && run.order.journal != journal_id_;
+  if (is_for_other_journal || has_started) {
+    settle(key, run, lost_result(is_for_other_journal ? kJournalLost : kJournalReverted));
     collect_next();
     return Known::New;
   }

@@ -52,6 +52,8 @@ struct RunOrder {
   std::uint64_t journal = 0;
   model::RunInputsPtr inputs{};
   Duration max_run_time{0};  // Of the job; 0: no limit.
+  // Not zero: the leader knows that the run started on this node, so it must not start again.
+  Instant started_at{};
 };
 
 // A run under way that is a process.
@@ -83,6 +85,11 @@ inline constexpr std::string_view kBarredText = "canceled before it began";
 // The end of a run that was ordered for an earlier journal of the node.
 inline constexpr std::string_view kJournalLost =
     "the node lost its run journal after this run was launched, so the result is unknown";
+
+// The end of a run that started on this node, but that its journal does not have.
+inline constexpr std::string_view kJournalReverted =
+    "the run had started, but the node has no record of it, so the result is unknown. The node's "
+    "data directory was probably restored from an older copy";
 
 class NodeRuns {
  public:
@@ -135,7 +142,7 @@ class NodeRuns {
   void resume();
   // What the node knew of the run before.
   enum class Known { New, Open, Ended };
-  // A run that is for another journal ends as lost.
+  // A run that is for another journal, or that has started and is not known here, ends as lost.
   Known start(RunOrder order);
   // The result of a run that is Known::Ended once more, through on_finished, for a leader that does
   // not have it. Its output is gone. So is told that one never begins, see cancel().
@@ -247,6 +254,9 @@ class NodeRuns {
   std::unique_ptr<Timer> announce_timer_;
   std::unique_ptr<Timer> collect_timer_;
   std::map<RunKey, Run> runs_;
+  // Forgotten at this start because they provably never began. The leader may think otherwise: a
+  // slow start is announced too.
+  std::set<RunKey> never_began_;
   std::deque<RunKey> to_collect_;
   std::size_t collecting_ = 0;
   std::size_t waiting_ = 0;

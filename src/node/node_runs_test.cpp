@@ -150,7 +150,9 @@ TEST_F(NodeRunsTest, a_run_that_never_began_starts_when_it_is_ordered_again) {
   node.settle();
   EXPECT_TRUE(node.finished.empty());
   EXPECT_FALSE(node.runs->is_known(kFirst));
-  EXPECT_EQ(node.runs->start(order(1, "echo now")), NodeRuns::Known::New);
+  RunOrder again = order(1, "echo now");
+  again.started_at = Instant::from_unix(1);  // Its slow start was announced.
+  EXPECT_EQ(node.runs->start(again), NodeRuns::Known::New);
   node.wait_for_results(1);
   EXPECT_EQ(node.finished[0].second.output, "now\n");
 }

@@ -82,6 +82,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt) {
   order.fence = attempt.fence;
   order.scheduled_at = attempt.scheduled_at;
   order.journal = attempt.journal;
+  order.started_at = attempt.started_at;
   order.inputs = attempt.inputs;
   order.max_run_time = attempt.job->max_run_time;
   start(std::move(order));
@@ -207,6 +208,7 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   order.fence = launch.fence;
   order.scheduled_at = launch.scheduled_at;
   order.journal = launch.journal;
+  order.started_at = request.execution.started_at;
   order.inputs = launch.inputs;
   return order;
 }

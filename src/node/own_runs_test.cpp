@@ -30,13 +30,16 @@ class OwnRunsTest : public testing::Test {
     runs_ = std::move(*opened);
     runs_->resume();
   }
-  void order(std::int64_t group) {
+  void order(std::int64_t group, Instant started_at = {}) {
     model::Job job;
     job.uid = 7;
     job.name = "backup";
     job.executor = "shell";
     job.executor_config = model::StringMap{{"command", "true"}};
-    runs_->order({std::make_shared<const model::Job>(job), group, "node1", 1, 1, Instant()});
+    state::AttemptOpened attempt{
+        std::make_shared<const model::Job>(job), group, "node1", 1, 1, Instant()};
+    attempt.started_at = started_at;
+    runs_->order(attempt);
   }
   void wait_for_deliveries(std::size_t count) {
     run_until(loop_, [this, count] { return delivered_.size() >= count; });
@@ -91,6 +94,15 @@ TEST_F(OwnRunsTest, does_not_say_that_a_run_of_a_lost_journal_never_began) {
   const std::uint64_t journal = runs_->runs().journal_id();
   EXPECT_FALSE(runs_->stop({"node1", {7, 1, 1}, "by me", journal ^ 2}).value());
   EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "by me", journal}).value());
+}
+
+TEST_F(OwnRunsTest, ends_a_started_run_that_it_does_not_know_as_lost) {
+  const Instant started_at = Instant::from_unix(1'700'000'000);
+  order(1, started_at);
+  wait_for_deliveries(1);
+  EXPECT_TRUE(delivered_.back().lost);
+  EXPECT_EQ(delivered_.back().started_at, started_at);
+  EXPECT_TRUE(delivered_.back().output.starts_with(kJournalReverted)) << delivered_.back().output;
 }
 
 TEST_F(OwnRunsTest, tells_a_new_leader_of_an_end_until_it_is_taken) {

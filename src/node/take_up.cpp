@@ -100,6 +100,7 @@ void NodeRuns::settle_uncertain_starts() {
     const bool never_began =
         run.phase == Phase::Starting && run.file_tells_start && !env_.disk->may_have_output(key);
     if (never_began) {
+      never_began_.insert(key);
       entry = runs_.erase(entry);
       continue;
     }

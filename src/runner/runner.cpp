@@ -119,7 +119,8 @@ void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const m
     if (target.phase() == store::Target::OPEN) {
       on_change(state::AttemptOpened{job, group.group(), target.node(), target.attempt(),
                                      target.fence(), get_time(group.scheduled_at()),
-                                     target.journal(), model::get_inputs(group)});
+                                     target.journal(), model::get_inputs(group), false, false,
+                                     get_time(target.started_at())});
       if (!target.canceled_by().empty()) {
         on_change(state::CancelOrdered{group.uid(), job->name, group.group(), target.node(),
                                        target.attempt(), target.canceled_by()});

@@ -75,6 +75,7 @@ struct AttemptOpened {
   model::RunInputsPtr inputs{};
   bool is_first_order = false;  // No leader before can have ordered it.
   bool is_repetition = false;   // It has the due time of an earlier run.
+  Instant started_at{};         // Not zero: an earlier leader recorded that it has started.
 };
 
 // Another node has it now: an AttemptOpened follows.
