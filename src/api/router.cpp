@@ -20,6 +20,13 @@ std::vector<std::string_view> split(std::string_view path) {
   return segments;
 }
 
+// What is no text could be neither stored nor found, and must not get as far as the log.
+std::string decode_text(std::string_view raw) {
+  std::string decoded;
+  net::decode_segment(raw, &decoded);
+  return model::to_valid_utf8(decoded);
+}
+
 net::Response plain(int status, std::string body) {
   net::Response response;
   response.status = status;
@@ -98,14 +105,29 @@ bool Router::match_segments(const Route& route, const std::vector<std::string_vi
       continue;
     }
     if (segments[i].empty()) return false;
+    if (wanted == ":job" && segments[i].find('/') != std::string_view::npos) return false;
     parameters->emplace_back(segments[i]);
   }
   return true;
 }
 
-Router::Match Router::match(net::Method method, std::string_view path) const {
-  Match match;
+// An encoded slash is part of a parameter, such as a node name or an execution ID. Where no route
+// takes it as that (a job name has no slash), it separates segments, as in Dkron 4.
+Router::Match Router::match(net::Method method, std::string_view raw_path) const {
+  const std::string path = decode_text(raw_path);
   const auto segments = split(path);
+  if (const auto raw_segments = split(raw_path); raw_segments.size() != segments.size()) {
+    std::vector<std::string> decoded(raw_segments.size());
+    std::ranges::transform(raw_segments, decoded.begin(), decode_text);
+    Match found = match(method, path, {decoded.begin(), decoded.end()});
+    if (found.route != nullptr || !found.other_methods.empty()) return found;
+  }
+  return match(method, path, segments);
+}
+
+Router::Match Router::match(net::Method method, std::string_view path,
+                            const std::vector<std::string_view>& segments) const {
+  Match match;
   const net::Method wanted = method == net::Method::Head ? net::Method::Get : method;
   for (const Route& route : routes_) {
     std::vector<std::string> parameters;
@@ -132,9 +154,7 @@ std::vector<std::pair<net::Method, std::string>> Router::routes() const {
 }
 
 std::size_t Router::body_limit(net::Method method, std::string_view path) const {
-  std::string decoded;
-  net::decode_segment(path, &decoded);
-  const Match found = match(method, decoded);
+  const Match found = match(method, path);
   return found.route == nullptr ? RouteOptions().body_limit_bytes
                                 : found.route->options.body_limit_bytes;
 }
@@ -155,8 +175,7 @@ net::Headers Router::common_headers(const net::Request& request,
 }
 
 void Router::handle(net::Request request, net::Responder responder) const {
-  std::string decoded;
-  if (!net::decode_segment(request.path, &decoded)) {
+  if (std::string decoded; !net::decode_segment(request.path, &decoded)) {
     net::Response response;
     response.status = 400;
     response.headers = {{"Content-Type", "text/plain; charset=utf-8"}, {"Connection", "close"}};
@@ -164,11 +183,9 @@ void Router::handle(net::Request request, net::Responder responder) const {
     responder(std::move(response));
     return;
   }
-  // What is no text could be neither stored nor found, and must not get as far as the log.
-  decoded = model::to_valid_utf8(decoded);
   for (net::QueryParameter& parameter : request.query)
     parameter.value = model::to_valid_utf8(parameter.value);
-  Match found = match(request.method, decoded);
+  Match found = match(request.method, request.path);
   if (found.route == nullptr) {
     answer_unmatched(std::move(request), responder, found);
     return;
@@ -206,9 +223,7 @@ void Router::answer_unmatched(net::Request request, const net::Responder& respon
   if (match.other_methods.empty()) {
     const std::string other = other_form(request.path);
     const auto is_there = [&](std::string_view path) {
-      std::string decoded;
-      net::decode_segment(path, &decoded);
-      return this->match(request.method, decoded).route != nullptr;
+      return this->match(request.method, path).route != nullptr;
     };
     // Of several final slashes one goes at a time.
     const bool leads_on =

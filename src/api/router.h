@@ -76,7 +76,9 @@ class Router {
     std::vector<std::string> parameters;
   };
 
-  Match match(net::Method method, std::string_view path) const;
+  Match match(net::Method method, std::string_view raw_path) const;
+  Match match(net::Method method, std::string_view path,
+              const std::vector<std::string_view>& segments) const;
   static bool match_segments(const Route& route, const std::vector<std::string_view>& segments,
                              std::vector<std::string>* parameters);
   net::Headers common_headers(const net::Request& request, const RouteOptions& options) const;

@@ -45,6 +45,13 @@ TEST_F(RouterTest, finds_the_handler_and_decodes_the_parameters) {
   EXPECT_EQ(header(ask(Method::Get, "/health"), "X-Whom"), "");
 }
 
+TEST_F(RouterTest, an_encoded_slash_stays_in_its_parameter) {
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/1-eu%2Fweb%20%3F%23%252F").body, "a|1-eu/web ?#%2F");
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/%2f").body, "a|/");
+  EXPECT_EQ(ask(Method::Delete, "/v1/jobs/a/runs/x%2Fy").status, 405);
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/runs/x%2Fy/").status, 301);
+}
+
 TEST_F(RouterTest, an_unknown_path_is_404_without_marks) {
   for (const char* path :
        {"/", "/v2", "/v1/job", "/v1/jobs/a/b", "/v1//jobs", "//v1/jobs", "/V1/jobs", "/u"}) {
