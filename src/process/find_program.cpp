@@ -29,6 +29,7 @@ Result<std::string> find_program(const std::string& name) {
   if (name.find('/') != std::string::npos) return name;
   const char* variable = std::getenv("PATH");
   std::string_view rest = variable == nullptr ? "" : variable;
+  std::vector<std::string> rejected;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find(':'), rest.size());
     const std::string_view directory = rest.substr(0, end);
@@ -36,11 +37,21 @@ Result<std::string> find_program(const std::string& name) {
     std::string path(directory.empty() ? "." : directory);
     if (path.back() != '/') path += '/';
     path += name;
-    if (!is_executable_file(path)) continue;
+    if (!is_executable_file(path)) {
+      rejected.push_back(std::move(path));
+      continue;
+    }
     if (path.front() == '/') return path;
     return not_runnable(name, "cannot run executable found relative to current directory");
   }
-  return not_runnable(name, "executable file not found in $PATH");
+  std::string reason = "executable file not found in $PATH";
+  const auto present = std::ranges::find_if(rejected, [](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(path, ignored);
+  });
+  if (present != rejected.end())
+    reason += ": " + go::quote(*present) + " exists, but is not executable";
+  return not_runnable(name, reason);
 }
 
 }  // namespace dkron::process

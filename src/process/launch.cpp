@@ -14,23 +14,11 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "process/start_failure.h"
 #include "process/user.h"
 
 namespace dkron::process {
 namespace {
-
-// Go's words for an errno: those of the C library in lower case.
-std::string go_error_text(int errno_value) {
-  const char* description = ::strerrordesc_np(errno_value);
-  std::string text = description == nullptr ? "errno " + std::to_string(errno_value) : description;
-  const bool is_word = text.size() > 1 && text[1] >= 'a' && text[1] <= 'z';
-  if (is_word && text[0] >= 'A' && text[0] <= 'Z') text[0] = static_cast<char>(text[0] - 'A' + 'a');
-  return text;
-}
-
-tl::unexpected<Error> fork_exec_error(const std::string& path, int errno_value) {
-  return fail(ErrorCode::Io, "fork/exec " + path + ": " + go_error_text(errno_value));
-}
 
 bool has_nul(const std::vector<std::string>& texts) {
   for (const std::string& text : texts) {
@@ -89,7 +77,7 @@ Result<Prepared> prepare(Command command) {
     prepared.identity = std::move(*identity);
   }
   if (has_nul(command.argv) || command.working_directory.find('\0') != std::string::npos) {
-    return fork_exec_error(*path, EINVAL);
+    return fail(ErrorCode::Io, fork_exec_text(*path, EINVAL));
   }
   if (has_nul(command.environment)) {
     return fail(ErrorCode::InvalidArgument, "exec: environment variable contains NUL");
@@ -118,8 +106,8 @@ Result<Started> Launcher::start(const Prepared& prepared, int output, int errors
   if (prepared.identity) plan.identity = &*prepared.identity;
   if (open_files_) plan.open_files = &*open_files_;
   pid_t pid = 0;
-  if (const int error = start_process(plan, handshake_, &pid); error != 0)
-    return fork_exec_error(prepared.path, error);
+  if (const auto failure = start_process(plan, handshake_, &pid))
+    return fail(ErrorCode::Io, explain_start_failure(prepared, *failure));
   // The child is not collected yet, so its number is still its own.
   UniqueFd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!pidfd.is_open()) {
@@ -127,9 +115,33 @@ Result<Started> Launcher::start(const Prepared& prepared, int output, int errors
     ::kill(-pid, SIGKILL);
     while (::waitpid(pid, nullptr, 0) < 0 && errno == EINTR) {
     }
-    return fork_exec_error(prepared.path, reason);
+    return fail_errno(
+        prepared.path + " started, but was killed because it cannot be watched: pidfd_open",
+        reason);
   }
   return Started({pid, read_start_time_ticks(pid)}, std::move(pidfd));
+}
+
+Result<void> check_kernel() {
+  const auto missing = [](const std::string& call, int reason) {
+    return fail(ErrorCode::Unsupported,
+                "cannot watch the processes of jobs: " + call + ": " + go_error_text(reason) +
+                    ". dkron needs Linux 5.4 or later with /proc mounted, and a seccomp profile "
+                    "that allows pidfd_open and pidfd_send_signal");
+  };
+  const UniqueFd self(static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0)));
+  int reason = errno;
+  if (!self.is_open()) return missing("pidfd_open", reason);
+  reason = ::syscall(SYS_pidfd_send_signal, self.get(), 0, nullptr, 0) == 0 ? 0 : errno;
+  if (reason != 0) return missing("pidfd_send_signal", reason);
+  // A process is not its own child, so a kernel that knows P_PIDFD says ECHILD.
+  siginfo_t info{};
+  reason = ::waitid(P_PIDFD, static_cast<id_t>(self.get()), &info, WEXITED | WNOHANG) == 0 ? ECHILD
+                                                                                           : errno;
+  if (reason != ECHILD) return missing("waitid with P_PIDFD", reason);
+  reason = ::access("/proc/self/stat", R_OK) == 0 ? 0 : errno;
+  if (reason != 0) return missing("/proc/self/stat", reason);
+  return {};
 }
 
 ExitStatus to_exit_status(const siginfo_t& info) {

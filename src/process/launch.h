@@ -60,6 +60,9 @@ class Launcher {
   UniqueFd null_;
 };
 
+// Whether the kernel has the calls by which children are watched. The error says what is missing.
+Result<void> check_kernel();
+
 // How a child ended, as waitid() tells it.
 ExitStatus to_exit_status(const siginfo_t& info);
 

@@ -70,9 +70,8 @@ class Child {
 
 struct Callbacks {
   // Once: the process runs, or could not be started (texts of Go's os/exec, spec executors 1, e.g.
-  // `exec: "nope": executable file not found in $PATH`, `fork/exec /x: permission denied`). A
-  // missing working directory is told as Dkron tells it: `fork/exec /bin/pwd: no such file or
-  // directory`.
+  // `exec: "nope": executable file not found in $PATH`, `fork/exec /x: permission denied`),
+  // followed by the cause where those texts do not name it (start_failure.h).
   std::function<void(Result<std::unique_ptr<Child>>)> started;
   // Once after a successful start, as long as the Child lives. The Child may be destroyed from
   // inside.

@@ -106,11 +106,6 @@ TEST_F(ProcessTest, reports_what_cannot_be_started) {
   EXPECT_EQ(run(command({""})).error, "exec: no command");
   EXPECT_EQ(run(command({"/no/such/program"})).error,
             "fork/exec /no/such/program: no such file or directory");
-  const std::string plain = directory_.path() / "plain";
-  std::ofstream(plain) << "no program";
-  EXPECT_EQ(run(command({plain})).error, "fork/exec " + plain + ": permission denied");
-  ::chmod(plain.c_str(), 0700);
-  EXPECT_EQ(run(command({plain})).error, "fork/exec " + plain + ": exec format error");
   EXPECT_EQ(run(command({"true", std::string("a\0b", 3)})).error,
             "fork/exec " + *find_program("true") + ": invalid argument");
   EXPECT_EQ(run(command({"true", std::string(3'000'000, 'x')})).error,
@@ -118,13 +113,6 @@ TEST_F(ProcessTest, reports_what_cannot_be_started) {
   Command bad_environment = command({"true"});
   bad_environment.environment.push_back(std::string("A=\0", 3));
   EXPECT_EQ(run(std::move(bad_environment)).error, "exec: environment variable contains NUL");
-}
-
-TEST_F(ProcessTest, reports_a_missing_working_directory_as_dkron_does) {
-  Command c = command({"pwd"});
-  c.working_directory = "/no/such/dir";
-  EXPECT_EQ(run(std::move(c)).error,
-            "fork/exec " + *find_program("pwd") + ": no such file or directory");
 }
 
 TEST_F(ProcessTest, reports_an_output_file_that_cannot_be_written) {

@@ -60,9 +60,12 @@ void reset_signals() {
   // Ours are close-on-exec; libraries may hold some that are not.
   ::close_range(STDERR_FILENO + 1, ~0U, 0);
   if (plan.open_files != nullptr) ::setrlimit(RLIMIT_NOFILE, plan.open_files);
+  if (is_ready) shared->step = StartStep::SwitchUser;
   is_ready = is_ready && (plan.identity == nullptr || become(*plan.identity));
+  if (is_ready) shared->step = StartStep::EnterDirectory;
   is_ready = is_ready && (plan.directory == nullptr || ::chdir(plan.directory) == 0);
   if (is_ready) {
+    shared->step = StartStep::Execute;
     reset_signals();
     ::execve(plan.path, plan.argv, plan.environment);
   }
@@ -94,27 +97,28 @@ void Handshake::abort() {
   if (const pid_t pid = shared_->pid; pid > 0) ::kill(-pid, SIGKILL);
 }
 
-int start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid) {
+std::optional<StartFailure> start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_BLOCK, &all, &before);  // A handler of ours must not run in the child.
   Handshake::Shared& shared = handshake.shared();
   shared.errno_value = 0;
+  shared.step = StartStep::Create;
   const pid_t child = plan.identity != nullptr || !kHasVfork ? fork_and_wait() : ::vfork();
   if (child == 0) run_child(plan, &shared);
   const int fork_error = child < 0 ? errno : 0;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  if (fork_error != 0) return fork_error;
+  if (fork_error != 0) return StartFailure{StartStep::Create, fork_error};
   shared.pid = 0;
   const int reason = shared.errno_value;
   if (reason == 0) {
     *pid = child;
-    return 0;
+    return std::nullopt;
   }
   while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
   }
-  return reason;
+  return StartFailure{shared.step, reason};
 }
 
 }  // namespace dkron::process

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <atomic>
+#include <optional>
 #include <vector>
 
 namespace dkron::process {
@@ -27,6 +28,13 @@ struct StartPlan {
   const rlimit* open_files = nullptr;
 };
 
+enum class StartStep { Create, SwitchUser, EnterDirectory, Execute };
+
+struct StartFailure {
+  StartStep step = StartStep::Create;
+  int errno_value = 0;
+};
+
 // Memory that a new process shares with who starts it, until its program begins. For one start
 // after the other.
 class Handshake {
@@ -35,6 +43,7 @@ class Handshake {
     std::atomic<pid_t> pid{0};  // 0: there is no process.
     std::atomic<bool> is_aborted{false};
     std::atomic<int> errno_value{0};  // Why it has no program.
+    std::atomic<StartStep> step{StartStep::Create};  // The last one that it began.
   };
 
   Handshake();
@@ -50,9 +59,9 @@ class Handshake {
   Shared* shared_;
 };
 
-// Returns when the program has begun; 0, or the errno of what failed. The process leads a session,
-// has default signal dispositions, an empty signal mask, and no descriptor but the three. It is
-// somebody else before it enters the directory and before its environment has any effect.
-int start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid);
+// Returns when the program has begun, or with what failed. The process leads a session, has default
+// signal dispositions, an empty signal mask, and no descriptor but the three. It is somebody else
+// before it enters the directory and before its environment has any effect.
+std::optional<StartFailure> start_process(const StartPlan& plan, Handshake& handshake, pid_t* pid);
 
 }  // namespace dkron::process

@@ -61,6 +61,7 @@ TABLE = [Line(*line) for line in [
     ("output.*", "*", "*/output_truncated", "false", "true", "a list also tells of outputs of which only the end is stored"),
     ("*", "*", "*ags/cluster_id", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/run_journal", ABSENT, '"*"', OURS),
+    ("*", "*", "*ags/dkron:*", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/dkron_cv", ABSENT, '"*"', OURS),
     ("*", "*", "*ags/bootstrap", ABSENT, '"1"', OURS),
     ("three.leader_leaves", "*", "*ags/draining", ABSENT, '"true"', OURS),
@@ -130,6 +131,7 @@ TABLE = [Line(*line) for line in [
     ("dep.parent_busy_while_child_runs", "*", "*", "*", "*", "busy shows what runs, not parents of what runs"),
     ("life.success life.failure", "GET /v1/busy", "/*/output", '"a\\n"', ABSENT,
      "output of a run under way has an address of its own"),
+    ("shell.cwd_missing", "*", "/*/output", '"fork/exec *"', '"chdir *"', "the directory is missing, not the program"),
     ("shell.stdout_stderr_fail", "*", "/*/output", "*", "*", VARIES + "the order of two streams"),
 
     # The cluster.
