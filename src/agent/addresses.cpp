@@ -5,6 +5,7 @@
 
 #include "agent/daemon.h"
 #include "base/base64.h"
+#include "cluster/server_tags.h"
 
 namespace dkron::agent {
 namespace {
@@ -116,7 +117,7 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
 
 // Each tag that comes later, or may become longer, counts at its longest. A node is never
 // tagged both draining and stalled, which leaves space for cluster::kMaxVersionTag without lowering
-// the limit of earlier releases.
+// the limit of earlier releases. The prefixed form is used without a cluster ID, so it is smaller.
 Result<> check_tags_fit(const config::Config& config, const Addresses& addresses) {
   const std::string number = std::to_string(std::numeric_limits<std::uint64_t>::max());
   Addresses longest = addresses;
@@ -131,7 +132,7 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
     tags[std::string(cluster::kRecoveryEpochTag)] = number;
     tags[std::string(cluster::kLeavingTag)] = "true";
   }
-  const std::size_t size = gossip::encode_tags(tags).size();
+  const std::size_t size = gossip::encode_tags(cluster::to_compatible_form(tags)).size();
   if (size <= gossip::kMaxMetaBytes) return {};
   return fail(ErrorCode::InvalidArgument,
               "config: the tags are too large: they take " + std::to_string(size) +

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/server_tags.h"
+
 namespace dkron::agent {
 namespace {
 
@@ -67,12 +69,14 @@ TEST(Addresses, tags_leave_room_for_those_of_the_node_itself) {
     auto advertised = tags;
     advertised[std::string(key)] = "true";
     advertised[std::string(cluster::kMaxVersionTag)] = std::to_string(state::kMaxClusterVersion);
-    EXPECT_LE(gossip::encode_tags(advertised).size(), gossip::kMaxMetaBytes) << key;
+    EXPECT_LE(gossip::encode_tags(cluster::to_compatible_form(advertised)).size(),
+              gossip::kMaxMetaBytes)
+        << key;
   }
   // The limit is the same as in the first release.
   tags.erase("bootstrap");
   for (const auto key : states) tags[std::string(key)] = "true";
-  EXPECT_EQ(gossip::encode_tags(tags).size(), gossip::kMaxMetaBytes);
+  EXPECT_EQ(gossip::encode_tags(cluster::to_compatible_form(tags)).size(), gossip::kMaxMetaBytes);
 }
 
 }  // namespace

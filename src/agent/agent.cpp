@@ -14,6 +14,7 @@
 #include "agent/addresses.h"
 #include "agent/daemon.h"
 #include "agent/ignored_plugins.h"
+#include "agent/temporary_data_dir.h"
 #include "base/base64.h"
 #include "base/go_text.h"
 #include "base/heap.h"
@@ -24,6 +25,7 @@
 #include "model/unicode.h"
 #include "notify/notifications.h"
 #include "process/init.h"
+#include "process/launch.h"
 #include "raft/identity.h"
 #include "recover/peers_file.h"
 
@@ -138,6 +140,7 @@ class Agent {
   bool is_replaced_ = false;
   bool begins_anew_ = false;
   bool is_stopping_ = false;
+  bool has_left_ = false;
   int exit_status_ = 0;
 };
 
@@ -158,6 +161,9 @@ Result<int> Agent::run() {
   for (const std::string& warning : loaded->warnings) log::warning("config: " + warning);
   if (const std::string plugins = describe_ignored_plugins(loaded->file); !plugins.empty())
     log::warning("agent: " + plugins);
+  if (auto supported = process::check_kernel(); !supported) return fail(supported.error());
+  const auto data_dir_lock = replace_unwritable_data_dir(sources_, &*loaded);
+  if (!data_dir_lock) return fail(data_dir_lock.error());
   log::info("agent: Dkron agent starting",
             {{"version", version()}, {"data_dir", config.data_dir.string()}});
 
@@ -175,7 +181,7 @@ Result<int> Agent::run() {
     if (auto ran = run_daemon(config); !ran) return fail(ran.error());
   } while (is_replaced_ && !is_stopping_);
   if (begins_anew_ && !is_stopping_) return begin_anew(open_files);
-  return exit_status_;
+  return has_left_ && exit_status_ == 0 ? config.leave_exit_status : exit_status_;
 }
 
 // A job may have killed its parent. The runs under way are taken up, but their outputs are broken
@@ -248,6 +254,7 @@ void Agent::stop(Daemon::Stop how) {
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, on_next);
   log::info("agent: Gracefully shutting down agent...");
   is_stopping_ = true;
+  has_left_ |= how == Daemon::Stop::Leave;
   daemon_->stop(how, [this](std::size_t) { loop_->stop(); });
 }
 

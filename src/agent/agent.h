@@ -13,8 +13,8 @@
 namespace dkron::agent {
 
 // An Error means that the node did not come up: exit status 1, and a text for the user, which is
-// empty when the log has told it. Otherwise the exit status: 0, or 1 after a failure that the log
-// explains.
+// empty when the log has told it. Otherwise the exit status: 0, leave-exit-status after a leave,
+// or 1 after a failure that the log explains.
 Result<int> run_agent(const config::Sources& sources, std::vector<std::string> command_line);
 
 // What a start with these settings would use, and what it would warn of, a line each. Starts

@@ -4,6 +4,7 @@
 
 #include "agent/executors.h"
 #include "base/log.h"
+#include "cluster/server_tags.h"
 #include "recover/online/survey.h"
 
 namespace dkron::agent {
@@ -61,8 +62,9 @@ Core::Deliver Core::timed_delivery(Deliver deliver) {
 
 Result<void> Core::open_local(RunHooks hooks) {
   hooks.deliver = timed_delivery(std::move(hooks.deliver));
-  if (auto made = make_directories(config().data_dir); !made) return made;
-  auto lock = lock_file(config().data_dir / "LOCK", 2 * process::Reaper::kGuardLimit);
+  auto lock = make_directories(config().data_dir).and_then([this] {
+    return lock_file(config().data_dir / "LOCK", 2 * process::Reaper::kGuardLimit);
+  });
   if (!lock) {
     return fail(lock.error().code, "the data directory " + config().data_dir.string() +
                                        " cannot be used: " + lock.error().message);
@@ -228,6 +230,10 @@ void Core::on_member_event(const gossip::MemberEvent& event) {
   peers_.apply(event);
   gossip_instruments_.count(event);
   for (const gossip::Member& member : event.members) network_.on_peer_change(member.name);
+  const bool has_dkron4 =
+      std::ranges::any_of(peers_.alive_servers(), &cluster::Peer::is_dkron4_server);
+  const bool is_change = std::exchange(has_dkron4_servers_, has_dkron4) != has_dkron4;
+  if (is_change && cluster::has_renamed_tag(config().tags)) refresh_tags();
 }
 
 // ---- Calls to others
@@ -250,10 +256,14 @@ std::map<std::string, std::string> Core::tags() const {
   tags[std::string(cluster::kMaxVersionTag)] = std::to_string(max_cluster_version());
   // A draining node gets no runs anyway; see check_tags_fit().
   if (is_stalled_ && !is_draining_) tags[std::string(cluster::kStalledTag)] = "true";
+  // A Dkron 4 leader must find the user's tags under their own names.
+  const bool serves_dkron4 = has_dkron4_servers_ && !config().server &&
+                             !tags.contains(std::string(cluster::kClusterIdTag));
+  if (serves_dkron4 && cluster::has_renamed_tag(config().tags)) return tags;
   // Only a server that has drained and is leaving can exceed the limit; see check_tags_fit().
-  if (gossip::encode_tags(tags).size() > gossip::kMaxMetaBytes)
+  if (gossip::encode_tags(cluster::to_compatible_form(tags)).size() > gossip::kMaxMetaBytes)
     tags.erase(std::string(cluster::kDrainingTag));
-  return tags;
+  return cluster::to_compatible_form(std::move(tags));
 }
 
 void Core::refresh_tags() {

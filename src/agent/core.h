@@ -149,6 +149,7 @@ class Core {
   std::unique_ptr<cluster::Membership> membership_;
   std::unique_ptr<MetricsPush> push_;
 
+  bool has_dkron4_servers_ = false;
   bool is_draining_ = false;  // Shown in the tags.
   bool is_stalled_ = false;   // The run journal cannot be written; shown in the same way.
   std::unique_ptr<net::Timer> drain_timer_;

@@ -5,5 +5,6 @@ dkron_library(cluster
   DEPS dkron_config dkron_discovery dkron_gossip dkron_raft dkron_recover dkron_rpc)
 dkron_test(cluster
   SOURCES dkron4_guard_test.cpp founder_test.cpp group_keeper_test.cpp hand_over_test.cpp
-          leaderless_test.cpp leave_queue_test.cpp peer_table_test.cpp version_keeper_test.cpp
+          leaderless_test.cpp leave_queue_test.cpp peer_table_test.cpp server_tags_test.cpp
+          version_keeper_test.cpp
   DEPS dkron_cluster dkron_memory_store dkron_runner)

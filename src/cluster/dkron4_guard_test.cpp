@@ -44,7 +44,7 @@ TEST_F(Dkron4GuardTest, our_nodes_recognize_a_hidden_server) {
   EXPECT_FALSE(hidden.tags().contains("region"));
   peers_.apply(hidden);
   ASSERT_TRUE(peers_.is_alive_server("s2"));
-  EXPECT_EQ(peers_.find("s2")->tags, tags);
+  EXPECT_EQ(peers_.find("s2")->tags, reveal_server(tags));
 }
 
 TEST_F(Dkron4GuardTest, a_server_shows_itself_to_the_first_release) {

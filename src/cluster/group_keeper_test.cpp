@@ -131,7 +131,8 @@ TEST_F(NextStepTest, removes_the_old_voter_before_it_adds_a_new_name_on_its_addr
 TEST_F(NextStepTest, keeps_a_voter_whose_address_went_to_another_voter) {
   for (const char* name : {"s2", "s3"}) add_to_group(name);
   peers_.apply(failed(server("s3", "7")));
-  peers_.apply(member("s2", {{"server", "true"}, {"cluster_id", "7"}, {"rpc_addr", "s3:6868"}}));
+  peers_.apply(
+      member("s2", {{"server", "true"}, {"dkron:cluster_id", "7"}, {"rpc_addr", "s3:6868"}}));
   EXPECT_FALSE(next());
 }
 

@@ -116,7 +116,7 @@ Result<std::unique_ptr<Membership>> Membership::start(net::Loop& loop, net::Work
                                                       Handlers handlers) {
   auto made = std::unique_ptr<Membership>(new Membership(clock, std::move(handlers)));
   Membership* self = made.get();
-  self->own_tags_ = options.gossip.serf.tags;
+  self->own_tags_ = reveal_server(options.gossip.serf.tags);
   self->own_name_ = options.gossip.serf.name;
   options.gossip.serf.accept = [self](const std::string& name, const gossip::Tags& tags) {
     return self->accept(name, reveal_server(tags));
@@ -234,7 +234,7 @@ std::vector<raft::Server> Membership::refused_servers() const {
 }
 
 Result<> Membership::set_tags(gossip::Tags tags) {
-  own_tags_ = tags;
+  own_tags_ = reveal_server(tags);
   return serf().set_tags(std::move(tags), [](const Result<>& told) {
     if (!told) log::warning("agent: The new tags may not have reached every member yet");
   });

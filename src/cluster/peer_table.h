@@ -23,21 +23,22 @@
 
 namespace dkron::cluster {
 
-// Tags beyond those of the original. kLedgerTag: the id of the node's run journal (node/): ordering
-// a run again is safe, and the node delivers results by itself.
-inline constexpr std::string_view kClusterIdTag = "cluster_id";
+// Tags beyond those of the original; server_tags.h says how gossip carries them. kLedgerTag: the id
+// of the node's run journal (node/): ordering a run again is safe, and the node delivers results by
+// itself.
+inline constexpr std::string_view kClusterIdTag = "dkron:cluster_id";
 // Of servers: which recovery their data come from; absent: none. See recover/.
-inline constexpr std::string_view kRecoveryEpochTag = "recovery_epoch";
-inline constexpr std::string_view kLedgerTag = "run_journal";
+inline constexpr std::string_view kRecoveryEpochTag = "dkron:recovery_epoch";
+inline constexpr std::string_view kLedgerTag = "dkron:run_journal";
 // The node leaves for good, so it is to be taken out of the raft group.
-inline constexpr std::string_view kLeavingTag = "leaving";
+inline constexpr std::string_view kLeavingTag = "dkron:leaving";
 // The node is going down: it gets no new runs.
-inline constexpr std::string_view kDrainingTag = "draining";
+inline constexpr std::string_view kDrainingTag = "dkron:draining";
 // It cannot write its run journal, so runs would wait there: others are chosen where there is a
 // choice.
-inline constexpr std::string_view kStalledTag = "stalled";
+inline constexpr std::string_view kStalledTag = "dkron:stalled";
 // The highest cluster version that the node supports (state/features.h); absent: 1. It must stay
-// shorter than kStalledTag with its value, whose space it uses (agent/addresses.cpp).
+// shorter in gossip than kStalledTag, whose space it uses (agent/addresses.cpp).
 inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags);

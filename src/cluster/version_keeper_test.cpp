@@ -15,8 +15,8 @@ class ClusterVersionTest : public testing::Test {
     }
   }
   static gossip::Member upgraded(const std::string& name) {
-    return testing_support::member(name,
-                                   {{"server", "true"}, {"cluster_id", "7"}, {"dkron_cv", "2"}});
+    return testing_support::member(
+        name, {{"server", "true"}, {"dkron:cluster_id", "7"}, {"dkron_cv", "2"}});
   }
   // Responds to the pending requests for confirmation.
   void confirm(state::ClusterVersion version) {

@@ -76,6 +76,8 @@ constexpr std::array kOptions = {
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
     Option{"key-file", Type::String, "", "Private key (PEM) for cert-file"},
+    Option{"leave-exit-status", Type::Int, "",
+           "Exit status after `dkron leave`, so that a supervisor can tell a leave from a stop"},
     Option{"log-format", Type::String, "text", "Log format: text (logfmt) or json"},
     Option{"log-level", Type::String, "info",
            "Log level: trace, debug, info, warn, error, fatal or panic"},

@@ -58,6 +58,11 @@ Result<Map> read_tags(const Sources& sources, const FileValues& file, const List
                           "': it is reserved and set by dkron");
     }
   }
+  std::erase_if(*tags, [warnings](const auto& tag) {
+    if (!tag.first.starts_with("dkron:")) return false;
+    warnings->push_back("ignoring tag '" + tag.first + "': the prefix dkron: is reserved");
+    return true;
+  });
   for (const auto& [key, value] : *tags) {
     if (is_reserved_tag(key))
       return invalid("config: tag '" + key + "' is reserved by dkron: use another name");
@@ -76,6 +81,9 @@ Result<int> read_number(const Settings& settings, std::string_view name, std::in
 }
 
 Result<void> read_numbers(const Settings& settings, Config* config) {
+  const auto leave_status = read_number(settings, "leave-exit-status", 0, 255);
+  if (!leave_status) return fail(leave_status.error());
+  config->leave_exit_status = *leave_status;
   auto expect = read_number(settings, "bootstrap-expect", 0, 99);
   auto rpc_port = read_number(settings, "rpc-port", 0, 65535);
   auto advertise = read_number(settings, "advertise-rpc-port", -1, 65535);
@@ -281,10 +289,9 @@ std::optional<Path> choose_file(const Sources& sources) {
 }  // namespace
 
 bool is_reserved_tag(std::string_view key) {
-  static constexpr std::string_view kReserved[] = {
-      "role",        "dc",      "region",   "version", "server",
-      "bootstrap",   "expect",  "rpc_addr", "port",    "cluster_id",
-      "run_journal", "leaving", "draining", "stalled", "dkron_cv"};
+  static constexpr std::string_view kReserved[] = {"role",   "dc",        "region", "version",
+                                                   "server", "bootstrap", "expect", "rpc_addr",
+                                                   "port",   "dkron_cv"};
   return std::find(std::begin(kReserved), std::end(kReserved), key) != std::end(kReserved);
 }
 
@@ -345,6 +352,9 @@ Result<Loaded> load(const Sources& sources) {
       find_setting(sources, file, *std::ranges::find(agent_options(), "node-name", &Option::name));
   loaded.has_explicit_name = name && name->has_value();
   config.data_dir = text("data-dir");
+  const auto directory =
+      find_setting(sources, file, *std::ranges::find(agent_options(), "data-dir", &Option::name));
+  loaded.has_explicit_data_dir = directory && directory->has_value();
   config.snapshots.directory =
       text("snapshot-dir").empty() ? config.data_dir / "snapshots" : Path(text("snapshot-dir"));
   config.snapshots.command = text("snapshot-command");

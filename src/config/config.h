@@ -132,6 +132,7 @@ struct Config {
   log::Level log_level = log::Level::Info;
   log::Format log_format = log::Format::Text;
   Duration drain_timeout{0};  // 0: without end.
+  int leave_exit_status = 0;
 };
 
 struct Sources {
@@ -145,6 +146,7 @@ struct Loaded {
   Config config;
   std::optional<Path> file;           // The file in use.
   bool has_explicit_name = false;     // Otherwise node-name is the host name.
+  bool has_explicit_data_dir = false;
   std::vector<std::string> warnings;  // Unknown keys, a log level that is none.
   // Every option as it was given or by default, to find what a reload changes. Holds secrets.
   std::map<std::string, std::string> values;

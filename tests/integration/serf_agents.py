@@ -42,6 +42,23 @@ class Agents(ClusterTest):
         self.assertEqual((row["Addr"], row["Port"], row["Tags"]), (s1.ip, s1.port, {"role": "db"}))
         self.assertEqual((row["DelegateCur"], row["statusText"]), (5, "alive"))
 
+    def test_01_a_dkron4_node_may_have_a_tag_with_the_name_of_one_of_ours(self):
+        node = self.server().start()
+        eventually(lambda: "cluster_id" in rows(node)[node.name]["Tags"], "the server has a cluster")
+        self.serf("s1", "-tag", "cluster_id=prod").call("join", node.gossip)
+        self.assertEqual(wait_status(node, "s1", ALIVE)["Tags"], {"cluster_id": "prod"})
+
+    def test_01_an_agent_shows_its_users_tags_to_a_dkron4_server(self):
+        tags = ("role=dkron", "region=global", "server=true", f"rpc_addr={new_address()}")
+        s1 = self.serf("s1", *(word for tag in tags for word in ("-tag", tag)))
+        node = self.server("node1", f"--retry-join={s1.address}", "--tag=cluster_id=prod")
+        command = [word for word in node.command() if word not in ("--server", "--bootstrap-expect=1")]
+        node.command = lambda: command
+        node.launch()
+        s1.wait_members(alive("s1", "node1"))
+        eventually(lambda: s1.members()["node1"]["tags"].get("cluster_id") == "prod", "it has the user's tag")
+        self.assertIn("dkron:run_journal", s1.members()["node1"]["tags"])
+
     def test_02_agent_is_joined(self):
         s1 = self.serf("s1")
         node = self.server().start()

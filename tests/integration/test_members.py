@@ -166,7 +166,8 @@ class Members(unittest.TestCase):
         cluster_id = server.member("calm")["Tags"]["cluster_id"]
         for address in ("", "127.0.0.1:1"):
             send_alive(server.gossip, f"liar{address[-1:]}", {
-                "cluster_id": cluster_id, "server": "true", "rpc_addr": address, "recovery_epoch": str(1 << 63)})
+                "cluster_id": cluster_id, "run_journal": "1", "server": "true", "rpc_addr": address,
+                "recovery_epoch": str(1 << 63)})
         server.wait_log("Could not verify the member's newer recovery epoch.*liar1")
         self.assertEqual(server.member("liar1")["statusText"], "refused")
         self.assertEqual(server.stop(), 0)
