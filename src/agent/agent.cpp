@@ -14,6 +14,7 @@
 #include "agent/addresses.h"
 #include "agent/daemon.h"
 #include "agent/ignored_plugins.h"
+#include "agent/start_checks.h"
 #include "base/base64.h"
 #include "base/go_text.h"
 #include "base/heap.h"
@@ -261,6 +262,7 @@ void Agent::reload() {
     return;
   }
   log::set_level(loaded->config.log_level);
+  for (const std::string& warning : loaded->warnings) log::warning("config: " + warning);
   tell_changes(loaded->values);
   reloaded_ = std::move(loaded->config);
 }
@@ -286,6 +288,7 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   auto addresses = resolve_addresses(config);
   if (!addresses) return fail(addresses.error());
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
+  if (auto ok = check_start(config, *addresses, &loaded->warnings); !ok) return fail(ok.error());
   for (const auto* texts : {&config.join, &config.retry_join}) {
     for (const std::string& text : *texts) {
       if (auto checked = discovery::check_join_text(text); !checked) return fail(checked.error());

@@ -4,6 +4,7 @@
 
 #include "agent/executors.h"
 #include "base/log.h"
+#include "net/certificate_check.h"
 #include "recover/online/survey.h"
 
 namespace dkron::agent {
@@ -133,6 +134,7 @@ Result<void> Core::open_tls() {
       {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
+  if (const auto fault = net::find_certificate_fault(tls_->texts())) log::warning("tls: " + *fault);
   return {};
 }
 

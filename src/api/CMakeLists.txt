@@ -4,9 +4,10 @@ dkron_library(api
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp
           expected_load.cpp explain_child.cpp ledger_entries.cpp node_routes.cpp scheduler_routes.cpp
           gossip_key.cpp graph.cpp health.cpp history.cpp job_cache.cpp
-          job_list.cpp job_query.cpp job_trees.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
+          job_list.cpp job_query.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
           online_recovery.cpp
           openapi.cpp output_feed.cpp paging.cpp peers.cpp preview.cpp recovery.cpp restore.cpp
+          restore_file.cpp restore_report.cpp
           router.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
   DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_recover dkron_runner dkron_state Boost::json)
 set_source_files_properties(ui_files.S PROPERTIES
@@ -15,7 +16,7 @@ add_dependencies(dkron_api ui)
 set_source_files_properties(openapi_file.S PROPERTIES
   COMPILE_OPTIONS "-I${CMAKE_CURRENT_SOURCE_DIR}" OBJECT_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/openapi.json")
 dkron_test(api
-  SOURCES cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp job_trees_test.cpp
+  SOURCES cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp restore_test.cpp
           live_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
           ledger_test.cpp peers_test.cpp scheduler_routes_test.cpp write_options_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

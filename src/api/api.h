@@ -17,7 +17,6 @@
 
 #include "api/event_feed.h"
 #include "api/job_cache.h"
-#include "api/restore.h"
 #include "api/router.h"
 #include "api/services.h"
 
@@ -107,7 +106,6 @@ class Api {
   void delete_job(const ExchangePtr& exchange);
   void toggle_job(const ExchangePtr& exchange);
   void answer_stored(const ExchangePtr& exchange, int status, const model::Job& job);
-  Result<std::vector<JobTree>> read_restored(const net::Request& request) const;
   void on_snapshot_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work);
   void send_snapshot(const ExchangePtr& exchange);
   void add_restore_routes();

@@ -1,6 +1,7 @@
 // GET /v1/jobs and GET /v1/backup.
 #include "api/api.h"
 #include "api/job_query.h"
+#include "api/warnings.h"
 
 namespace dkron::api {
 namespace {
@@ -24,7 +25,12 @@ void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page)
   auto rendered = cache_.get(services_.store.reader(), page.jobs);
   if (!rendered) return exchange->error(rendered.error());
   exchange->add_header("X-Total-Count", std::to_string(page.total));
-  exchange->json(200, concatenate(*rendered));
+  std::string body = concatenate(*rendered);
+  if (body.size() > kFileLimitBytes) {
+    add_warning_header(exchange, {"this list exceeds the 64 MiB that POST /v1/restore accepts; "
+                                  "restore it with `dkron import`, or back up with a snapshot"});
+  }
+  exchange->json(200, std::move(body));
 }
 
 void Api::add_job_list_route() {

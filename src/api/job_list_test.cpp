@@ -147,7 +147,9 @@ TEST_F(JobListTest, refusals_have_the_texts_of_the_original) {
   EXPECT_EQ(response.body, "specified parent job not found");
   response = ask(Method::Post, "/v1/jobs", "{\"name\":\"a\",}");
   EXPECT_EQ(response.status, 400);
-  EXPECT_EQ(response.body, "Unable to parse payload: unexpected '}' at byte 13.");
+  EXPECT_EQ(
+      response.body,
+      "Unable to parse payload: line 1, column 13: unexpected '}'; remove the comma before it.");
   response = ask(Method::Get, "/v1/jobs/nobody");
   EXPECT_EQ(response.status, 404);
   EXPECT_FALSE(response.body.empty());

@@ -4,7 +4,6 @@
 #include "api/write_options.h"
 #include "base/log.h"
 #include "model/job_json.h"
-#include "model/json_text.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -29,7 +28,7 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
   const bool is_leader = services_.control.is_leader();
   if (is_leader && services_.jobs.is_paused()) return exchange->error(503, kPausedText);
   std::vector<std::string> warnings;
-  auto job = model::parse_job(exchange->request().body, false, &warnings);
+  auto job = model::parse_job(exchange->request().body, true, &warnings);
   if (!job) {
     return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
   }

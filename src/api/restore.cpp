@@ -1,205 +1,156 @@
 // POST /v1/restore: jobs from a file (spec rest-api 8).
 //
-// Each tree of jobs is one change of the state: it comes whole or not at all. Trees are independent
-// of each other, so several are on their way at once.
-#include "api/restore.h"
-
-#include <algorithm>
-#include <set>
+// A tree of jobs is one write, which is stored completely or not at all. A tree that is too large
+// for that is split into several, parents first. Writes of different trees overlap.
+#include <deque>
+#include <memory>
+#include <optional>
+#include <utility>
 
 #include "api/api.h"
+#include "api/restore_file.h"
+#include "api/restore_report.h"
 #include "api/warnings.h"
 #include "api/write_options.h"
 #include "base/log.h"
-#include "model/job_json.h"
-#include "model/json_text.h"
 #include "model/rows.h"
-#include "net/multipart.h"
 
 namespace dkron::api {
 namespace {
 
-constexpr std::size_t kTreesAtOnce = 64;
+// The leader adds up to 200 bytes to each job, and a write must still fit one entry of the log.
+constexpr std::size_t kJobsPerWrite = 1'000;
+constexpr std::size_t kWritesAtOnce = 64;
 
-Result<std::string_view> find_jobs_text(const net::Request& request) {
-  const std::string_view type = net::find_header(request.headers, "Content-Type");
-  if (const auto file = net::find_file(type, request.body, "file")) return *file;
-  const std::size_t first = request.body.find_first_not_of(" \t\r\n");
-  if (first != std::string::npos && request.body[first] == '[') return request.body;
-  return fail(ErrorCode::NotFound,
-              "the request contains no jobs: send them as a JSON body, or upload them in the form "
-              "field \"file\"");
-}
-
-// One request: its trees on their way to the state, and what became of each.
+// One request: its writes in progress, and the report of the finished ones.
 class Restore : public std::enable_shared_from_this<Restore> {
  public:
-  Restore(ExchangePtr exchange, const Services& services, state::Repeatable repeatable,
-          std::vector<JobTree> trees, bool is_malformed)
-      : exchange_(std::move(exchange)),
-        services_(services),
+  Restore(const ExchangePtr& exchange, const Services& services, state::Repeatable repeatable,
+          RestoreFile file)
+      : services_(services),
         repeatable_(repeatable),
-        is_malformed_(is_malformed) {
-    for (JobTree& tree : trees) trees_.push_back({std::move(tree), 0, std::nullopt, {}});
-  }
+        file_(std::move(file)),
+        report_(exchange, file_.size()),
+        is_malformed_(file_.source().find_malformed_character().has_value()) {}
 
-  // Sends what may be on its way. Answers may come from inside of that.
-  void go_on() {
-    is_sending_ = true;
-    while (next_ < trees_.size() && next_ - finished_ < kTreesAtOnce) {
-      if (unreachable_) {
-        trees_[next_++].error = unreachable_;
-        ++finished_;
-      } else {
-        send_part(next_++);
-      }
-    }
-    is_sending_ = false;
-    if (finished_ == trees_.size()) answer();
+  void start() {
+    if (file_.size() == 0) report_.add_file_warning("the file contains no jobs");
+    if (is_malformed_) report_.add_file_warning(std::string(kMalformedText));
+    for (const std::string& warning : file_.source().warnings()) report_.add_file_warning(warning);
+    advance();
   }
 
  private:
-  struct Tree {
-    JobTree jobs;
-    std::size_t sent = 0;  // Jobs of it.
-    std::optional<Error> error;
-    std::vector<std::vector<std::string>> warnings;  // In the order of the jobs; empty: none.
+  struct Write {
+    std::size_t first = 0;  // Its jobs, as indexes of the file.
+    std::size_t end = 0;
+    std::size_t size_bytes = 0;
+    std::optional<Result<void>> result{};
   };
 
-  // The whole tree unless it exceeds what one change may hold; then the parents come first.
-  void send_part(std::size_t number) {
-    Tree& tree = trees_[number];
-    JobTree part;
-    std::size_t size = 0;
-    while (tree.sent < tree.jobs.size()) {
-      size += model::to_definition(tree.jobs[tree.sent]).ByteSizeLong();
-      if (!part.empty() && size > state::Control::kJobsLimitBytes) break;
-      part.push_back(tree.jobs[tree.sent++]);
+  void advance() {
+    for (; !writes_.empty() && writes_.front().result; writes_.pop_front()) {
+      report(writes_.front());
+      bytes_in_progress_ -= writes_.front().size_bytes;
     }
-    services_.control.restore_jobs(std::move(part), continued(repeatable_, ++parts_),
-                                   [self = shared_from_this(), number](const Result<void>& done) {
-                                     self->on_part(number, done);
-                                   });
+    while (next_ < file_.size() && may_send()) send_next();
+    if (writes_.empty()) report_.send();
   }
 
-  void on_part(std::size_t number, const Result<void>& done) {
-    Tree& tree = trees_[number];
-    if (done && tree.sent < tree.jobs.size()) return send_part(number);
-    if (!done) {
-      tree.error = done.error();
-      // The others would wait for a leader as well, one behind the other.
-      if (done.error().code == ErrorCode::Unavailable) unreachable_ = done.error();
-      log::error("api: Failed to restore job",
-                 {{"job", tree.jobs.front().name}, {"error", done.error()}});
-    } else {
-      warn(&tree);
-    }
-    ++finished_;
-    if (!is_sending_) go_on();
+  // The rest of a tree waits for its first part.
+  bool may_send() const {
+    if (writes_.empty()) return true;
+    return file_.tree_end(next_ - 1) == next_ && writes_.size() < kWritesAtOnce &&
+           next_ - writes_.front().first < kJobsPerWrite &&
+           bytes_in_progress_ < state::Control::kJobsLimitBytes;
   }
 
-  void warn(Tree* tree) const {
-    for (model::Job& job : tree->jobs) {
-      // What the file says of the next run is of another time.
-      state::JobRef ref;
-      state::JobSummary stored;
-      if (services_.index.find(job.name, &ref) && services_.index.find(ref.uid, &stored))
-        job.next = stored.next;
-      tree->warnings.push_back(find_warnings(services_, job));
-      log_warnings(job.name, tree->warnings.back());
+  void send_next() {
+    Write& write = writes_.emplace_back(Write{next_});
+    std::vector<model::Job> jobs;
+    for (const std::size_t end = file_.tree_end(next_); next_ < end && jobs.size() < kJobsPerWrite;
+         ++next_) {
+      model::Job job = file_.job(next_);
+      const std::size_t size = model::to_definition(job).ByteSizeLong() + job.status.size();
+      if (!jobs.empty() && write.size_bytes + size > state::Control::kJobsLimitBytes) break;
+      write.size_bytes += size;
+      jobs.push_back(std::move(job));
     }
-  }
-
-  // Dkron's clients get the lines that they know, and warnings in the header; in our own form they
-  // stand behind the line of their job, too.
-  void answer() {
-    std::vector<std::string> all;
-    if (is_malformed_) all.emplace_back(kMalformedText);
-    log_warnings("", all);
-    const bool is_list = exchange_->query("format") == "json";
-    std::string lines = "[";
-    const auto add_line = [&lines](const std::string& line) {
-      if (lines.size() > 1) lines += ',';
-      model::append_json_string(&lines, line);
+    write.end = next_;
+    bytes_in_progress_ += write.size_bytes;
+    // The result may come at once. Posting it keeps this from recursing, and the loop responsive.
+    auto done = [self = shared_from_this(), &write](const Result<void>& result) {
+      self->services_.loop.post([self, &write, result] {
+        write.result = result;
+        // Every further write would wait for a leader as well.
+        if (!result && result.error().code == ErrorCode::Unavailable)
+          self->unavailable_ = result.error();
+        self->advance();
+      });
     };
-    for (const Tree& tree : trees_) {
-      for (std::size_t i = 0; i < tree.jobs.size(); ++i) {
-        const std::string& name = tree.jobs[i].name;
-        add_line((tree.error ? "fail create " : "success create ") + name);
-        if (tree.error) continue;
-        for (const std::string& warning : tree.warnings[i]) {
-          if (is_list) add_line("warning " + name + ": " + warning);
-          all.push_back("job " + name + ": " + warning);
-        }
-      }
-    }
-    lines += ']';
-    add_warning_header(exchange_, all);
-    if (is_list) return exchange_->json(200, std::move(lines));
-    // Dkron's clients expect a text that holds the list.
-    std::string body;
-    model::append_json_string(&body, lines);
-    exchange_->json(200, std::move(body));
+    if (unavailable_) return done(fail(*unavailable_));
+    services_.control.restore_jobs(std::move(jobs), continued(repeatable_, ++writes_sent_),
+                                   std::move(done));
   }
 
-  const ExchangePtr exchange_;
+  void report(const Write& write) {
+    if (*write.result) {
+      for (std::size_t i = write.first; i < write.end; ++i) report_stored(i);
+      return;
+    }
+    std::string reason = write.result->error().message;
+    if (write.end - write.first > 1)
+      reason += " (this job was written together with its parents or dependent jobs)";
+    log::error("api: Failed to restore job",
+               {{"job", std::string(file_.name(write.first))}, {"error", reason}});
+    for (std::size_t i = write.first; i < write.end; ++i)
+      report_.add_failure(file_.name(i), reason);
+  }
+
+  void report_stored(std::size_t index) {
+    std::vector<std::string> warnings;
+    model::Job job = file_.job(index, &warnings);
+    state::JobRef ref;
+    state::JobSummary stored;
+    if (services_.index.find(job.name, &ref) && services_.index.find(ref.uid, &stored))
+      job.next = stored.next;
+    for (std::string& found : find_warnings(services_, job)) warnings.push_back(std::move(found));
+    log_warnings(job.name, warnings);
+    report_.add_success(job.name, warnings);
+  }
+
   const Services& services_;
   const state::Repeatable repeatable_;
+  const RestoreFile file_;  // Refers to the request, which report_ keeps alive.
+  RestoreReport report_;
   const bool is_malformed_;
-  std::vector<Tree> trees_;
+  std::deque<Write> writes_;  // In the order of the file, from the first that is not reported.
   std::size_t next_ = 0;
-  std::size_t finished_ = 0;
-  std::uint64_t parts_ = 0;
-  bool is_sending_ = false;
-  std::optional<Error> unreachable_;
+  std::size_t bytes_in_progress_ = 0;
+  std::uint64_t writes_sent_ = 0;
+  std::optional<Error> unavailable_;
 };
 
 }  // namespace
 
-// Nothing is stored unless every job can be.
-Result<std::vector<JobTree>> Api::read_restored(const net::Request& request) const {
-  const auto text = find_jobs_text(request);
-  if (!text) return fail(text.error());
-  auto jobs = model::parse_jobs(*text, true);
-  if (!jobs) return fail(jobs.error());
-  for (const model::Job& job : *jobs) {
-    if (const auto valid = services_.jobs.validate(job); !valid) {
-      return fail(ErrorCode::InvalidArgument, "job " + job.name + ": " + valid.error().message);
-    }
-  }
-  auto trees = make_trees(std::move(*jobs));
-  if (!trees) return trees;
-  state::JobRef ignored;
-  for (const JobTree& tree : *trees) {
-    std::set<std::string> names;
-    for (const model::Job& job : tree) {
-      names.insert(job.name);
-      for (const std::string& parent : job.all_parents()) {
-        if (names.count(parent) != 0 || services_.index.find(parent, &ignored)) continue;
-        return fail(ErrorCode::InvalidArgument,
-                    "job " + job.name + ": its parent " + parent +
-                        " is not in the file and does not exist in the cluster");
-      }
-    }
-  }
-  return trees;
-}
-
 void Api::add_restore_route() {
   RouteOptions large;
   large.body_limit_bytes = kFileLimitBytes;
-  const auto restore = [this](const ExchangePtr& exchange) {
+  const RestoreFile::Checks checks{
+      [this](const model::Job& job) { return services_.jobs.validate(job); },
+      [this](const std::string& name) {
+        state::JobRef ignored;
+        return services_.index.find(name, &ignored);
+      }};
+  const auto restore = [this, checks](const ExchangePtr& exchange) {
     if (services_.jobs.is_paused()) return exchange->error(503, kPausedText);
     const auto options = read_write_options(exchange->request());
     if (!options) return exchange->error(options.error());
-    on_worker(exchange, [this, repeatable = options->repeatable](const ExchangePtr& e) {
-      auto trees = read_restored(e->request());
-      if (!trees) return e->error(trees.error());
-      const bool is_malformed = model::has_malformed_characters(e->request().body);
-      services_.loop.post([this, e, repeatable, is_malformed, trees = std::move(*trees)]() mutable {
-        std::make_shared<Restore>(e, services_, repeatable, std::move(trees), is_malformed)
-            ->go_on();
-      });
+    on_worker(exchange, [this, checks, repeatable = options->repeatable](const ExchangePtr& e) {
+      auto file = RestoreFile::read(e->request(), checks);
+      if (!file) return e->error(file.error());
+      services_.loop.post([task = std::make_shared<Restore>(e, services_, repeatable,
+                                                            std::move(*file))] { task->start(); });
     });
   };
   router_.add(net::Method::Post, "/v1/restore", restore, large);

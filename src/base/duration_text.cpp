@@ -2,6 +2,7 @@
 // since users see them in schedules, configuration files and API errors.
 #include <cstdint>
 
+#include "base/go_duration.h"
 #include "base/go_text.h"
 #include "base/time.h"
 
@@ -9,13 +10,15 @@ namespace dkron {
 namespace {
 
 // Nanoseconds of a unit, 0 for an unknown one.
-std::uint64_t unit_nanos(std::string_view unit) {
+std::uint64_t unit_nanos(std::string_view unit, bool accepts_days) {
   if (unit == "ns") return 1;
   if (unit == "us" || unit == "\xC2\xB5s" || unit == "\xCE\xBCs") return 1'000;
   if (unit == "ms") return 1'000'000;
   if (unit == "s") return 1'000'000'000;
   if (unit == "m") return 60'000'000'000;
   if (unit == "h") return 3'600'000'000'000;
+  if (accepts_days && unit == "d") return 86'400'000'000'000;
+  if (accepts_days && unit == "w") return 604'800'000'000'000;
   return 0;
 }
 
@@ -63,9 +66,7 @@ std::string fraction_text(std::uint64_t value, int digits) {
   return text.empty() ? "" : "." + text;
 }
 
-}  // namespace
-
-Result<Duration> parse_duration(std::string_view text) {
+Result<Duration> parse_with_units(std::string_view text, bool accepts_days) {
   const auto malformed = [&] {
     return fail(ErrorCode::InvalidArgument, "time: invalid duration " + go::quote_for_time(text));
   };
@@ -104,7 +105,7 @@ Result<Duration> parse_duration(std::string_view text) {
     }
     const std::string_view unit = s.substr(0, length);
     s.remove_prefix(length);
-    const std::uint64_t nanos = unit_nanos(unit);
+    const std::uint64_t nanos = unit_nanos(unit, accepts_days);
     if (nanos == 0) {
       return fail(ErrorCode::InvalidArgument, "time: unknown unit " + go::quote_for_time(unit) +
                                                   " in duration " + go::quote_for_time(text));
@@ -122,6 +123,16 @@ Result<Duration> parse_duration(std::string_view text) {
   if (negative) return Duration(static_cast<std::int64_t>(0 - total));
   if (total > kLimit - 1) return malformed();
   return Duration(static_cast<std::int64_t>(total));
+}
+
+}  // namespace
+
+Result<Duration> parse_duration(std::string_view text) {
+  return parse_with_units(text, true);
+}
+
+Result<Duration> parse_go_duration(std::string_view text) {
+  return parse_with_units(text, false);
 }
 
 std::string format_duration(Duration d) {

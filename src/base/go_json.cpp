@@ -5,9 +5,6 @@
 namespace dkron::go {
 namespace {
 
-// encoding/json gives up here, too.
-constexpr std::size_t kDepthLimit = 10'000;
-
 bool is_json_space(char c) {
   return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
@@ -33,13 +30,16 @@ std::string quote_byte(char c) {
 
 class Scanner {
  public:
-  explicit Scanner(std::string_view text) : text_(text) {}
+  Scanner(std::string_view text, std::size_t depth_limit)
+      : text_(text), depth_limit_(depth_limit) {}
 
   std::optional<std::string> scan(std::size_t* end) {
     skip_space();
-    if (at_ == text_.size()) return "EOF";
-    if (!value()) return error_;
     *end = at_;
+    if (at_ == text_.size()) return "EOF";
+    const bool is_valid = value();
+    *end = at_;
+    if (!is_valid) return error_;
     return std::nullopt;
   }
 
@@ -84,8 +84,9 @@ class Scanner {
 
   bool enter() {
     open_ += text_[at_++];
-    if (open_.size() <= kDepthLimit) return true;
-    error_ = "exceeded max depth";
+    if (open_.size() <= depth_limit_) return true;
+    --at_;
+    error_ = kJsonDepthError;
     return false;
   }
 
@@ -173,6 +174,7 @@ class Scanner {
   }
 
   std::string_view text_;
+  std::size_t depth_limit_;
   std::size_t at_ = 0;
   std::string open_;  // The brackets around at_.
   std::string error_;
@@ -180,8 +182,9 @@ class Scanner {
 
 }  // namespace
 
-std::optional<std::string> json_error(std::string_view text, std::size_t* end) {
-  return Scanner(text).scan(end);
+std::optional<std::string> json_error(std::string_view text, std::size_t* end,
+                                      std::size_t depth_limit) {
+  return Scanner(text, depth_limit).scan(end);
 }
 
 }  // namespace dkron::go

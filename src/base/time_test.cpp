@@ -54,7 +54,8 @@ TEST(DurationText, follows_go) {
   EXPECT_EQ(*parse_duration("0"), Duration(0));
   EXPECT_EQ(*parse_duration(".5ms"), microseconds(500));
   EXPECT_EQ(parse_duration("10").error().message, "time: missing unit in duration \"10\"");
-  EXPECT_EQ(parse_duration("1d").error().message, "time: unknown unit \"d\" in duration \"1d\"");
+  EXPECT_EQ(parse_duration("1y").error().message, "time: unknown unit \"y\" in duration \"1y\"");
+  EXPECT_EQ(parse_duration("1w1.5d1h").value(), hours(168 + 36 + 1));
   EXPECT_EQ(parse_duration("").error().message, "time: invalid duration \"\"");
   EXPECT_EQ(parse_duration("9223372036854775808ns").error().message,
             "time: invalid duration \"9223372036854775808ns\"");

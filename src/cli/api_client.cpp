@@ -139,6 +139,18 @@ Result<std::string> ApiClient::call(const std::string& method, const std::string
   return std::move(answer->body);
 }
 
+Response ApiClient::get_list(const std::string& path) const {
+  net::FetchOptions request;
+  request.url = path;
+  request.timeout = minutes(5);
+  request.body_limit_bytes = std::size_t{1024} * 1024 * 1024;
+  auto answer = send(std::move(request));
+  if (!answer) return answer;
+  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  if (answer->body_truncated) return fail(ErrorCode::TooLarge, "the list is larger than 1 GiB");
+  return answer;
+}
+
 Result<void> ApiClient::download(const std::string& path,
                                  std::function<bool(std::string_view)> on_body) const {
   net::FetchOptions request;

@@ -55,6 +55,10 @@ class ApiClient {
   Result<std::string> call(const std::string& method, const std::string& path,
                            std::string body = {}, Duration timeout = seconds(30)) const;
 
+  // A GET of a list, which may be far larger than other responses. Fails unless it is a complete
+  // 2xx response.
+  Result<net::FetchResult> get_list(const std::string& path) const;
+
   // The body of a 2xx answer goes to `on_body` as it comes; false ends it. There is no limit in
   // time.
   Result<void> download(const std::string& path,

@@ -78,7 +78,13 @@ bool is_true(const json::object& object, std::string_view name) {
 Result<std::string> read_input(const std::string& file) {
   constexpr std::size_t kFileLimitBytes = std::size_t{16} * 1024 * 1024;
   if (file != "-") return read_file(file, kFileLimitBytes);
-  return std::string(std::istreambuf_iterator<char>(std::cin), {});
+  std::string text;
+  for (std::istreambuf_iterator<char> next(std::cin), end; next != end; ++next) {
+    if (text.size() == kFileLimitBytes)
+      return fail(ErrorCode::TooLarge, "standard input is larger than 16 MiB");
+    text += *next;
+  }
+  return text;
 }
 
 std::string count_text(std::uint64_t count, std::string_view noun) {
@@ -98,16 +104,24 @@ Result<int> print_list(const Flags& flags, std::span<const Option> options, cons
                        const std::function<std::string(const json::array&)>& to_table) {
   const auto as_json = wants_json(flags, options);
   if (!as_json) return fail(as_json.error());
-  const auto body = client_of(flags).call("GET", path);
-  if (!body) return fail(body.error());
-  if (*as_json) {
-    print_line(*body);
-    return 0;
-  }
-  const auto value = parse(*body);
+  const auto list = client_of(flags).get_list(path);
+  if (!list) return fail(list.error());
+  const auto value = parse(list->body);
   if (!value) return fail(value.error());
   if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
-  print(to_table(value->as_array()));
+  if (*as_json) {
+    print_line(list->body);
+  } else {
+    print(to_table(value->as_array()));
+  }
+  const auto shown = static_cast<std::int64_t>(value->as_array().size());
+  const std::int64_t total = config::read_int(net::find_header(list->headers, "X-Total-Count"));
+  if (shown < total) {
+    std::fflush(stdout);
+    const std::string note = "note: showing " + std::to_string(shown) + " of " +
+                             std::to_string(total) + "; raise --limit to see more\n";
+    std::fputs(note.c_str(), stderr);
+  }
   return 0;
 }
 

@@ -1,9 +1,6 @@
 // `dkron import`: the jobs of a cluster of the original, from its API, from an export, or from the
 // data directory of one of its servers.
-#include <boost/json.hpp>
 #include <cstdio>
-#include <map>
-#include <set>
 
 #include "base/file.h"
 #include "cli/commands.h"
@@ -59,44 +56,10 @@ Result<std::string> read_export(const std::string& source) {
   if (!is_address) return read_file(source, kExportLimitBytes);
   std::string address = source;
   if (const auto path = address.find(kImportPath); path != address.npos) address.resize(path);
-  return ApiClient(address).call("GET", std::string(kImportPath), {}, minutes(5));
+  auto list = ApiClient(address).get_list(std::string(kImportPath));
+  if (!list) return fail(list.error());
+  return std::move(list->body);
 }
-
-// A job is refused while its parent is not there.
-class ParentsFirst {
- public:
-  explicit ParentsFirst(const json::array& jobs) {
-    for (const json::value& job : jobs) {
-      if (job.is_object()) by_name_.emplace(text_of(job.get_object(), "name"), &job);
-    }
-    for (const json::value& job : jobs) add(job);
-  }
-  const std::vector<const json::value*>& jobs() const { return jobs_; }
-
- private:
-  void add(const json::value& job) {
-    if (!added_.insert(&job).second) return;
-    const json::object* object = job.if_object();
-    if (object != nullptr) {
-      add(text_of(*object, "parent_job"));
-      const json::value* parents = object->if_contains("parents");
-      if (parents != nullptr && parents->is_array()) {
-        for (const json::value& parent : parents->get_array()) {
-          if (parent.is_string()) add(std::string(parent.get_string()));
-        }
-      }
-    }
-    jobs_.push_back(&job);
-  }
-  void add(const std::string& name) {
-    const auto job = by_name_.find(name);
-    if (job != by_name_.end()) add(*job->second);
-  }
-
-  std::map<std::string, const json::value*> by_name_;
-  std::set<const json::value*> added_;
-  std::vector<const json::value*> jobs_;
-};
 
 Result<int> import_jobs(const Flags& flags) {
   if (flags.positional.size() != 1) {
@@ -107,21 +70,13 @@ Result<int> import_jobs(const Flags& flags) {
   const std::string& source = flags.positional.front();
   const auto text = read_export(source);
   if (!text) return fail(text.error());
-  auto value = parse_definitions(*text);
-  if (!value) return fail(value.error());
-  if (!value->is_array())
-    return fail(ErrorCode::Corrupt, source + " does not contain a list of jobs");
   const bool disables = config::read_bool(flags.get("disabled", kImportOptions));
-  JobUpload upload(client_of(flags));
-  const ParentsFirst ordered(value->get_array());
-  for (const json::value* job : ordered.jobs()) {
-    if (!upload.is_reached()) break;
-    json::value copy = *job;
-    if (disables && copy.is_object()) copy.get_object()["disabled"] = true;
-    upload.send(copy, source);
-  }
-  if (upload.is_reached()) std::fputs(kKeyAdvice, stderr);
-  return upload.finish();
+  JobUpload upload(client_of(flags), {.drop_history = true, .disable = disables});
+  if (const auto added = upload.add_file(source, *text); !added)
+    return fail(ErrorCode::Corrupt, source + ": " + added.error().message);
+  auto status = upload.send_all();
+  if (status && !upload.is_empty()) std::fputs(kKeyAdvice, stderr);
+  return status;
 }
 
 }  // namespace

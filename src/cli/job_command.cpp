@@ -14,7 +14,7 @@ constexpr std::array kJobListOptions{
     kApiAddr, kFormat,
     Option{"filter", Type::String, "",
            "Show only jobs whose name or display name contains this text"},
-    Option{"limit", Type::Int, "1000", "Maximum number of jobs to show"}};
+    Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
     Option{"output", Type::Bool, "", "Also show the output of each execution"}};
@@ -39,7 +39,8 @@ std::string job_table(const json::array& jobs) {
 }
 
 Result<int> list_jobs(const Flags& flags) {
-  std::string path = "/v1/jobs?_start=0&_end=" + flags.get("limit", kJobListOptions);
+  std::string path = "/v1/jobs?_start=0";
+  if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
   return print_list(flags, kJobListOptions, path, job_table);
@@ -140,9 +141,10 @@ Command job_command() {
   cancel.rules = {{"all", FlagRule::Kind::Excludes, "where"}};
   group.commands = {
       {"apply",
-       "Create or replace jobs from JSON files",
-       "Creates or replaces jobs. Each FILE holds one job or a list of jobs in JSON. Use - to\n"
-       "read standard input.",
+       "Create or replace jobs from JSON or YAML files",
+       "Creates or replaces jobs. Each FILE holds jobs or lists of jobs in JSON or YAML.\n"
+       "Parents are stored before their children, in whichever order or file they are given.\n"
+       "Use - to read standard input.",
        "FILE...",
        kPlainOptions,
        apply_jobs,

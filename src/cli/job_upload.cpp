@@ -1,11 +1,14 @@
 #include "cli/job_upload.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 
+#include "base/ascii.h"
+#include "base/saved_text.h"
 #include "cli/job_support.h"
-#include "model/json_text.h"
-#include "model/unicode.h"
+#include "model/job_file.h"
+#include "model/job_order.h"
 
 namespace dkron::cli {
 namespace {
@@ -27,63 +30,118 @@ std::string with_hint(const std::string& error) {
   return error;
 }
 
+constexpr std::size_t kYamlFileLimitBytes = std::size_t{16} * 1024 * 1024;
+
+// Without indentation and needless escapes, which could take a stored job over the limit of a
+// request. Numbers and repeated fields stay, for the server to read.
+void append_compact(std::string* out, std::string_view text) {
+  for (std::size_t at = 0; at < text.size();) {
+    if (text[at] == '"') {
+      const codec::JsonValue string = codec::read_json_value(text, &at).value().value();
+      *out += json::serialize(json::string_view(string.text()));
+    } else if (const char c = text[at++]; c > ' ') {
+      *out += c;
+    }
+  }
+}
+
+std::string request_body(const codec::JsonValue& job, JobUpload::Edits edits) {
+  static constexpr std::string_view kHistory[] = {"success_count", "error_count", "last_success",
+                                                  "last_error",    "last_missed", "status"};
+  if (!job.is(codec::ValueKind::Map)) return std::string(job.raw());
+  std::string body = edits.disable ? "{\"disabled\":true" : "{";
+  for (const auto& [key, value] : job) {
+    const std::string name = ascii_lower(key.text());
+    // The server ignores dependent_jobs, and a long list would exceed the limit of a request.
+    if (name == "dependent_jobs" || (edits.disable && name == "disabled") ||
+        (edits.drop_history && std::ranges::count(kHistory, name) > 0))
+      continue;
+    body.append(body.size() > 1 ? "," : "").append(key.raw()).append(":");
+    append_compact(&body, value.raw());
+  }
+  return body + "}";
+}
+
+void read_name_and_parents(const codec::JsonValue& job, std::string* name,
+                           std::vector<std::string>* parents) {
+  for (const auto& [key, value] : job) {
+    const std::string field = ascii_lower(key.text());
+    if (field == "name") *name = value.text();
+    if (field == "parent_job" && !value.text().empty()) parents->push_back(value.text());
+    if (field != "parents") continue;
+    for (const auto& parent : value) parents->push_back(parent.value.text());
+  }
+}
+
+void print_upload_note(const std::string& text) {
+  std::fputs((escape_control_characters(text) + "\n").c_str(), stderr);
+}
+
 }  // namespace
 
-Result<json::value> parse_definitions(const std::string& text) {
-  if (const std::size_t at = model::find_malformed_utf8(text); at != text.npos) {
-    return fail(ErrorCode::Io, "invalid UTF-8 at byte " + std::to_string(at + 1));
+Result<void> JobUpload::add_file(const std::string& source, std::string_view bytes) {
+  const auto file = model::JobFile::open(bytes, source, kYamlFileLimitBytes);
+  if (!file) return fail(file.error());
+  if (const auto position = file->find_malformed_character())
+    return codec::invalid_at(*position, "invalid character; save the file as UTF-8");
+  const std::size_t before = jobs_.size();
+  auto read = file->for_each([&](const codec::JsonValue& value, TextPosition position) {
+    Definition job{source, position.line, request_body(value, edits_)};
+    read_name_and_parents(value, &job.name, &job.parents);
+    jobs_.push_back(std::move(job));
+    return Result<void>();
+  });
+  if (!read) {
+    jobs_.resize(before);
+    return read;
   }
-  json::stream_parser parser;
-  json::error_code error;
-  std::size_t position = parser.write_some(text, error);
-  if (!error && !parser.done()) {
-    parser.finish(error);
-    position = text.size();
-  }
-  if (error) {
-    return fail(ErrorCode::Io,
-                model::describe_json_error(text, position,
-                                           error == json::error::syntax ? "" : error.message()));
-  }
-  const std::size_t rest = text.find_first_not_of(" \t\r\n", position);
-  if (rest != text.npos) return fail(ErrorCode::Io, model::describe_json_error(text, rest, ""));
-  return parser.release();
+  const std::string prefix = "warning: " + source + ": ";
+  for (const std::string& warning : file->warnings()) print_upload_note(prefix + warning);
+  if (jobs_.size() == before) print_line(source + " contains no jobs");
+  return {};
 }
 
 void JobUpload::report_failure(const std::string& what, const std::string& why) {
   ++failed_;
-  const std::string line = what + " failed: " + why + "\n";
-  std::fwrite(line.data(), 1, line.size(), stderr);
+  print_upload_note(what + " failed: " + why);
 }
 
-void JobUpload::send(const json::value& job, const std::string& source) {
-  const json::object* object = job.if_object();
-  const std::string name = object == nullptr ? "" : text_of(*object, "name");
-  const std::string what = (name.empty() ? "unnamed job" : "job " + name) + " (" + source + ")";
+bool JobUpload::send(const Definition& job) {
+  const std::string what =
+      job.name.empty() ? "unnamed job on line " + std::to_string(job.line) : "job " + job.name;
+  const std::string label = what + " (" + job.source + ")";
   bool is_known = false;
-  if (!name.empty()) {
-    const auto known = client_.ask("GET", job_path(name));
+  if (!job.name.empty()) {
+    const auto known = client_.ask("GET", job_path(job.name));
     is_known = known && ApiClient::is_success(*known);
   }
-  const auto answer = client_.ask("POST", "/v1/jobs", json::serialize(job));
-  is_reached_ = answer.has_value();
-  if (!answer) return report_failure(what, answer.error().message);
-  if (!ApiClient::is_success(*answer)) {
-    return report_failure(what, with_hint(ApiClient::error_text(*answer)));
+  const auto answer = client_.ask("POST", "/v1/jobs", job.json);
+  if (!answer || !ApiClient::is_success(*answer)) {
+    report_failure(label,
+                   answer ? with_hint(ApiClient::error_text(*answer)) : answer.error().message);
+    return answer.has_value();
   }
   ++(is_known ? updated_ : created_);
-  print_line(what + (is_known ? " updated" : " created"));
-  for (const auto& [header, value] : answer->headers) {
-    if (header == "X-Dkron-Warning") print_line("  warning: " + value);
-  }
+  print_line(label + (is_known ? " updated" : " created"));
+  // A proxy may change the case of a header's name.
+  const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
+  if (!warning.empty()) print_line("  warning: " + std::string(warning));
+  return true;
 }
 
-Result<int> JobUpload::finish() {
+Result<int> JobUpload::send_all() {
+  model::JobOrder order;
+  for (const Definition& job : jobs_) order.add(job.name, job.parents);
+  auto arranged = order.arrange();
+  // The server says what is wrong with these.
+  arranged.jobs.insert(arranged.jobs.end(), arranged.in_cycles.begin(), arranged.in_cycles.end());
+  const bool is_reached =
+      std::ranges::all_of(arranged.jobs, [this](std::size_t job) { return send(jobs_[job]); });
   if (created_ + updated_ + failed_ > 1) {
     print_line(std::to_string(created_) + " created, " + std::to_string(updated_) + " updated, " +
                std::to_string(failed_) + " failed");
   }
-  if (!is_reached_)
+  if (!is_reached)
     return fail(ErrorCode::Unavailable,
                 "stopped because the server did not respond; any remaining jobs were not sent");
   return failed_ == 0 ? 0 : 1;

@@ -1,38 +1,52 @@
-// JobUpload: sends job definitions to a server, one by one, and tells what became of each.
+// JobUpload: reads files of jobs, sends the jobs to a server one by one, parents first, and
+// reports what became of each.
 //
 // A job that the server has by that name is replaced, so the same upload can be made again. Blocks.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "cli/api_command.h"
 
 namespace dkron::cli {
 
-// One JSON value and nothing else. What the server would replace by U+FFFD is refused here, where
-// its author can still mend it.
-Result<json::value> parse_definitions(const std::string& text);
-
 class JobUpload {
  public:
-  explicit JobUpload(ApiClient client) : client_(std::move(client)) {}
+  struct Edits {
+    bool drop_history = false;  // Counters, status and last times.
+    bool disable = false;
+  };
+  JobUpload(ApiClient client, Edits edits) : client_(std::move(client)), edits_(edits) {}
 
-  // `source` is named beside the job.
-  void send(const json::value& job, const std::string& source);
+  // Adds all jobs of the file, or none. What the server would replace by U+FFFD is refused here,
+  // where its author can still correct it.
+  Result<void> add_file(const std::string& source, std::string_view bytes);
   void report_failure(const std::string& what, const std::string& why);
-  // False when there is no server to talk to; the rest need not be tried.
-  bool is_reached() const { return is_reached_; }
-  // The exit status: 1 when a job failed.
-  Result<int> finish();
+  bool is_empty() const { return jobs_.empty(); }
+  // Returns the exit status: 1 when a job or a file failed.
+  Result<int> send_all();
 
  private:
+  struct Definition {
+    std::string source;
+    std::size_t line = 0;
+    std::string json;
+    std::string name{};
+    std::vector<std::string> parents{};
+  };
+
+  // False when the server does not respond.
+  bool send(const Definition& job);
+
   ApiClient client_;
+  Edits edits_;
+  std::vector<Definition> jobs_;
   int created_ = 0;
   int updated_ = 0;
   int failed_ = 0;
-  bool is_reached_ = true;
 };
 
 }  // namespace dkron::cli

@@ -1,6 +1,6 @@
 dkron_library(codec
-  SOURCES lzw.cpp msgpack.cpp
-  DEPS dkron_base)
+  SOURCES document.cpp dotenv.cpp json.cpp lzw.cpp msgpack.cpp source_text.cpp toml.cpp yaml.cpp
+  DEPS dkron_base Boost::json PkgConfig::YAML)
 dkron_test(codec
-  SOURCES lzw_test.cpp msgpack_test.cpp
+  SOURCES document_test.cpp json_test.cpp lzw_test.cpp msgpack_test.cpp
   DEPS dkron_codec Boost::json)

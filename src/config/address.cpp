@@ -11,6 +11,8 @@
 namespace dkron::config {
 namespace {
 
+constexpr std::size_t kTemplateLimitBytes = 4096;
+
 // "- x -" is x: marks that trim the text around a template's braces.
 std::string_view without_marks(std::string_view text) {
   if (text.starts_with("- ")) text.remove_prefix(2);
@@ -30,6 +32,10 @@ Result<std::string> render_address(std::string_view text) {
                                                 ": unable to parse template " + go::quote(text) +
                                                 ": template: sockaddr.Parse:1: " + why);
   };
+  if (text.size() > kTemplateLimitBytes && text.find("{{") != text.npos) {
+    return invalid("an address template must not be longer than " +
+                   std::to_string(kTemplateLimitBytes) + " bytes");
+  }
   std::string rendered;
   for (std::string_view rest = text;;) {
     const auto open = rest.find("{{");

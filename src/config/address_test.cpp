@@ -47,5 +47,11 @@ TEST(Address, knows_names_that_do_not_exist) {
   EXPECT_EQ(resolve_host("300.1.1.1").error().message, "lookup 300.1.1.1: no such host");
 }
 
+TEST(Address, refuses_a_template_over_the_limit) {
+  const auto rendered = render_address("{{ GetPrivateIP" + std::string(5000, ' ') + "}}");
+  ASSERT_FALSE(rendered);
+  EXPECT_EQ(rendered.error().message, "an address template must not be longer than 4096 bytes");
+}
+
 }  // namespace
 }  // namespace dkron::config

@@ -1,10 +1,14 @@
 #include "config/config.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "base/go_text.h"
+#include "config/address.h"
 #include "config/file.h"
 #include "config/merge.h"
+#include "config/mistakes.h"
 
 namespace dkron::config {
 namespace {
@@ -14,6 +18,15 @@ const Option* find_option(std::string_view name) {
     if (option.name == name) return &option;
   }
   return nullptr;
+}
+
+std::optional<Map> tags_in_json(const std::string& json) {
+  const auto parsed = parse_config("tags.json", "{\"tags\":" + json + "}");
+  if (!parsed) return std::nullopt;
+  const FileValue& tags = parsed->values.at("tags");
+  const bool is_flat_mapping =
+      tags.kind == FileValue::Kind::Mapping && tags.problem.empty() && tags.list.empty();
+  return is_flat_mapping ? std::optional(tags.map) : std::nullopt;
 }
 
 // The user's tags: those of `tag` when there are any, else those of the map (spec cli 7).
@@ -30,10 +43,8 @@ Result<Map> find_tags(const Sources& sources, const FileValues& file, const List
     return tags;
   }
   if (const std::string* json = find_variable(sources, "tags")) {
-    auto parsed = parse_config("json", "{\"tags\":" + *json + "}");
-    if (!parsed || parsed->at("tags").kind != FileValue::Kind::Mapping)
-      return undecodable("tags", "DKRON_TAGS must be a JSON object");
-    return parsed->at("tags").map;
+    if (auto parsed = tags_in_json(*json)) return std::move(*parsed);
+    return undecodable("tags", "DKRON_TAGS must be a JSON object");
   }
   const auto value = file.find("tags");
   if (value == file.end()) return tags;
@@ -42,7 +53,9 @@ Result<Map> find_tags(const Sources& sources, const FileValues& file, const List
     return undecodable("tags[0]",
                        "expected type 'map[string]string', got unconvertible type 'string'");
   }
-  if (!found.text.empty()) return undecodable("tags", "expected a mapping of names to strings");
+  if (auto parsed = tags_in_json(found.text)) return std::move(*parsed);
+  if (!found.text.empty() || !found.list.empty() || !found.problem.empty())
+    return undecodable("tags", "expected a mapping of names to strings (" + found.place + ")");
   return found.map;
 }
 
@@ -114,7 +127,8 @@ Result<void> read_logging(const Settings& settings, Config* config) {
   return {};
 }
 
-Result<void> read_times(const Settings& settings, Config* config) {
+Result<void> read_times(const Settings& settings, Config* config,
+                        std::vector<std::string>* warnings) {
   const std::pair<std::string_view, Duration*> times[] = {
       {"retry-interval", &config->retry_interval},
       {"serf-reconnect-timeout", &config->serf_reconnect_timeout},
@@ -126,10 +140,17 @@ Result<void> read_times(const Settings& settings, Config* config) {
       {"snapshot-interval", &config->snapshots.interval},
       {"output-keep", &config->kept_outputs.age}};
   for (const auto& [name, target] : times) {
-    auto time = parse_duration(settings.at(name).back());
+    const std::string& text = settings.at(name).back();
+    auto time = read_duration(text);
     if (!time) return undecodable(name, why_bad(Type::Duration, time.error()));
     if (*time < Duration(0)) return undecodable(name, "must not be negative");
     *target = *time;
+    if (is_bare_number(text) && *time != Duration(0)) {
+      warnings->push_back(
+          fmt::format("'{}' has no unit, so {} is read as {}; add a unit, as in {}", name, text,
+                      *time == parse_duration(text + "ns") ? "nanoseconds" : "seconds",
+                      format_duration(*time)));
+    }
   }
   return {};
 }
@@ -194,6 +215,17 @@ Result<void> read_webhook(const Settings& settings, const std::string& prefix, W
   return {};
 }
 
+// mail-host may be host:port. Anything that does not parse as that stays as it is.
+void split_mail_host(Notifications* mail, std::vector<std::string>* warnings) {
+  const auto address = split_host_port(mail->mail_host, 0);
+  if (!address || address->host.empty()) return;
+  mail->mail_host = address->host;
+  if (address->port == 0) return;
+  if (mail->mail_port != 0 && mail->mail_port != address->port)
+    warnings->emplace_back("ignoring 'mail-port', because 'mail-host' includes another port");
+  mail->mail_port = address->port;
+}
+
 Result<void> read_notifications(const Settings& settings, Notifications* out) {
   const auto text = [&](std::string_view name) { return settings.at(name).back(); };
   auto port = read_number(settings, "mail-port", 0, 65535);
@@ -217,16 +249,6 @@ Result<void> read_shell(const Settings& settings, Shell* shell) {
   shell->words_of_4_0 = words == "4.0";
   shell->env_allow = read_list(settings, "shell-env-allow");
   return {};
-}
-
-std::vector<std::string> unknown_keys(const FileValues& file) {
-  std::vector<std::string> warnings;
-  for (const auto& [key, value] : file) {
-    if (key == "tags" || find_option(key) != nullptr) continue;
-    const bool is_group = !value.map.empty() && find_option(key + "." + value.map.begin()->first);
-    if (!is_group) warnings.push_back("unknown configuration key '" + key + "'");
-  }
-  return warnings;
 }
 
 // What was set and has no effect. Nobody is kept from starting by it: each asks for less than there
@@ -278,45 +300,9 @@ std::optional<Path> choose_file(const Sources& sources) {
   return find_config_file(sources.home, sources.working_directory);
 }
 
-}  // namespace
-
-bool is_reserved_tag(std::string_view key) {
-  static constexpr std::string_view kReserved[] = {
-      "role",        "dc",      "region",   "version", "server",
-      "bootstrap",   "expect",  "rpc_addr", "port",    "cluster_id",
-      "run_journal", "leaving", "draining", "stalled", "dkron_cv"};
-  return std::find(std::begin(kReserved), std::end(kReserved), key) != std::end(kReserved);
-}
-
-Result<std::map<std::string, std::string>> load_values(const Sources& sources,
-                                                       std::span<const Option> options) {
-  FileValues file;
-  if (const auto given = given_file(sources); given && !is_left_out(*given)) {
-    auto values = read_config_file(*given);
-    if (!values) return invalid("config: " + values.error().message);
-    file = std::move(*values);
-  }
-  auto settings = merge(sources, file, options);
-  if (!settings) return fail(settings.error());
-  std::map<std::string, std::string> texts;
-  for (const auto& [name, list] : *settings) texts[std::string(name)] = list.back();
-  return texts;
-}
-
-Result<Loaded> load(const Sources& sources) {
-  Loaded loaded;
-  loaded.file = choose_file(sources);
-  FileValues file;
-  if (loaded.file && is_left_out(*loaded.file)) {
-    loaded.warnings.push_back("ignoring --config: " + loaded.file->string() + " does not exist");
-    loaded.file.reset();
-  }
-  if (loaded.file) {
-    auto values = read_config_file(*loaded.file);
-    if (!values) return invalid("config: " + values.error().message);
-    file = std::move(*values);
-    loaded.warnings = unknown_keys(file);
-  }
+// `loaded` has the file and the warnings about its text.
+Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loaded loaded) {
+  warn_of_unknown_keys(file, &loaded.warnings);
   auto settings = merge(sources, file, agent_options());
   if (!settings) return fail(settings.error());
   for (auto* const warnings : {&idle_settings, &old_names}) {
@@ -366,13 +352,62 @@ Result<Loaded> load(const Sources& sources) {
     return invalid("config: node-name is empty and the machine has no host name: set node-name");
   if (auto read = read_numbers(*settings, &config); !read) return fail(read.error());
   if (auto read = read_logging(*settings, &config); !read) return fail(read.error());
-  if (auto read = read_times(*settings, &config); !read) return fail(read.error());
+  if (auto read = read_times(*settings, &config, &loaded.warnings); !read)
+    return fail(read.error());
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)
     return fail(read.error());
   if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
+  split_mail_host(&config.notifications, &loaded.warnings);
+  warn_of_incomplete_notifications(config.notifications, &loaded.warnings);
+  warn_of_stray_blanks(*settings, &loaded.warnings);
+  return loaded;
+}
+
+}  // namespace
+
+bool is_reserved_tag(std::string_view key) {
+  static constexpr std::string_view kReserved[] = {
+      "role",        "dc",      "region",   "version", "server",
+      "bootstrap",   "expect",  "rpc_addr", "port",    "cluster_id",
+      "run_journal", "leaving", "draining", "stalled", "dkron_cv"};
+  return std::find(std::begin(kReserved), std::end(kReserved), key) != std::end(kReserved);
+}
+
+Result<std::map<std::string, std::string>> load_values(const Sources& sources,
+                                                       std::span<const Option> options) {
+  FileValues file;
+  if (const auto given = given_file(sources); given && !is_left_out(*given)) {
+    auto values = read_config_file(*given);
+    if (!values) return invalid("config: " + values.error().message);
+    file = std::move(values->values);
+  }
+  auto settings = merge(sources, file, options);
+  if (!settings) return fail(settings.error());
+  std::map<std::string, std::string> texts;
+  for (const auto& [name, list] : *settings) texts[std::string(name)] = list.back();
+  return texts;
+}
+
+Result<Loaded> load(const Sources& sources) {
+  Loaded start;
+  start.file = choose_file(sources);
+  if (start.file && is_left_out(*start.file)) {
+    start.warnings.push_back("ignoring --config: " + start.file->string() + " does not exist");
+    start.file.reset();
+  }
+  auto file = start.file ? read_config_file(*start.file) : ConfigFile();
+  if (!file) return invalid("config: " + file.error().message);
+  start.warnings.insert(start.warnings.end(), file->warnings.begin(), file->warnings.end());
+  auto loaded = load_settings(sources, file->values, start);
+  if (loaded || !file->first_document) return loaded;
+  // Release 0.1.0 read only the first document, and a file that it started with must still start.
+  start.warnings.push_back("using only the first document of " + start.file->string() +
+                           ", because the later ones cause an error: " + loaded.error().message);
+  auto first = load_settings(sources, *file->first_document, std::move(start));
+  if (first) return first;
   return loaded;
 }
 

@@ -1,11 +1,17 @@
 #include "config/config.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <fstream>
 
 namespace dkron::config {
 namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Pair;
 
 class ConfigTest : public testing::Test {
  protected:
@@ -32,6 +38,11 @@ class ConfigTest : public testing::Test {
   std::string error_of(std::vector<std::string> arguments) {
     auto loaded = load_with(std::move(arguments));
     return loaded ? "" : loaded.error().message;
+  }
+  Loaded load_file(const std::string& name, const std::string& content) {
+    auto loaded = load_with({"--config", write(name, content)});
+    EXPECT_TRUE(loaded) << loaded.error().message;
+    return loaded.value_or(Loaded());
   }
 
   Path directory_;
@@ -67,11 +78,12 @@ TEST_F(ConfigTest, a_flag_beats_the_environment_which_beats_the_file) {
 }
 
 TEST_F(ConfigTest, the_older_name_of_the_webhook_works_and_is_warned_of) {
-  const auto old = load_with({"--webhook-url=http://old"});
+  const auto old = load_with({"--webhook-url=http://old", "--webhook-payload=x"});
   EXPECT_EQ(old->config.notifications.webhook.endpoint, "http://old");
   ASSERT_EQ(old->warnings.size(), 1U);
   EXPECT_NE(old->warnings[0].find("use webhook-endpoint"), std::string::npos);
-  const auto both = load_with({"--webhook-url=http://old", "--webhook-endpoint=http://new"});
+  const auto both = load_with(
+      {"--webhook-url=http://old", "--webhook-endpoint=http://new", "--webhook-payload=x"});
   EXPECT_EQ(both->config.notifications.webhook.endpoint, "http://new");
   EXPECT_EQ(both->warnings.size(), 1U);
 }
@@ -103,7 +115,8 @@ TEST_F(ConfigTest, warns_of_unknown_keys) {
   ASSERT_TRUE(loaded);
   EXPECT_EQ(loaded->config.log_level, log::Level::Info);
   ASSERT_EQ(loaded->warnings.size(), 1U);
-  EXPECT_EQ(loaded->warnings[0], "unknown configuration key 'servr'");
+  EXPECT_EQ(loaded->warnings[0], "unknown configuration key 'servr' (" + loaded->file->string() +
+                                     ": line 1, column 1); did you mean \"server\"?");
 }
 
 TEST_F(ConfigTest, tags_come_from_flags_else_the_environment_else_the_file) {
@@ -131,15 +144,19 @@ TEST_F(ConfigTest, refuses_malformed_and_reserved_tags) {
 
 TEST_F(ConfigTest, tells_all_wrong_values_at_once_without_showing_them) {
   sources_.environment = {{"DKRON_RPC_PORT", "abc"}};
-  write("c.yml", "server: perhaps\nagent-run-retry-max-interval: soon\n");
-  EXPECT_EQ(error_of({"--config", "c.yml"}),
-            "config: Error unmarshalling config: decoding failed due to the following error(s):\n\n"
-            "'agent-run-retry-max-interval' time: invalid duration (hint: use a number with a "
-            "unit, such as 500ms, 30s or 1h30m)\n"
-            "'rpc-port' cannot parse value as 'int': strconv.ParseInt: invalid syntax (hint: use a "
-            "whole number)\n"
-            "'server' cannot parse value as 'bool': strconv.ParseBool: invalid syntax (hint: use "
-            "true or false)");
+  const std::string file = write("c.yml", "server: perhaps\nagent-run-retry-max-interval: soon\n");
+  EXPECT_EQ(
+      error_of({"--config", "c.yml"}),
+      "config: Error unmarshalling config: decoding failed due to the following error(s):\n\n"
+      "'agent-run-retry-max-interval' time: invalid duration (hint: use a number with a "
+      "unit, such as 500ms, 30s or 1h30m) (" +
+          file +
+          ": line 2, column 1)\n"
+          "'rpc-port' cannot parse value as 'int': strconv.ParseInt: invalid syntax (hint: use a "
+          "whole number)\n"
+          "'server' cannot parse value as 'bool': strconv.ParseBool: invalid syntax (hint: use "
+          "true or false) (" +
+          file + ": line 1, column 1)");
 }
 
 TEST_F(ConfigTest, drops_quotes_that_templates_left) {
@@ -220,6 +237,78 @@ TEST_F(ConfigTest, takes_certificates_together_or_not_at_all) {
   EXPECT_EQ(error_of({"--client-cert-auth"}),
             "config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
   EXPECT_NE(error_of({"--auto-tls"}), "");
+}
+
+TEST_F(ConfigTest, a_small_bare_duration_means_seconds_in_every_source) {
+  sources_.environment = {{"DKRON_DRAIN_TIMEOUT", "1.5\r"}};
+  write("c.yml",
+        "lost-run-timeout: 999999\nsnapshot-interval: 1000000\noutput-keep: 1w1d\n"
+        "dead-server-timeout: 0\n");
+  const auto loaded = load_with({"--config=c.yml", "--agent-run-retry-max-interval=20"});
+  ASSERT_TRUE(loaded) << loaded.error().message;
+  EXPECT_EQ(loaded->config.drain_timeout, milliseconds(1500));
+  EXPECT_EQ(loaded->config.lost_run_limit, seconds(999'999));
+  EXPECT_EQ(loaded->config.snapshots.interval, milliseconds(1));
+  EXPECT_EQ(loaded->config.kept_outputs.age, hours(192));
+  EXPECT_EQ(loaded->config.run_offers.longest_pause, seconds(20));
+  EXPECT_THAT(
+      loaded->warnings,
+      ElementsAre("'drain-timeout' has no unit, so 1.5 is read as seconds; add a unit, as in 1.5s",
+                  HasSubstr("seconds"), HasSubstr("seconds"), HasSubstr("nanoseconds")));
+}
+
+TEST_F(ConfigTest, reads_all_documents_and_starts_despite_a_broken_later_one) {
+  const Loaded all = load_file("c.yml", "region: a\nserver: yes\n---\nRegion: b\n");
+  EXPECT_TRUE(all.config.server);
+  EXPECT_EQ(all.config.region, "b");
+  EXPECT_THAT(all.warnings, ElementsAre(AllOf(HasSubstr("c.yml: line 4"), HasSubstr("line 1"))));
+  for (const std::string later : {"rpc-port: x", "a: [", "text"}) {
+    const Loaded first = load_file("c.yml", "region: a\n---\n" + later);
+    EXPECT_EQ(first.config.region, "a");
+    EXPECT_EQ(first.warnings.size(), 1U) << later;
+  }
+}
+
+TEST_F(ConfigTest, unknown_nested_keys_only_warn) {
+  const Loaded loaded =
+      load_file("c.yml", "x-a: {b: {c: d}}\nvault: {a: [[b]]}\nacl: {enabled: false, z: {a: b}}\n");
+  EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("key 'acl.z'"), HasSubstr("key 'vault'")));
+  write("c.yml", "tags: {a: {b: c}}\n");
+  EXPECT_THAT(error_of({"--config=c.yml"}), HasSubstr("c.yml: line 1"));
+}
+
+TEST_F(ConfigTest, reads_variables_in_a_dotenv_file) {
+  const Loaded loaded = load_file(".env", "DKRON_NODE_NAME=n # note\nDKRON_TAG='a=b c=d,e'\n");
+  EXPECT_EQ(loaded.config.node_name, "n");
+  EXPECT_THAT(loaded.config.tags, ElementsAre(Pair("a", "b"), Pair("c", "d,e")));
+  EXPECT_EQ(load_file(".env", "DKRON_TAGS={\"v\":1.10}").config.tags.at("v"), "1.10");
+}
+
+TEST_F(ConfigTest, reads_headers_as_a_mapping_and_says_to_quote_a_template) {
+  for (const std::string headers : {"\n  - A: b\n  - C:d", "\n  A: b\n  C: d"}) {
+    EXPECT_THAT(
+        load_file("c.yml", "webhook-headers:" + headers).config.notifications.webhook.headers,
+        testing::UnorderedElementsAre(Pair("A", "b"), Pair("C", "d")));
+  }
+  for (const std::string value : {"{\"a\": {\"b\": 1}}", "{{.Report}}", "{{.A}} b", "a: b"}) {
+    write("c.yml", "webhook-payload: " + value);
+    EXPECT_THAT(error_of({"--config=c.yml"}), AllOf(HasSubstr("quote"), HasSubstr("line 1")));
+  }
+}
+
+TEST_F(ConfigTest, names_the_setting_that_a_notification_lacks) {
+  const std::pair<std::string, std::string> files[] = {
+      {"pre-webhook-endpoint: http://a", "'pre-webhook-payload' is not"},
+      {"webhook-payload: x", "'webhook-endpoint' is not"},
+      {"mail-from: a@b", "'mail-host' is not"},
+      {"mail-host: a\nmail-from: a@b", "'mail-port' is not"},
+      {"mail-host: a:25", "'mail-from' is not"}};
+  for (const auto& [content, warning] : files)
+    EXPECT_THAT(load_file("c.yml", content).warnings, ElementsAre(HasSubstr(warning)));
+  const Loaded loaded = load_file("c.yml", "mail-host: '[::1]:587'\nmail-from: a@b");
+  EXPECT_EQ(loaded.config.notifications.mail_host, "::1");
+  EXPECT_EQ(loaded.config.notifications.mail_port, 587);
+  EXPECT_TRUE(loaded.warnings.empty());
 }
 
 TEST_F(ConfigTest, says_what_is_not_there_yet) {

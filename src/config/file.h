@@ -27,12 +27,21 @@ struct FileValue {
   std::string text;
   List list;
   Map map;
+  std::string place;  // "dkron.yml: line 3, column 1"
+  // Why the value fits no setting. This is an error only if the key is a known one.
+  std::string problem;
 };
 using FileValues = std::map<std::string, FileValue>;
 
+struct ConfigFile {
+  FileValues values;  // Of all documents. A later one overrides an earlier one, with a warning.
+  std::optional<FileValues> first_document;  // Set if there are several.
+  std::vector<std::string> warnings;
+};
+
 // The format is chosen by the extension; an unknown one is InvalidArgument.
-Result<FileValues> read_config_file(const Path& path);
-Result<FileValues> parse_config(std::string_view extension, const std::string& text);
+Result<ConfigFile> read_config_file(const Path& path);
+Result<ConfigFile> parse_config(const Path& name, std::string_view bytes);
 
 // The file that is used when none is named: `dkron.<ext>` in /etc/dkron, $HOME/.dkron, ./config.
 std::optional<Path> find_config_file(const Path& home, const Path& working_directory);

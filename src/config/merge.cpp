@@ -1,5 +1,8 @@
 #include "config/merge.h"
 
+#include <algorithm>
+
+#include "base/ascii.h"
 #include "base/go_text.h"
 
 namespace dkron::config {
@@ -57,21 +60,32 @@ List join_headers(const List& parts) {
   return headers;
 }
 
-// Two of them are shown as texts in the original's help.
-bool is_duration(const Option& option) {
-  return option.type == Type::Duration || option.name == "retry-interval" ||
-         option.name == "serf-reconnect-timeout";
+// Blanks can be part of a name, a template or a password, but not of these.
+bool ignores_blanks(const Option& option) {
+  static constexpr std::string_view kNameEndings[] = {
+      "-addr", "-endpoint", "-file",  "-format", "-host",   "-interval", "-level",
+      "-mode", "-timeout",  "-words", "-url",    "encrypt", "profile"};
+  return option.type != Type::String ||
+         std::ranges::any_of(kNameEndings, [&option](std::string_view ending) {
+           return option.name.ends_with(ending);
+         });
+}
+
+// The Booleans of YAML 1.1.
+std::string as_boolean(std::string text) {
+  const std::string word = ascii_lower(text);
+  if (word == "yes" || word == "on") return "true";
+  if (word == "no" || word == "off") return "false";
+  return text;
 }
 
 // A value of the environment or of a file.
 Result<std::optional<List>> read_text(const Option& option, std::string_view raw) {
-  std::string text(without_quotes(raw));
+  std::string text(ignores_blanks(option) ? go::trim_space(without_quotes(go::trim_space(raw)))
+                                          : without_quotes(raw));
   if (option.type == Type::Strings)
     return is_headers(option) ? join_headers(split_at_commas(text)) : split_at_commas(text);
-  // A bare number of a duration means nanoseconds.
-  const bool is_bare =
-      is_duration(option) && !text.empty() && text.find_first_not_of("0123456789") == text.npos;
-  if (is_bare) text += "ns";
+  if (option.type == Type::Bool) text = as_boolean(std::move(text));
   if (text.empty()) return List{text};
   if (auto checked = check_value(option.type, text); !checked) {
     return wrong(option.name, why_bad(option.type, checked.error()));
@@ -92,13 +106,24 @@ Result<std::optional<List>> read_flag(const Option& option, const List& texts) {
 }
 
 Result<std::optional<List>> read_file_value(const Option& option, const FileValue& value) {
-  if (value.kind == FileValue::Kind::Mapping)
-    return wrong(option.name, "expected a value, got a mapping");
+  if (is_headers(option) && value.kind == FileValue::Kind::Mapping && value.problem.empty()) {
+    List headers = value.list;
+    for (const auto& [name, text] : value.map) headers.emplace_back(name).append(":").append(text);
+    return headers;
+  }
+  if (value.kind == FileValue::Kind::Mapping) {
+    return wrong(option.name,
+                 "expected a value, got a mapping; if the value starts with { or contains \": \", "
+                 "put it in single quotes");
+  }
+  if (!value.problem.empty()) return wrong(option.name, value.problem);
   if (value.kind == FileValue::Kind::Scalar) return read_text(option, value.text);
   if (option.type == Type::Strings) return value.list;
   // `mail-subject-prefix: [Dkron]` stands in a published example.
   if (value.list.size() == 1) return read_text(option, value.list.front());
-  return wrong(option.name, "expected a single value, got a list");
+  return wrong(option.name,
+               "expected a single value, got a list; if the value starts with [, put it in "
+               "single quotes");
 }
 
 // A name with a dot is a member of a mapping.
@@ -111,6 +136,7 @@ std::optional<FileValue> find_file_value(const FileValues& file, std::string_vie
   if (member == value->second.map.end()) return std::nullopt;
   FileValue found;
   found.text = member->second;
+  found.place = value->second.place;
   return found;
 }
 
@@ -163,8 +189,11 @@ Result<std::optional<List>> find_setting(const Sources& sources, const FileValue
     for (const auto word : go::fields(without_quotes(*text))) tags.emplace_back(word);
     return tags;
   }
-  if (const auto value = find_file_value(file, option.name)) return read_file_value(option, *value);
-  return std::nullopt;
+  const auto value = find_file_value(file, option.name);
+  if (!value) return std::nullopt;
+  auto read = read_file_value(option, *value);
+  if (!read) read.error().message += " (" + value->place + ")";
+  return read;
 }
 
 Result<Settings> merge(const Sources& sources, const FileValues& file,

@@ -64,7 +64,7 @@ Result<void> check_value(Type type, std::string_view text) {
       if (auto list = split_list(text); !list) return fail(list.error());
       return {};
     case Type::Duration:
-      if (auto d = parse_duration(text); !d) return fail(d.error());
+      if (auto d = read_duration(text); !d) return fail(d.error());
       return {};
   }
   return {};
@@ -90,6 +90,17 @@ bool read_bool(std::string_view text) {
 
 std::int64_t read_int(std::string_view text) {
   return parse_number<std::int64_t>("strconv.ParseInt", text).value_or(0);
+}
+
+bool is_bare_number(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789.") == text.npos;
+}
+
+Result<Duration> read_duration(std::string_view text) {
+  if (!is_bare_number(text)) return parse_duration(text);
+  auto as_nanoseconds = parse_duration(std::string(text) + "ns");
+  if (!as_nanoseconds || *as_nanoseconds >= milliseconds(1)) return as_nanoseconds;
+  return parse_duration(std::string(text) + "s");
 }
 
 // RFC 4180 as Go reads it: quotes count only around a whole field, "" inside them is one quote.

@@ -44,6 +44,11 @@ std::string value_hint(Type type);
 bool read_bool(std::string_view text);
 std::int64_t read_int(std::string_view text);
 
+// A duration that may be a bare number. Below one million that means seconds. From there on it
+// means nanoseconds, as in Dkron 4.
+Result<Duration> read_duration(std::string_view text);
+bool is_bare_number(std::string_view text);
+
 // One CSV record, as list flags and list values in files are split.
 Result<std::vector<std::string>> split_list(std::string_view text);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "base/go_duration.h"
 #include "base/go_text.h"
 #include "cron/fields.h"
 #include "cron/iso_duration.h"
@@ -54,7 +55,7 @@ Result<FieldSet> parse_calendar(std::string_view text) {
 
 // The interval of @every: whole seconds, at least one.
 Result<Duration> parse_every(std::string_view descriptor) {
-  const auto parsed = parse_duration(descriptor.substr(std::string_view("@every ").size()));
+  const auto parsed = parse_go_duration(descriptor.substr(std::string_view("@every ").size()));
   if (!parsed) {
     return invalid("failed to parse duration " + std::string(descriptor) + ": " +
                    parsed.error().message);

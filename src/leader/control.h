@@ -106,6 +106,7 @@ class LeaderControl final : public state::Control {
 
   Result<void> admit() const;
   Result<void> check_inputs(const model::Job& job, const model::RunInputsPtr& inputs) const;
+  void propose_job(model::Job job, const state::SetJobOptions& options, state::OnJob done);
   using Commands = std::vector<raft::Command>;
   using OnCommands = std::function<void(Result<Commands>)>;
   // `by`: see state::WriteOptions.

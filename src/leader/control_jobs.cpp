@@ -45,6 +45,10 @@ bool has_unusable_webhook(const model::Job& job) {
   return !url.empty() && !url.starts_with("http://") && !url.starts_with("https://");
 }
 
+bool has_run_history(const model::Job& job) {
+  return model::to_restored(job).ByteSizeLong() > 0;
+}
+
 }  // namespace
 
 Result<void> LeaderControl::validate(const model::Job& job) const {
@@ -94,6 +98,27 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
 
 void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
   if (auto valid = validate(job); !valid) return done(fail(valid.error()));
+  if (options.is_restore || !has_run_history(job))
+    return propose_job(std::move(job), options, std::move(done));
+  // A new job keeps its history and an update ignores it. The index can be overtaken by another
+  // create, so the history is written only under the condition that the job is still absent.
+  using Kind = state::Condition::Kind;
+  const Kind condition = options.write.only_if.kind;
+  state::SetJobOptions first = options;
+  state::JobRef ref;
+  first.is_restore = condition == Kind::Absent ||
+                     (condition == Kind::None && !services_.runner.index.find(job.name, &ref));
+  if (first.is_restore) first.write.only_if.kind = Kind::Absent;
+  if (condition != Kind::None) return propose_job(std::move(job), first, std::move(done));
+  // The first result is remembered under the request's ID. The next ID is that of runoncreate.
+  if (options.write.repeatable.request_id != 0) options.write.repeatable.request_id += 2;
+  propose_job(job, first, [this, job, options, done = std::move(done)](Result<model::Job> stored) {
+    if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
+    propose_job(job, options, done);
+  });
+}
+
+void LeaderControl::propose_job(model::Job job, const state::SetJobOptions& options, OnJob done) {
   OnCommands propose = [this, name = job.name, write = options.write,
                         done = std::move(done)](Result<Commands> commands) mutable {
     if (!commands) return done(fail(commands.error()));

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "codec/json.h"
 #include "model/execution.h"
 #include "model/job.h"
 
@@ -19,19 +20,20 @@ namespace dkron::model {
 
 // Reads one job. Computed members that a client sends are ignored unless `take_computed` (restore).
 // Errors are InvalidArgument with a cause for people, e.g. `retries must be a whole number`.
-// Members that a job does not have are ignored; `warnings` gets a sentence for the first few.
+// `warnings` gets a sentence for the first few parts that are ignored: unknown and repeated fields,
+// and text after the job. Byte order marks and UTF-16 are understood.
 Result<Job> parse_job(std::string_view json, bool take_computed = false,
                       std::vector<std::string>* warnings = nullptr);
+// The same for one job of a JobFile.
+Result<Job> read_job(const codec::JsonValue& value, bool take_computed,
+                     std::vector<std::string>* warnings = nullptr);
+
+// Whether parse_job() replaces invalid UTF-8 or an unpaired surrogate with U+FFFD.
+bool has_malformed_characters(std::string_view json);
 
 // The body of a request that runs a job: {"env":{..},"args":[..],"payload":".."}, each optional.
 // Null when it speaks of none of them; an error when it does and is broken or has other members.
 Result<RunInputsPtr> parse_run_inputs(std::string_view json);
-
-// Reads an array of jobs, as GET /v1/jobs answers it; null is an empty one.
-Result<std::vector<Job>> parse_jobs(std::string_view json, bool take_computed);
-
-// The nesting that parse_job and parse_json accept.
-inline constexpr std::size_t kJsonDepthLimit = 1'000;
 
 void append_json_string(std::string* out, std::string_view text);
 // "name":"text" at the end of an object that is open, behind a comma unless it is the first.

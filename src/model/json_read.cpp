@@ -1,20 +1,22 @@
-// Reading jobs. Boost.JSON parses; this file decides what is accepted for each member.
+// Reading jobs: what is accepted for each member.
 #include <algorithm>
-#include <boost/json.hpp>
-#include <cstring>
+#include <charconv>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "base/ascii.h"
 #include "base/edit_distance.h"
 #include "base/go_text.h"
+#include "codec/source_text.h"
 #include "model/job_json.h"
-#include "model/json_text.h"
 #include "model/unicode.h"
 
 namespace dkron::model {
 namespace {
 
-namespace json = boost::json;
+using codec::JsonValue;
+using codec::ValueKind;
 
 constexpr std::size_t kUnknownMembersTold = 8;
 constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
@@ -24,62 +26,74 @@ std::string utf8(std::string_view text) {
   return to_valid_utf8(text);
 }
 
-std::string_view kind_name(const json::value& value) {
+std::string_view kind_name(const JsonValue& value) {
   switch (value.kind()) {
-    case json::kind::null: return "null";
-    case json::kind::bool_: return "bool";
-    case json::kind::string: return "string";
-    case json::kind::array: return "array";
-    case json::kind::object: return "object";
+    case ValueKind::Null: return "null";
+    case ValueKind::Boolean: return "bool";
+    case ValueKind::String: return "string";
+    case ValueKind::List: return "array";
+    case ValueKind::Map: return "object";
     default: return "number";
   }
 }
 
+// Of a key that is given twice, the last value counts.
+using Fields = std::map<std::string, JsonValue>;
+Fields fields_of(const JsonValue& object) {
+  Fields fields;
+  for (const auto& [key, entry] : object) fields.insert_or_assign(utf8(key.text()), entry);
+  return fields;
+}
+
+template <class Number>
+std::optional<Number> number_of(const JsonValue& value) {
+  Number number = 0;
+  const char* const last = value.raw().data() + value.raw().size();
+  const auto [end, error] = std::from_chars(value.raw().data(), last, number);
+  return error == std::errc() && end == last ? std::optional(number) : std::nullopt;
+}
+
 tl::unexpected<Error> wrong_type(std::string_view member, std::string_view wanted,
-                                 const json::value& got) {
+                                 const JsonValue& got) {
   return invalid("Job." + std::string(member) + " must be " + std::string(wanted) + ", not " +
                  std::string(kind_name(got)));
 }
 
-Result<void> read(const json::value& value, std::string_view member, std::string* out) {
-  if (value.is_null()) return {};
-  if (!value.is_string()) return wrong_type(member, "a string", value);
-  *out = utf8(value.get_string());
+Result<void> read(const JsonValue& value, std::string_view member, std::string* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::String)) return wrong_type(member, "a string", value);
+  *out = utf8(value.text());
   return {};
 }
 
-Result<void> read(const json::value& value, std::string_view member, bool* out) {
-  if (value.is_null()) return {};
+Result<void> read(const JsonValue& value, std::string_view member, bool* out) {
+  if (value.is(ValueKind::Null)) return {};
   // Forms and templates send text. Dkron differs: the reference refuses it.
-  if (value.is_string() && (value.get_string() == "true" || value.get_string() == "false")) {
-    *out = value.get_string() == "true";
-    return {};
-  }
-  if (!value.is_bool()) return wrong_type(member, "a boolean", value);
-  *out = value.get_bool();
+  const std::string text = value.text();
+  if (text != "true" && text != "false") return wrong_type(member, "a boolean", value);
+  *out = text == "true";
   return {};
 }
 
 template <class Integer>
-Result<void> read_integer(const json::value& value, std::string_view member, std::int64_t least,
+Result<void> read_integer(const JsonValue& value, std::string_view member, std::int64_t least,
                           std::int64_t most, Integer* out) {
-  if (value.is_null()) return {};
-  if (!value.is_number()) return wrong_type(member, "a number", value);
-  boost::system::error_code error;
-  const auto number = value.to_number<std::int64_t>(error);
-  if (error || value.is_double() || number < least || number > most) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Number)) return wrong_type(member, "a number", value);
+  const auto number = number_of<std::int64_t>(value);
+  if (!number || *number < least || *number > most) {
     return invalid("Job." + std::string(member) + " must be a whole number from " +
                    std::to_string(least) + " to " + std::to_string(most));
   }
-  *out = static_cast<Integer>(number);
+  *out = static_cast<Integer>(*number);
   return {};
 }
 
-Result<void> read(const json::value& value, std::string_view member, std::uint32_t* out) {
+Result<void> read(const JsonValue& value, std::string_view member, std::uint32_t* out) {
   return read_integer(value, member, 0, UINT32_MAX, out);
 }
 // Counters, which have 64 bits where they come from.
-Result<void> read(const json::value& value, std::string_view member, std::int32_t* out) {
+Result<void> read(const JsonValue& value, std::string_view member, std::int32_t* out) {
   std::int64_t count = 0;
   auto done = read_integer(value, member, INT64_MIN, INT64_MAX, &count);
   *out = static_cast<std::int32_t>(std::clamp<std::int64_t>(count, INT32_MIN, INT32_MAX));
@@ -88,12 +102,12 @@ Result<void> read(const json::value& value, std::string_view member, std::int32_
 
 // RFC 3339, or with minutes only as HTML forms send it ("2006-01-02T15:04", taken as UTC). Empty
 // strings mean unset. Dkron differs: the reference refuses them, and clients send them.
-Result<void> read(const json::value& value, std::string_view member, Instant* out) {
-  if (value.is_null()) return {};
-  if (!value.is_string()) return wrong_type(member, "a time", value);
-  const std::string_view text(value.get_string().data(), value.get_string().size());
+Result<void> read(const JsonValue& value, std::string_view member, Instant* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::String)) return wrong_type(member, "a time", value);
+  const std::string text = value.text();
   if (text.empty()) return {};
-  auto parsed = text.size() == 16 ? parse_rfc3339(std::string(text) + ":00Z") : parse_rfc3339(text);
+  auto parsed = text.size() == 16 ? parse_rfc3339(text + ":00Z") : parse_rfc3339(text);
   if (!parsed) return invalid("Job." + std::string(member) + ": " + parsed.error().message);
   // An offset may carry a time out of the years that can be written.
   if (*parsed < Instant() || *parsed > kLastInstant) {
@@ -104,56 +118,50 @@ Result<void> read(const json::value& value, std::string_view member, Instant* ou
 }
 
 // Booleans and numbers become the text that an executor expects; objects and arrays are refused.
-Result<std::string> setting_text(const json::value& value, std::string_view member) {
-  switch (value.kind()) {
-    case json::kind::string: return utf8(value.get_string());
-    case json::kind::null: return std::string();
-    case json::kind::bool_: return std::string(value.get_bool() ? "true" : "false");
-    case json::kind::int64:
-    case json::kind::uint64: return std::string(json::serialize(value));
-    default: return wrong_type(member, "a string", value);
-  }
+Result<std::string> setting_text(const JsonValue& value, std::string_view member) {
+  if (value.is(ValueKind::List) || value.is(ValueKind::Map))
+    return wrong_type(member, "a string", value);
+  return utf8(value.text());
 }
 
-Result<void> read(const json::value& value, std::string_view member, StringMap* out) {
-  if (!value.is_object()) return wrong_type(member, "an object of strings", value);
-  for (const auto& [key, entry] : value.get_object()) {
-    auto text = setting_text(entry, std::string(member) + "." + utf8(key));
+Result<void> read(const JsonValue& value, std::string_view member, StringMap* out) {
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object of strings", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto text = setting_text(entry, std::string(member) + "." + key);
     if (!text) return fail(text.error());
-    (*out)[utf8(key)] = std::move(*text);
+    (*out)[key] = std::move(*text);
   }
   return {};
 }
 
-Result<void> read(const json::value& value, std::string_view member,
-                  std::optional<StringMap>* out) {
-  if (value.is_null()) return {};
+Result<void> read(const JsonValue& value, std::string_view member, std::optional<StringMap>* out) {
+  if (value.is(ValueKind::Null)) return {};
   StringMap map;
   if (auto done = read(value, member, &map); !done) return done;
   *out = std::move(map);
   return {};
 }
 
-Result<void> read_processors(const json::value& value, std::string_view member,
+Result<void> read_processors(const JsonValue& value, std::string_view member,
                              std::map<std::string, StringMap>* out) {
-  if (value.is_null()) return {};
-  if (!value.is_object()) return wrong_type(member, "an object", value);
-  for (const auto& [key, entry] : value.get_object()) {
-    StringMap& config = (*out)[utf8(key)];
-    if (entry.is_null()) continue;
-    const std::string path = std::string(member) + "." + utf8(key);
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    StringMap& config = (*out)[key];
+    if (entry.is(ValueKind::Null)) continue;
+    const std::string path = std::string(member) + "." + key.substr(0, kNameLimitBytes);
     if (auto done = read(entry, path, &config); !done) return done;
   }
   return {};
 }
 
-Result<void> read_missed_runs(const json::value& value, std::optional<MissedRuns>* out) {
-  if (value.is_null()) return {};
-  if (!value.is_object()) return wrong_type("missed_runs", "an object", value);
+Result<void> read_missed_runs(const JsonValue& value, std::optional<MissedRuns>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type("missed_runs", "an object", value);
   MissedRuns missed;
   std::string policy = "latest";
   std::string window;
-  for (const auto& [key, entry] : value.get_object()) {
+  for (const auto& [key, entry] : fields_of(value)) {
     auto done = key == "policy"   ? read(entry, "missed_runs.policy", &policy)
                 : key == "window" ? read(entry, "missed_runs.window", &window)
                                   : Result<void>();
@@ -175,7 +183,7 @@ Result<void> read_missed_runs(const json::value& value, std::optional<MissedRuns
   return {};
 }
 
-Result<void> read_duration(const json::value& value, std::string_view member, Duration* out) {
+Result<void> read_duration(const JsonValue& value, std::string_view member, Duration* out) {
   std::string text;
   if (auto done = read(value, member, &text); !done) return done;
   if (text.empty()) return {};
@@ -186,21 +194,21 @@ Result<void> read_duration(const json::value& value, std::string_view member, Du
 }
 
 // A share or factor as JSON has it; kept as whole percent.
-Result<void> read_percent(const json::value& value, std::string_view member, std::uint32_t* out) {
-  if (value.is_null()) return {};
-  if (!value.is_number()) return wrong_type(member, "a number", value);
-  const auto number = value.to_number<double>();
+Result<void> read_percent(const JsonValue& value, std::string_view member, std::uint32_t* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Number)) return wrong_type(member, "a number", value);
+  const auto number = number_of<double>(value).value_or(-1);
   if (!(number >= 0 && number <= 1000))
     return invalid("Job." + std::string(member) + " is out of range");
   *out = static_cast<std::uint32_t>(number * 100 + 0.5);
   return {};
 }
 
-Result<void> read_pauses(const json::value& value, std::optional<RetryPauses>* out) {
-  if (value.is_null()) return {};
-  if (!value.is_object()) return wrong_type("retry", "an object", value);
+Result<void> read_pauses(const JsonValue& value, std::optional<RetryPauses>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type("retry", "an object", value);
   RetryPauses& pauses = out->emplace();
-  for (const auto& [key, entry] : value.get_object()) {
+  for (const auto& [key, entry] : fields_of(value)) {
     auto done = key == "delay"       ? read_duration(entry, "retry.delay", &pauses.delay)
                 : key == "max_delay" ? read_duration(entry, "retry.max_delay", &pauses.max_delay)
                 : key == "factor"    ? read_percent(entry, "retry.factor", &pauses.factor_percent)
@@ -211,21 +219,20 @@ Result<void> read_pauses(const json::value& value, std::optional<RetryPauses>* o
   return {};
 }
 
-Result<void> read(const json::value& value, std::string_view member,
-                  std::vector<std::string>* out) {
-  if (value.is_null()) return {};
-  if (!value.is_array()) return wrong_type(member, "an array of strings", value);
-  for (const json::value& entry : value.get_array()) {
+Result<void> read(const JsonValue& value, std::string_view member, std::vector<std::string>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::List)) return wrong_type(member, "an array of strings", value);
+  for (const auto& [key, entry] : value) {
     if (auto done = read(entry, member, &out->emplace_back()); !done) return done;
   }
   return {};
 }
 
 // Of what may come as numbers too, like exit codes.
-Result<void> read_settings(const json::value& value, std::string_view member,
+Result<void> read_settings(const JsonValue& value, std::string_view member,
                            std::vector<std::string>* out) {
-  if (!value.is_array()) return read(value, member, out);
-  for (const json::value& entry : value.get_array()) {
+  if (!value.is(ValueKind::List)) return read(value, member, out);
+  for (const auto& [key, entry] : value) {
     auto text = setting_text(entry, member);
     if (!text) return fail(text.error());
     out->push_back(std::move(*text));
@@ -234,20 +241,20 @@ Result<void> read_settings(const json::value& value, std::string_view member,
 }
 
 // An unknown member is refused: as a rule that is not kept it would do harm.
-Result<void> read_declared(const json::value& value, const std::string& member,
+Result<void> read_declared(const JsonValue& value, const std::string& member,
                            DeclaredInput* input) {
-  if (value.is_null()) return {};
-  if (!value.is_object()) return wrong_type(member, "an object", value);
-  for (const auto& [key, entry] : value.get_object()) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
     if (key == "required") {
       if (auto done = read(entry, member + ".required", &input->is_required); !done) return done;
     } else if (key == "options") {
       if (auto done = read_settings(entry, member + ".options", &input->options); !done)
         return done;
     } else if (key != "default") {
-      return invalid("Job." + member + ": unknown field " + go::quote(utf8(key)) +
+      return invalid("Job." + member + ": unknown field " + go::quote(key) +
                      "; the valid fields are required, default and options");
-    } else if (!entry.is_null()) {
+    } else if (!entry.is(ValueKind::Null)) {
       auto text = setting_text(entry, member + ".default");
       if (!text) return fail(text.error());
       input->default_value = std::move(*text);
@@ -256,19 +263,29 @@ Result<void> read_declared(const json::value& value, const std::string& member,
   return {};
 }
 
-Result<void> read(const json::value& value, std::string_view member, DeclaredInputs* out) {
-  if (value.is_null()) return {};
-  if (!value.is_object()) return wrong_type(member, "an object", value);
-  for (const auto& [key, entry] : value.get_object()) {
-    const std::string name = utf8(key);
-    auto done = read_declared(entry, std::string(member) + "." + name, &(*out)[name]);
+Result<void> read(const JsonValue& value, std::string_view member, DeclaredInputs* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto done = read_declared(entry, std::string(member) + "." + key, &(*out)[key]);
     if (!done) return done;
   }
   return {};
 }
 
-// What a member of that (lower-case) name is read into. NotFound: a job has none.
-Result<void> read_member(Job* job, Job* computed, std::string_view name, const json::value& value) {
+// Keeps nothing, since a job can have any number of dependents.
+Result<void> check_names(const JsonValue& value, std::string_view member) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::List)) return wrong_type(member, "an array of strings", value);
+  for (const auto& [key, entry] : value) {
+    if (!entry.is(ValueKind::String) && !entry.is(ValueKind::Null))
+      return wrong_type(member, "a string", entry);
+  }
+  return {};
+}
+
+// What a member of that (lower-case) name is read into.
+Result<void> read_member(Job* job, Job* computed, std::string_view name, const JsonValue& value) {
   if (name == "name") return read(value, name, &job->name);
   if (name == "displayname") return read(value, name, &job->displayname);
   if (name == "timezone") return read(value, name, &job->timezone);
@@ -314,9 +331,8 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const j
   if (name == "last_missed") return read(value, name, &computed->last_missed);
   if (name == "status") return read(value, name, &computed->status);
   if (name == "next") return read(value, name, &computed->next);
-  if (name == "dependent_jobs") return read(value, name, &computed->dependent_jobs);
-  if (name == "id") return {};  // Its name once more.
-  return fail(ErrorCode::NotFound, "");
+  if (name == "dependent_jobs") return check_names(value, name);
+  return {};
 }
 
 // The fields that read_member() accepts and that a client can set.
@@ -335,6 +351,10 @@ constexpr std::string_view kSettableFields[] = {
     "on_parent",      "inputs",         "concurrency_scope",
     "concurrency_key"};
 
+constexpr std::string_view kComputedFields[] = {"success_count", "error_count",   "last_success",
+                                                "last_error",    "last_missed",   "status",
+                                                "next",          "dependent_jobs"};
+
 // Suggests the closest field within two edits, or within one edit for a short name.
 std::string unknown_field_warning(std::string_view name) {
   std::size_t limit = name.size() <= 4 ? 2 : 3;
@@ -349,56 +369,107 @@ std::string unknown_field_warning(std::string_view name) {
   return closest.empty() ? text : text + "; did you mean " + go::quote(closest) + "?";
 }
 
-// Only the first JSON value is read; what follows it is not looked at, as in the original.
-Result<json::value> parse_first_value(std::string_view text) {
-  json::parse_options options;
-  options.max_depth = kJsonDepthLimit;
-  options.allow_invalid_utf8 = true;
-  json::stream_parser parser({}, options);
-  boost::system::error_code error;
-  const std::string repaired = replace_lone_surrogates(text);
-  std::size_t position = parser.write_some(repaired.data(), repaired.size(), error);
-  if (!error && !parser.done()) {
-    parser.finish(error);
-    position = text.size();
-  }
-  if (!error) return parser.release();
-  const bool is_syntax = error == json::error::syntax;
-  return invalid(describe_json_error(text, position, is_syntax ? "" : error.message()));
-}
+// Reports the parts of a job that reading ignores.
+class IgnoredParts {
+ public:
+  explicit IgnoredParts(std::vector<std::string>* warnings) : warnings_(warnings) {}
 
-Result<Job> read_job(const json::value& value, bool take_computed,
-                     std::vector<std::string>* warnings = nullptr) {
-  if (!value.is_object()) {
-    return invalid("a job must be an object, not " + std::string(kind_name(value)));
+  void add_unknown(const std::string& path) {
+    if (has_capacity()) warnings_->push_back(unknown_field_warning(path));
   }
-  Job job;
-  Job computed;
-  for (const auto& [key, entry] : value.get_object()) {
-    // Member names match without regard to case.
-    const std::string name = ascii_lower(std::string_view(key.data(), key.size()));
-    const auto done = read_member(&job, &computed, name, entry);
-    if (done) continue;
-    if (done.error().code != ErrorCode::NotFound) return fail(done.error());
-    if (warnings != nullptr && warnings->size() < kUnknownMembersTold) {
-      warnings->push_back(unknown_field_warning(utf8(name.substr(0, kNameLimitBytes))));
+  void add_repeated(const std::string& path) {
+    if (has_capacity())
+      warnings_->push_back("field " + go::quote(path) +
+                           " is repeated; only the last value is used");
+  }
+
+  // `value` has been read without an error, which bounds its depth.
+  void search(const std::string& path, const JsonValue& value) {
+    static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
+                                                         "retry.delay",        "retry.max_delay",
+                                                         "retry.factor",       "retry.jitter"};
+    if (warnings_ == nullptr || !value.is(ValueKind::Map)) return;
+    const bool has_fixed_fields = path == "missed_runs" || path == "retry";
+    std::set<std::string> keys;
+    for (const auto& [key, entry] : value) {
+      if (!keys.insert(key.text()).second) add_repeated(path_to(path, key.text()));
+    }
+    for (const auto& [key, entry] : fields_of(value)) {
+      const std::string inner = path_to(path, key);
+      if (has_fixed_fields && std::ranges::count(kNestedFields, inner) == 0) {
+        add_unknown(inner);
+      } else {
+        search(inner, entry);
+      }
     }
   }
-  if (take_computed) {
-    job.success_count = computed.success_count;
-    job.error_count = computed.error_count;
-    job.last_success = computed.last_success;
-    job.last_error = computed.last_error;
-    job.last_missed = computed.last_missed;
-    job.status = computed.status;
+
+ private:
+  static std::string path_to(const std::string& path, const std::string& key) {
+    return path + "." + utf8(key.substr(0, kNameLimitBytes));
   }
-  return job;
+  bool has_capacity() {
+    if (warnings_ == nullptr) return false;
+    if (++count_ == kUnknownMembersTold + 1) warnings_->emplace_back("further fields are ignored");
+    return count_ <= kUnknownMembersTold;
+  }
+
+  std::vector<std::string>* warnings_;
+  std::size_t count_ = 0;
+};
+
+// Names match without regard to case. A job that cannot fit kJobLimitBytes is refused before it
+// takes memory: JSON needs at most six bytes for one, and the stored form at least two per value.
+Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
+  Fields fields;
+  std::size_t size_bytes = 0;
+  std::size_t leaves = 0;
+  for (const auto& [key, entry] : job) {
+    const bool is_short = key.raw().size() <= kNameLimitBytes;
+    const std::string name = utf8(is_short ? ascii_lower(key.text())
+                                           : std::string(key.raw().substr(1, kNameLimitBytes)));
+    if (std::ranges::count(kSettableFields, name) + std::ranges::count(kComputedFields, name) ==
+        0) {
+      if (name != "id") ignored->add_unknown(name);  // The ID repeats the name.
+    } else if (!fields.insert_or_assign(name, entry).second) {
+      ignored->add_repeated(name);
+    }
+  }
+  for (const auto& [name, value] : fields) {
+    if (name == "dependent_jobs") continue;
+    size_bytes += value.raw().size();
+    leaves += value.count_leaves();
+  }
+  if (size_bytes > 8 * kJobLimitBytes || leaves > kJobLimitBytes / 2)
+    return invalid("the job is larger than 256 KiB");
+  return fields;
+}
+
+// The first JSON value of a request body.
+struct Body {
+  codec::SourceText source;
+  JsonValue value;
+  std::optional<TextPosition> more;  // Where further text starts.
+};
+
+Result<Body> read_body(std::string_view bytes) {
+  auto source = codec::SourceText::decode(bytes);
+  if (!source) return fail(source.error());
+  const std::string_view text = source->view();
+  std::size_t offset = 0;
+  const auto value = codec::read_json_value(text, &offset);
+  if (!value) return fail(value.error());
+  if (!*value) return invalid("the request body is empty");
+  return Body{std::move(*source), **value,
+              offset < text.size() ? std::optional(position_in(text, offset)) : std::nullopt};
 }
 
 constexpr std::string_view kInputs[] = {"env", "args", "payload"};
 
 // Of an object that is broken, so that nobody can tell for sure.
-bool may_have_inputs(std::string_view text) {
+bool may_have_inputs(std::string_view bytes) {
+  const auto source = codec::SourceText::decode(bytes);
+  const std::string_view text = source ? source->view() : bytes;
   const std::size_t begin = text.find_first_not_of(" \t\r\n");
   return begin != text.npos && text[begin] == '{' &&
          std::any_of(std::begin(kInputs), std::end(kInputs), [text](std::string_view name) {
@@ -406,66 +477,85 @@ bool may_have_inputs(std::string_view text) {
          });
 }
 
-Result<void> read_input(const json::value& value, std::string_view name, RunInputs* inputs) {
+Result<void> read_input(const JsonValue& value, std::string_view name, RunInputs* inputs) {
   if (std::find(std::begin(kInputs), std::end(kInputs), name) == std::end(kInputs)) {
     return invalid("unknown field " + go::quote(name) + "; a run accepts env, args and payload");
   }
-  if (value.is_null()) return {};
+  if (value.is(ValueKind::Null)) return {};
   if (name == "env") return read(value, name, &inputs->env);
   if (name == "payload") {
-    if (!value.is_string()) return invalid("payload must be a string");
-    inputs->payload = utf8(value.get_string());
+    if (!value.is(ValueKind::String)) return invalid("payload must be a string");
+    inputs->payload = utf8(value.text());
     return {};
   }
-  if (!value.is_array()) return invalid("args must be an array of strings");
-  for (const json::value& argument : value.get_array()) {
-    if (!argument.is_string()) return invalid("args must be an array of strings");
-    inputs->args.push_back(utf8(argument.get_string()));
+  if (!value.is(ValueKind::List)) return invalid("args must be an array of strings");
+  for (const auto& [key, argument] : value) {
+    if (!argument.is(ValueKind::String)) return invalid("args must be an array of strings");
+    inputs->args.push_back(utf8(argument.text()));
   }
   return {};
 }
 
 }  // namespace
 
-Result<Job> parse_job(std::string_view text, bool take_computed,
-                      std::vector<std::string>* warnings) {
-  if (text.find_first_not_of(" \t\r\n") == text.npos) return invalid("the request body is empty");
-  const auto value = parse_first_value(text);
-  if (!value) return fail(value.error());
-  return value->is_null() ? Job{} : read_job(*value, take_computed, warnings);
+Result<Job> read_job(const JsonValue& value, bool take_computed,
+                     std::vector<std::string>* warnings) {
+  if (!value.is(ValueKind::Map)) {
+    return invalid("a job must be an object, not " + std::string(kind_name(value)));
+  }
+  IgnoredParts ignored(warnings);
+  const auto fields = known_fields_of(value, &ignored);
+  if (!fields) return fail(fields.error());
+  Job job;
+  Job computed;
+  for (const auto& [name, entry] : *fields) {
+    if (auto done = read_member(&job, &computed, name, entry); !done) return fail(done.error());
+    ignored.search(name, entry);
+  }
+  if (take_computed) {
+    job.success_count = computed.success_count;
+    job.error_count = computed.error_count;
+    job.last_success = computed.last_success;
+    job.last_error = computed.last_error;
+    job.last_missed = computed.last_missed;
+    if (computed.status.size() <= kNameLimitBytes) job.status = computed.status;
+  }
+  return job;
 }
 
-Result<std::vector<Job>> parse_jobs(std::string_view text, bool take_computed) {
-  const auto value = parse_first_value(text);
-  if (!value) return fail(value.error());
-  std::vector<Job> jobs;
-  if (value->is_null()) return jobs;
-  if (!value->is_array()) {
-    return invalid("the jobs must be an array, not " + std::string(kind_name(*value)));
+Result<Job> parse_job(std::string_view text, bool take_computed,
+                      std::vector<std::string>* warnings) {
+  const auto body = read_body(text);
+  if (!body) return fail(body.error());
+  if (body->more && warnings != nullptr) {
+    warnings->push_back(
+        body->more->to_string() +
+        ": the text after the first job is ignored; send several jobs to /v1/restore");
   }
-  for (const json::value& entry : value->get_array()) {
-    auto job = read_job(entry, take_computed);
-    if (!job) {
-      return invalid("job number " + std::to_string(jobs.size() + 1) + ": " + job.error().message);
-    }
-    jobs.push_back(std::move(*job));
-  }
-  return jobs;
+  return body->value.is(ValueKind::Null) ? Job{} : read_job(body->value, take_computed, warnings);
+}
+
+bool has_malformed_characters(std::string_view json) {
+  const auto source = codec::SourceText::decode(json);
+  return !source || !is_valid_utf8(source->view()) ||
+         codec::find_lone_surrogate(source->view()) != json.npos;
 }
 
 // A body with inputs must be whole and have no other members, so that no run starts without them.
 // Others mean nothing, as in the original, which looks at none; some send the job itself.
 Result<RunInputsPtr> parse_run_inputs(std::string_view text) {
-  const auto parsed = parse_first_value(text);
+  const auto parsed = read_body(text);
   if (!parsed) {
     if (may_have_inputs(text)) return fail(parsed.error());
     return RunInputsPtr();
   }
-  if (!parsed->is_object()) return RunInputsPtr();
-  const json::object& members = parsed->get_object();
-  if (std::none_of(std::begin(kInputs), std::end(kInputs),
-                   [&members](std::string_view name) { return members.contains(name); }))
+  if (!parsed->value.is(ValueKind::Map)) return RunInputsPtr();
+  const Fields members = fields_of(parsed->value);
+  if (std::none_of(std::begin(kInputs), std::end(kInputs), [&members](std::string_view name) {
+        return members.contains(std::string(name));
+      }))
     return RunInputsPtr();
+  if (parsed->more) return codec::invalid_at(*parsed->more, "unexpected text after the inputs");
   RunInputs inputs;
   for (const auto& [key, entry] : members) {
     if (auto done = read_input(entry, key, &inputs); !done) return fail(done.error());

@@ -193,14 +193,6 @@ TEST(JsonRead, booleans_may_be_text) {
   EXPECT_FALSE(job_of(R"({"ephemeral":"false"})").ephemeral);
 }
 
-TEST(JsonRead, a_list_of_jobs_names_the_one_that_is_wrong) {
-  EXPECT_EQ(parse_jobs("null", true)->size(), 0U);
-  EXPECT_EQ(parse_jobs(R"([{"name":"a"},{"name":"b"}])", true)->at(1).name, "b");
-  EXPECT_EQ(parse_jobs(R"([{"name":"a"},null])", true).error().message,
-            "job number 2: a job must be an object, not null");
-  EXPECT_EQ(parse_jobs("{}", true).error().message, "the jobs must be an array, not object");
-}
-
 TEST(JsonRead, numbers_out_of_range_are_refused) {
   for (const char* number :
        {"-1", "4294967296", "1.5", "1e400", "1e3", "99999999999999999999999", "-0.0"}) {
@@ -240,8 +232,8 @@ TEST(JsonRead, nesting_ends_at_the_limit) {
   const auto nested = [](std::size_t depth) {
     return R"({"x":)" + std::string(depth - 1, '[') + std::string(depth - 1, ']') + "}";
   };
-  job_of(nested(kJsonDepthLimit));
-  error_of(nested(kJsonDepthLimit + 1));
+  job_of(nested(codec::kJsonDepthLimit));
+  error_of(nested(codec::kJsonDepthLimit + 1));
   error_of(std::string(100'000, '['));
   error_of(std::string(100'000, '{'));
 }
@@ -266,29 +258,34 @@ TEST(JsonRead, blanks_around_and_text_behind_the_value_do_not_matter) {
   EXPECT_EQ(error_of(" \n"), "the request body is empty");
 }
 
-TEST(JsonRead, what_is_no_json_is_refused_with_the_place) {
-  struct Case {
-    std::string text, error;
-  };
-  for (const auto& [text, error] : {
-           Case{"{", "unexpected end of JSON input at byte 2"},
-           Case{"{\"name\":\"a\"", "unexpected end of JSON input at byte 12"},
-           Case{"{\"name\":\"abc", "unexpected end of JSON input at byte 13"},
-           Case{"{\"name\":\"a\",}", "unexpected '}' at byte 13"},
-           Case{"{\"name\":\"a\",,\"x\":1}", "unexpected ',' at byte 13"},
-           Case{"{'name':'a'}", "unexpected ''' at byte 2"},
-           Case{"{\"name\" \"a\"}", "unexpected '\"' at byte 9"},
-           Case{"{\"name\":\"a\nb\"}", "unexpected '\\n' at byte 11"},
-           Case{"{\"name\":\"a\\x\"}", "unexpected 'x' at byte 12"},
-           Case{"{\"owner\":\"\\ud800\",}", "unexpected '}' at byte 19"},
-           Case{"{\"retries\":+1}", "unexpected '+' at byte 12"},
-           Case{"{\"retries\":0x10}", "unexpected 'x' at byte 13"},
-           // A byte order mark is no blank, as in the original.
-           Case{"\xEF\xBB\xBF{\"name\":\"a\"}", "unexpected '\\ufeff' at byte 1"},
-           Case{std::string("\0{}", 3), "unexpected '\\x00' at byte 1"},
-       }) {
-    EXPECT_EQ(error_of(text), error) << text;
-  }
+TEST(JsonRead, reads_saved_files_and_gives_the_position_of_an_error) {
+  EXPECT_EQ(job_of("\xEF\xBB\xBF{\"tags\":{\"v\":1.10}}").tags, (StringMap{{"v", "1.10"}}));
+  const std::string_view utf16("\xff\xfe{\0}\0", 6);
+  job_of(utf16);
+  EXPECT_FALSE(has_malformed_characters(utf16));
+  EXPECT_TRUE(has_malformed_characters(R"("\ud800")"));
+  EXPECT_EQ(error_of("{\"name\":\"a\",\n}"),
+            "line 2, column 1: unexpected '}'; remove the comma before it");
+}
+
+TEST(JsonRead, warns_of_every_part_that_it_ignores) {
+  std::vector<std::string> warnings;
+  ASSERT_TRUE(parse_job(R"({"name":"a","Name":"b","retry":{"dealy":"1s"},"tags":{"a":1,"a":2}} {})",
+                        false, &warnings));
+  EXPECT_EQ(warnings, (std::vector<std::string>{
+                          "line 1, column 69: the text after the first job is ignored; send "
+                          "several jobs to /v1/restore",
+                          "field \"name\" is repeated; only the last value is used",
+                          "unknown field \"retry.dealy\" is ignored",
+                          "field \"tags.a\" is repeated; only the last value is used"}));
+  EXPECT_FALSE(parse_run_inputs(R"({"args":["a"]} {"args":["b"]})"));
+}
+
+TEST(JsonRead, only_the_list_of_dependents_has_no_limit) {
+  std::string names = "[\"a\"";
+  while (names.size() < 3'000'000) names += ",\"a\"";
+  job_of("{\"dependent_jobs\":" + names + "]}");
+  EXPECT_EQ(error_of("{\"retry_on\":" + names + "]}"), "the job is larger than 256 KiB");
 }
 
 }  // namespace

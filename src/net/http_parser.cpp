@@ -140,6 +140,10 @@ std::optional<Repaired> repair_lines(std::string_view bytes) {
 
 constexpr std::size_t kBodyReserveLimit = std::size_t{1024} * 1024;
 
+std::string body_too_large_text(std::size_t limit_bytes) {
+  return "request body is too large: the limit is " + std::to_string(limit_bytes) + " bytes";
+}
+
 }  // namespace
 
 struct RequestParser::Impl {
@@ -267,7 +271,7 @@ void RequestParser::Impl::begin_body() {
   }
   const auto length = head->content_length();
   if (length && *length > body_limit) {
-    fail(413, "request body is too large");
+    fail(413, body_too_large_text(body_limit));
     return;
   }
   const std::string_view expect = find_header(request.headers, "Expect");
@@ -291,6 +295,9 @@ void RequestParser::Impl::begin_body() {
 
 std::size_t RequestParser::Impl::append_body(std::string_view bytes) {
   const std::size_t size = std::min<std::uint64_t>(bytes.size(), remaining);
+  // A client that has filled the first reservation gets the rest at once, which saves copies.
+  if (request.body.size() + size > request.body.capacity())
+    request.body.reserve(request.body.size() + remaining);
   request.body.append(bytes.substr(0, size));
   remaining -= size;
   return size;
@@ -335,7 +342,7 @@ bool RequestParser::Impl::read_chunk_size(std::string_view bytes, std::size_t* a
     return true;
   }
   if (size > body_limit - request.body.size()) {
-    fail(413, "request body is too large");
+    fail(413, body_too_large_text(body_limit));
     return true;
   }
   remaining = size;

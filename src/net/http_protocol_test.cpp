@@ -100,12 +100,12 @@ TEST_F(HttpServerTest, refuses_a_large_body_before_it_is_sent) {
   start();
   expect_refused(
       "POST /small HTTP/1.1\r\nHost: h\r\nContent-Length: 11\r\nExpect: 100-continue\r\n\r\n", 413,
-      "request body is too large");
+      "request body is too large: the limit is 10 bytes");
   expect_refused(
       "POST /small HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nabcdef\r\n5\r\n",
-      413, "request body is too large");
+      413, "request body is too large: the limit is 10 bytes");
   expect_refused("POST /big HTTP/1.1\r\nHost: h\r\nContent-Length: 99999999999\r\n\r\n", 413,
-                 "request body is too large");
+                 "request body is too large: the limit is 67108864 bytes");
   EXPECT_EQ(ask("POST /small HTTP/1.1\r\nHost: h\r\nContent-Length: 10\r\n\r\n0123456789").status,
             200);
 }

@@ -65,6 +65,10 @@ Result<void> use_key(SSL_CTX* context, const Path& file, const std::string& text
   const Bio bio = bio_of(text);
   const std::unique_ptr<EVP_PKEY, decltype(&::EVP_PKEY_free)> key(
       ::PEM_read_bio_PrivateKey(bio.get(), nullptr, &no_password, nullptr), &::EVP_PKEY_free);
+  if (key == nullptr && text.find("ENCRYPTED") != text.npos) {
+    ::ERR_clear_error();
+    return unusable_file(file, "the key is encrypted; remove its password with `openssl pkey`");
+  }
   if (key == nullptr) return unusable_file(file, last_cause());
   if (::SSL_CTX_use_PrivateKey(context, key.get()) != 1 ||
       ::SSL_CTX_check_private_key(context) != 1)

@@ -1,19 +1,20 @@
 #include "recover/peers_file.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <set>
 
 #include "base/ascii.h"
 #include "base/go_json.h"
+#include "base/go_text.h"
+#include "codec/json.h"
+#include "codec/source_text.h"
 #include "raft/address.h"
 
 namespace dkron::recover {
 namespace {
 
-namespace json = boost::json;
-
-constexpr std::size_t kDepthLimit = 1'000;
+using codec::JsonValue;
+using codec::ValueKind;
 
 struct Entry {
   std::string id;
@@ -21,57 +22,56 @@ struct Entry {
   bool non_voter = false;
 };
 
-std::string_view kind_word(const json::value& value) {
+std::string_view kind_word(const JsonValue& value) {
   switch (value.kind()) {
-    case json::kind::object: return "object";
-    case json::kind::array: return "array";
-    case json::kind::string: return "string";
-    case json::kind::bool_: return "bool";
-    case json::kind::null: return "null";
+    case ValueKind::Map: return "object";
+    case ValueKind::List: return "array";
+    case ValueKind::String: return "string";
+    case ValueKind::Boolean: return "bool";
+    case ValueKind::Null: return "null";
     default: return "number";
   }
 }
 
-tl::unexpected<Error> wrong_type(const json::value& value, std::string_view into) {
-  return fail(
-      ErrorCode::InvalidArgument,
-      "json: cannot unmarshal " + std::string(kind_word(value)) + " into Go " + std::string(into));
+tl::unexpected<Error> wrong_type(std::string_view text, const JsonValue& value,
+                                 std::string_view into) {
+  return invalid("json: cannot unmarshal " + std::string(kind_word(value)) + " into Go " +
+                 std::string(into) + " (" + position_in(text, value.offset_in(text)).to_string() +
+                 ")");
 }
 
-Result<void> take_text(const json::value& value, std::string_view field, std::string* to) {
-  if (value.is_null()) return {};
-  if (!value.is_string()) return wrong_type(value, field);
-  *to = value.get_string();
-  return {};
-}
-
-Result<void> take_member(std::string_view key, const json::value& value, Entry* entry) {
-  const std::string name = ascii_lower(key);
+Result<void> take_member(std::string_view text, const codec::JsonEntry& member, Entry* entry) {
+  const std::string name = ascii_lower(member.key.text());
+  const JsonValue& value = member.value;
+  if (value.is(ValueKind::Null)) return {};
   if (name == "id") {
-    return take_text(value, "struct field configEntry.id of type raft.ServerID", &entry->id);
+    if (!value.is(ValueKind::String))
+      return wrong_type(text, value, "struct field configEntry.id of type raft.ServerID");
+    entry->id = value.text();
+  } else if (name == "address") {
+    if (!value.is(ValueKind::String))
+      return wrong_type(text, value, "struct field configEntry.address of type raft.ServerAddress");
+    entry->address = go::trim_space(value.text());
+  } else if (name == "non_voter") {
+    if (!value.is(ValueKind::Boolean))
+      return wrong_type(text, value, "struct field configEntry.non_voter of type bool");
+    entry->non_voter = value.raw() == "true";
   }
-  if (name == "address") {
-    return take_text(value, "struct field configEntry.address of type raft.ServerAddress",
-                     &entry->address);
-  }
-  if (name != "non_voter" || value.is_null()) return {};
-  if (!value.is_bool()) {
-    return wrong_type(value, "struct field configEntry.non_voter of type bool");
-  }
-  entry->non_voter = value.get_bool();
   return {};
 }
 
-Result<std::vector<Entry>> take_entries(const json::value& value) {
+Result<std::vector<Entry>> take_entries(std::string_view text, const JsonValue& value) {
   std::vector<Entry> entries;
-  if (value.is_null()) return entries;
-  if (!value.is_array()) return wrong_type(value, "value of type []raft.configEntry");
-  for (const json::value& element : value.get_array()) {
+  if (value.is(ValueKind::Null)) return entries;
+  if (!value.is(ValueKind::List))
+    return wrong_type(text, value, "value of type []raft.configEntry");
+  for (const auto& [key, element] : value) {
     Entry& entry = entries.emplace_back();
-    if (element.is_null()) continue;
-    if (!element.is_object()) return wrong_type(element, "value of type raft.configEntry");
-    for (const auto& [key, member] : element.get_object()) {
-      if (auto taken = take_member(key, member, &entry); !taken) return fail(taken.error());
+    if (element.is(ValueKind::Null)) continue;
+    if (!element.is(ValueKind::Map))
+      return wrong_type(text, element, "value of type raft.configEntry");
+    for (const auto& member : element) {
+      if (auto taken = take_member(text, member, &entry); !taken) return fail(taken.error());
     }
   }
   return entries;
@@ -113,18 +113,23 @@ Result<void> check_group(const std::vector<Entry>& entries) {
 
 }  // namespace
 
-Result<std::vector<raft::Server>> parse_peers(std::string_view text) {
+Result<std::vector<raft::Server>> parse_peers(std::string_view bytes) {
+  const auto source = codec::SourceText::decode(bytes);
+  if (!source) return fail(source.error());
+  const std::string_view text = source->view();
   std::size_t end = 0;
-  if (auto error = go::json_error(text, &end)) {
-    return fail(ErrorCode::InvalidArgument, std::move(*error));
+  const auto value = codec::read_json_value(text, &end);
+  if (!value) {
+    return invalid(go::json_error(text, &end).value_or("invalid JSON") + " (" +
+                   value.error().message + ")");
   }
-  json::parse_options options;
-  options.max_depth = kDepthLimit;
-  options.allow_invalid_utf8 = true;
-  boost::system::error_code error;
-  const json::value value = json::parse({text.data(), end}, error, {}, options);
-  if (error) return fail(ErrorCode::InvalidArgument, error.message());
-  auto entries = take_entries(value);
+  if (!*value) return invalid("EOF");
+  // A recovery cannot be undone, so it does not start from a part of the file.
+  if (end < text.size()) {
+    return codec::invalid_at(position_in(text, end),
+                             "unexpected text after the list; put all servers in one list");
+  }
+  auto entries = take_entries(text, **value);
   if (!entries) return fail(entries.error());
   if (auto checked = check_group(*entries); !checked) return fail(checked.error());
   std::vector<raft::Server> servers;

@@ -18,7 +18,7 @@ namespace dkron::recover {
 inline constexpr std::size_t kPeersFileLimitBytes = 1024 * 1024;
 
 // The text of an Error comes behind "recovery failed to parse peers.json: ".
-Result<std::vector<raft::Server>> parse_peers(std::string_view text);
+Result<std::vector<raft::Server>> parse_peers(std::string_view bytes);
 
 // What is wrong for the server `own_name` (`own_address` empty: not known yet); `warnings` gets
 // what is odd but does no harm.

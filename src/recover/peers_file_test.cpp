@@ -7,14 +7,14 @@ namespace {
 
 std::string error_of(std::string_view text) {
   const auto peers = parse_peers(text);
-  return peers ? "" : peers.error().message;
+  return peers ? "" : peers.error().message.substr(0, peers.error().message.find(" (line "));
 }
 
 TEST(PeersFile, is_a_list_of_servers) {
   const auto peers = parse_peers(
       R"([{"id": "node1", "address": "10.1.0.1:6868", "note": 5},
           {"ID": "node2", "Address": "[fd00::2]:6868", "Non_Voter": true},
-          {"id": "node3", "address": "10.1.0.3:6868", "non_voter": null}] behind it)");
+          {"id": "node3", "address": "10.1.0.3:6868", "non_voter": null}])");
   ASSERT_TRUE(peers) << peers.error().message;
   ASSERT_EQ(peers->size(), 3U);
   EXPECT_EQ((*peers)[0], (raft::Server{raft::server_id("node1"), "node1", "10.1.0.1:6868", true}));
@@ -49,6 +49,15 @@ TEST(PeersFile, is_refused_in_the_words_of_the_original) {
             "found duplicate ID in configuration: a");
   EXPECT_EQ(error_of(R"([{"id":"a","address":"x"},{"id":"b","address":"x"}])"),
             "found duplicate address in configuration: x");
+}
+
+TEST(PeersFile, is_read_as_editors_save_it_and_errors_give_the_position) {
+  EXPECT_EQ(error_of("\xef\xbb\xbf[{\"id\":\"a\",\"address\":\"x:1\"}]\r\n"), "");
+  EXPECT_EQ(parse_peers("[{},\n]").error().message,
+            "invalid character ']' looking for beginning of value (line 2, column 1: unexpected "
+            "']'; remove the comma before it)");
+  EXPECT_EQ(error_of("[]\n[]"),
+            "line 2, column 1: unexpected text after the list; put all servers in one list");
 }
 
 TEST(PeersFile, must_let_this_server_lead_and_say_where_the_others_are) {

@@ -83,6 +83,8 @@ class Applier {
   Result<void> move_to_parents(const std::string& child, const std::vector<std::string>& before,
                                const std::vector<std::string>& after);
   Result<void> edit_dependents(const std::string& parent, const std::string& child, bool add);
+  Result<void> add_deferred_dependents();
+  Result<Outcome> apply_steps(const store::TransactionCommand& command);
   Result<bool> gather(const store::JobDefinition& child, const std::string& parent,
                       const store::Root& root);
 
@@ -232,6 +234,8 @@ class Applier {
   store::Batch& batch_;
   const std::uint64_t index_;
   Changes& changes_;
+  // Set within a transaction: new children by parent, so that its row is not rewritten for each.
+  std::optional<std::map<std::string, std::vector<std::string>>> deferred_dependents_;
 };
 
 // Business outcomes.

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "model/rows.h"
 #include "state/applier.h"
@@ -90,6 +91,11 @@ Result<void> Applier::move_to_parents(const std::string& child,
 // A missing parent is not an error: it may have been deleted by an older version.
 Result<void> Applier::edit_dependents(const std::string& parent, const std::string& child,
                                       bool add) {
+  if (deferred_dependents_ && add) {
+    (*deferred_dependents_)[parent].push_back(child);
+    return {};
+  }
+  if (auto added = add_deferred_dependents(); !added) return added;
   auto found = find_job(parent);
   if (!found) return fail(found.error());
   if (!*found) return {};
@@ -97,6 +103,23 @@ Result<void> Applier::edit_dependents(const std::string& parent, const std::stri
   names.erase(std::remove(names.begin(), names.end(), child), names.end());
   if (add) *names.Add() = child;
   put_state((*found)->definition, &(*found)->state);
+  return {};
+}
+
+Result<void> Applier::add_deferred_dependents() {
+  if (!deferred_dependents_) return {};
+  for (const auto& [parent, children] : std::exchange(*deferred_dependents_, {})) {
+    auto found = find_job(parent);
+    if (!found) return fail(found.error());
+    if (!*found) continue;
+    const std::set<std::string> added(children.begin(), children.end());
+    auto& names = *(*found)->state.mutable_dependent_jobs();
+    names.erase(std::remove_if(names.begin(), names.end(),
+                               [&added](const std::string& name) { return added.contains(name); }),
+                names.end());
+    names.Add(children.begin(), children.end());
+    put_state((*found)->definition, &(*found)->state);
+  }
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include "state/applier.h"
 #include "state/control.h"
+#include "state/features.h"
 #include "store/keys.h"
 
 namespace dkron::state {
@@ -24,8 +25,24 @@ Result<raft::Outcome> Applier::transaction(const store::TransactionCommand& comm
     if (!held) return fail(held.error());
     if (!*held) return refuse(ErrorCode::Conflict, std::string(kFailedCondition));
   }
+  if (command.steps_size() > 1) {
+    const auto state = cluster();
+    if (!state) return fail(state.error());
+    if (cluster_version_of(*state) >= 4) deferred_dependents_.emplace();
+  }
+  auto outcome = apply_steps(command);
+  deferred_dependents_.reset();
+  return outcome;
+}
+
+Result<raft::Outcome> Applier::apply_steps(const store::TransactionCommand& command) {
   Outcome outcome;
   for (const auto& step : command.steps()) {
+    // The last step gives the outcome, and only SetJob is known not to read the dependents.
+    if (&step == &*command.steps().rbegin() || static_cast<Kind>(step.kind()) != Kind::SetJob) {
+      if (auto added = add_deferred_dependents(); !added) return fail(added.error());
+      deferred_dependents_.reset();
+    }
     if (static_cast<Kind>(step.kind()) == Kind::Transaction) {
       return refuse(ErrorCode::InvalidArgument, "transactions cannot be nested");
     }

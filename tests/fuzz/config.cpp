@@ -1,19 +1,38 @@
-// Any bytes as a configuration file of each format: an error for people, or values.
+// Any bytes as a configuration file of each format: an error for people, or values. They are also
+// read with their second line repeated, since mutation alone rarely reaches the limits on nesting.
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 
+#include "config/address_template.h"
 #include "config/file.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace dkron;
-  const std::string text(reinterpret_cast<const char*>(data), size);
-  for (const char* extension : {"yaml", "toml", "json", "env"}) {
-    const auto values = config::parse_config(extension, text);
-    if (values) continue;
-    const bool told = values.error().code == ErrorCode::InvalidArgument ||
-                      values.error().code == ErrorCode::TooLarge;
-    if (!told || values.error().message.empty()) std::abort();
+namespace {
+
+using namespace dkron;
+
+void read_in_every_format(const std::string& text) {
+  for (const char* name : {"a.yaml", "a.toml", "a.json", "a.env"}) {
+    const auto file = config::parse_config(name, text);
+    if (!file && file.error().code != ErrorCode::InvalidArgument) std::abort();
   }
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  constexpr std::size_t kRepeatedLimitBytes = 8;
+  constexpr int kRepeats = 20'000;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  read_in_every_format(text);
+  const auto address = config::evaluate_pipeline(text, {{"eth0", {}, 8, 0, true}});
+  if (!address && address.error().message.empty()) std::abort();
+
+  const std::size_t first = text.find('\n');
+  const std::size_t second = first == text.npos ? first : text.find('\n', first + 1);
+  if (second == text.npos || second - first > kRepeatedLimitBytes) return 0;
+  std::string deep = text.substr(0, first);
+  for (int i = 0; i < kRepeats; ++i) deep.append(text, first + 1, second - first - 1);
+  read_in_every_format(deep + text.substr(second + 1));
   return 0;
 }

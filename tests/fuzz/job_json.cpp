@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/gossip_key.h"
 #include "model/job_json.h"
@@ -34,7 +35,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto key = api::read_gossip_key(text);
   require(key ? !key->empty() : !key.error().message.empty());
   for (const bool take_computed : {false, true}) {
-    const auto job = model::parse_job(text, take_computed);
+    std::vector<std::string> warnings;
+    const auto job = model::parse_job(text, take_computed, &warnings);
     if (!job) {
       require(job.error().code == ErrorCode::InvalidArgument && !job.error().message.empty());
       continue;

@@ -1,12 +1,16 @@
 // What POST /v1/restore may get: a first line with the content type, then the body. The file that
-// is found lies inside of the body; as jobs it gives an error or jobs that can be written and read.
+// is found lies inside of the body; as jobs it gives an error or jobs that can be written, read
+// and ordered.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "model/job_file.h"
 #include "model/job_json.h"
+#include "model/job_order.h"
 #include "net/multipart.h"
 
 namespace {
@@ -18,15 +22,22 @@ void require(bool holds) {
 }
 
 void read_jobs(std::string_view text) {
-  const auto jobs = model::parse_jobs(text, true);
-  if (!jobs) return require(!jobs.error().message.empty());
-  std::string json = "[";
-  for (const model::Job& job : *jobs) {
-    if (json.size() > 1) json += ',';
-    model::append_job(&json, job);
-  }
-  const auto again = model::parse_jobs(json + "]", true);
-  require(again.has_value() && again->size() == jobs->size());
+  const auto file = model::JobFile::open(text, "", text.size());
+  if (!file) return require(!file.error().message.empty());
+  model::JobOrder order;
+  const auto read = file->for_each([&order](const codec::JsonValue& value, TextPosition) {
+    std::vector<std::string> warnings;
+    const auto job = model::read_job(value, true, &warnings);
+    if (!job) return Result<void>(fail(job.error()));
+    std::string json;
+    model::append_job(&json, *job);
+    require(model::parse_job(json, true).has_value());
+    order.add(job->name, job->all_parents());
+    return Result<void>();
+  });
+  require(read || !read.error().message.empty());
+  const auto arranged = order.arrange();
+  require(arranged.jobs.size() + arranged.in_cycles.size() == order.size());
 }
 
 }  // namespace

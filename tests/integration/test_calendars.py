@@ -88,7 +88,9 @@ class Calendars(ServerTest):
         s.set_job("keeps", only_on=["kept"], **MIDNIGHT)
         backup = [job for job in s.get("/v1/backup") if job["name"] == "keeps"]
         other = self.server().start()
-        self.assertEqual(other.call("POST", "/v1/restore?format=json", backup).json, ["fail create keeps"])
+        refused = other.call("POST", "/v1/restore?format=json", backup)
+        self.assertRegex("\n".join(refused.json), "^fail create keeps\nerror keeps: .*calendar.*kept")
+        self.assertRegex(refused.headers["X-Dkron-Warning"], "^job keeps: .*calendar.*kept")
         self.put("kept", "2032-05-01", server=other)
         self.assertEqual(other.call("POST", "/v1/restore?format=json", backup).json, ["success create keeps"])
         self.assertEqual(str(day_of(other.get("/v1/jobs/keeps"))), "2032-05-01")

@@ -1,0 +1,95 @@
+#include "agent/start_checks.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "config/interfaces.h"
+#include "net/certificate_check.h"
+#include "net/loop.h"
+#include "net/tls.h"
+#include "recover/formats.h"
+#include "rpc/trace_exporter.h"
+#include "telemetry/statsd.h"
+
+namespace dkron::agent {
+namespace {
+
+Result<void> check_certificate_files(const config::Tls& files, std::vector<std::string>* warnings) {
+  if (!files.is_on()) return {};
+  const auto tls = net::Tls::open(
+      {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
+  if (!tls) return fail(tls.error());
+  if (auto fault = net::find_certificate_fault((*tls)->texts()))
+    warnings->push_back(std::move(*fault));
+  return {};
+}
+
+// Permissions are not checked, because the service usually runs as another user.
+Result<void> check_data_path(const Path& directory) {
+  std::error_code error;
+  for (Path path = directory; path.has_relative_path(); path = path.parent_path()) {
+    if (std::filesystem::is_regular_file(path, error))
+      return invalid("config: cannot use data-dir: " + path.string() + " is not a directory");
+  }
+  return recover::check_formats(directory);
+}
+
+bool is_wildcard_host(const std::string& host) {
+  return host.empty() || host == "0.0.0.0" || host == "::";
+}
+
+Result<void> check_listener_ports(const config::Config& config, const Addresses& addresses) {
+  const auto conflict = [](const std::string& settings) {
+    return invalid("config: " + settings + " use the same port; change one of them");
+  };
+  const auto& [http_host, http_port] = addresses.http;
+  if (config.rpc_port != 0 && config.rpc_port == addresses.bind.port)
+    return conflict("bind-addr and rpc-port");
+  const bool shares_host = is_wildcard_host(http_host) || is_wildcard_host(addresses.bind.host) ||
+                           http_host == addresses.bind.host;
+  if (!config.server || !shares_host || http_port == 0) return {};
+  if (http_port == config.rpc_port) return conflict("http-addr and rpc-port");
+  if (http_port == addresses.bind.port) return conflict("http-addr and bind-addr");
+  return {};
+}
+
+// Only a warning, because the file may be meant for another machine.
+void check_listener_host(const std::string& setting, const std::string& host,
+                         std::vector<std::string>* warnings) {
+  const auto ip = config::IpAddress::parse(host);
+  if (!ip || is_wildcard_host(host) || host.starts_with("127.")) return;
+  if (std::ranges::count(config::interface_addresses(), *ip, &config::InterfaceAddress::ip) > 0)
+    return;
+  warnings->push_back(setting + ": this machine does not have the address " + host +
+                      ", so the node cannot start here");
+}
+
+Result<void> check_telemetry_targets(const config::Config& config) {
+  if (!config.statsd.dog.empty()) {
+    telemetry::StatsdOptions options;
+    options.address = config.statsd.dog;
+    options.is_dog = true;
+    if (const auto connected = telemetry::StatsdSink(std::move(options)).connect(); !connected)
+      return invalid("dog-statsd-addr: " + connected.error().message);
+  }
+  if (config.otel_endpoint.empty()) return {};
+  net::Loop loop;
+  const auto traces = rpc::TraceExporter::make(loop, {config.otel_endpoint, config.node_name, ""});
+  if (!traces) return fail(traces.error());
+  return {};
+}
+
+}  // namespace
+
+Result<void> check_start(const config::Config& config, const Addresses& addresses,
+                         std::vector<std::string>* warnings) {
+  check_listener_host("bind-addr", addresses.bind.host, warnings);
+  if (config.server) check_listener_host("http-addr", addresses.http.host, warnings);
+  auto checked = check_certificate_files(config.tls, warnings);
+  if (checked) checked = check_data_path(config.data_dir);
+  if (checked) checked = check_listener_ports(config, addresses);
+  if (checked) checked = check_telemetry_targets(config);
+  return checked;
+}
+
+}  // namespace dkron::agent

@@ -1,0 +1,18 @@
+// The checks of --check-config that repeat steps of a start, with the same code where that has no
+// side effects. They listen on no port, write no file and send nothing. Blocking.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/addresses.h"
+#include "base/error.h"
+#include "config/config.h"
+
+namespace dkron::agent {
+
+// Fails where a start would.
+Result<void> check_start(const config::Config& config, const Addresses& addresses,
+                         std::vector<std::string>* warnings);
+
+}  // namespace dkron::agent

@@ -1,0 +1,237 @@
+// YAML. The tree is built from yaml-cpp's events, because its own tree has no merge keys and no
+// limit on what aliases expand to.
+#include <fmt/format.h>
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/yaml.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include "codec/formats.h"
+#include "codec/source_text.h"
+
+namespace dkron::codec {
+namespace {
+
+// What anchors and aliases may copy: a fixed amount, and a share for each byte of the file.
+constexpr std::size_t kAliasValues = 100'000;
+constexpr std::size_t kAliasTextBytes = std::size_t{8} * 1024 * 1024;
+constexpr std::size_t kAliasTextPerByte = 16;
+
+struct Extent {
+  std::size_t values = 0;
+  std::size_t text_bytes = 0;
+  std::size_t depth = 0;
+};
+
+void measure_node(const Node& node, std::size_t depth, Extent* extent) {
+  ++extent->values;
+  extent->text_bytes += node.key.size() + node.text.size();
+  extent->depth = std::max(extent->depth, depth);
+  for (const Node& child : node.children) measure_node(child, depth + 1, extent);
+}
+
+std::size_t offset_of(const YAML::Mark& mark) {
+  return static_cast<std::size_t>(std::max(mark.pos, 0));
+}
+
+// yaml-cpp reads an unclosed string to the end of the file without an error.
+bool is_unclosed_string(std::string_view text) {
+  if (!text.starts_with('"') && !text.starts_with('\'')) return false;
+  for (std::size_t at = 1; at < text.size(); ++at) {
+    const bool is_escape = text[0] == '"' ? text[at] == '\\' : text.substr(at).starts_with("''");
+    if (is_escape) {
+      ++at;
+    } else if (text[at] == text[0]) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Stops the parser by throwing an Error, which read_yaml() catches.
+class TreeBuilder final : public YAML::EventHandler {
+ public:
+  TreeBuilder(std::string_view text, Documents* documents)
+      : text_(text), positions_(text), documents_(documents) {}
+
+  void OnDocumentStart(const YAML::Mark& mark) override {
+    // At a stray token, yaml-cpp reports empty documents forever.
+    if (std::exchange(document_offset_, mark.pos) == mark.pos)
+      stop(position_of(mark), "unexpected text; if it is part of a value, put the value in quotes");
+    anchors_.clear();
+  }
+  void OnDocumentEnd() override {
+    if (unclosed_string_) stop(*unclosed_string_, "the closing quote of this string is missing");
+  }
+  void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    add({ValueKind::Null, position_of(mark)}, anchor);
+  }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& value) override {
+    const TextPosition position = position_of(mark);
+    if (tag.size() > 1 && tag.front() == '!') {
+      documents_->warnings.add(position,
+                               "a YAML tag is ignored; if the '!' is part of the value, "
+                               "put the value in quotes");
+    }
+    if (tag == "!" && is_unclosed_string(text_.substr(std::min(offset_of(mark), text_.size()))))
+      unclosed_string_ = position;
+    add({ValueKind::String, position, {}, value}, anchor);
+  }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    const TextPosition position = position_of(mark);
+    const auto found = anchors_.find(anchor);
+    if (found == anchors_.end()) stop(position, "this alias refers to a value that contains it");
+    Node node = copy_within_limits(found->second, position);
+    node.position = position;
+    add(std::move(node), YAML::NullAnchor);
+  }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value) override {
+    open(ValueKind::List, mark, anchor);
+  }
+  void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value) override {
+    open(ValueKind::Map, mark, anchor);
+  }
+  void OnSequenceEnd() override { close(); }
+  void OnMapEnd() override { close(); }
+
+ private:
+  struct Open {
+    Node node;
+    YAML::anchor_t anchor = YAML::NullAnchor;
+    std::optional<Node> key{};   // Waits for its value.
+    std::vector<Node> merged{};  // The entries that `<<` brings in.
+  };
+
+  [[noreturn]] static void stop(TextPosition position, std::string_view cause) {
+    throw Error(invalid_at(position, cause).value());
+  }
+  TextPosition position_of(const YAML::Mark& mark) { return positions_.at(offset_of(mark)); }
+
+  void open(ValueKind kind, const YAML::Mark& mark, YAML::anchor_t anchor) {
+    if (open_.size() == kDocumentDepthLimit)
+      throw Error(nested_too_deeply(position_of(mark)).value());
+    open_.push_back({{kind, position_of(mark)}, anchor});
+  }
+
+  void close() {
+    Open done = std::move(open_.back());
+    open_.pop_back();
+    if (done.node.kind == ValueKind::Map) remove_duplicate_keys(&done.node, &documents_->warnings);
+    if (!done.merged.empty()) {
+      // A map's own keys take precedence, and then the earlier of the merged ones.
+      std::set<std::string> keys;
+      for (const Node& entry : done.node.children) keys.insert(entry.key);
+      for (Node& entry : done.merged) {
+        if (keys.insert(entry.key).second) done.node.children.push_back(std::move(entry));
+      }
+    }
+    add(std::move(done.node), done.anchor);
+  }
+
+  void add(Node node, YAML::anchor_t anchor) {
+    if (anchor != YAML::NullAnchor) anchors_[anchor] = copy_within_limits(node, node.position);
+    if (open_.empty()) {
+      if (node.kind != ValueKind::Null) documents_->roots.push_back(std::move(node));
+      return;
+    }
+    Open& parent = open_.back();
+    if (parent.node.kind == ValueKind::Map) {
+      if (!parent.key) {
+        parent.key = std::move(node);
+        return;
+      }
+      node.key = std::move(parent.key->text);
+      node.position = parent.key->position;
+      parent.key.reset();
+      if (node.key == "<<" && merge(&node, &parent.merged)) return;
+    }
+    parent.node.children.push_back(std::move(node));
+  }
+
+  // False, and nothing is merged, unless the value is a map or a list of maps.
+  static bool merge(Node* value, std::vector<Node>* entries) {
+    const auto is_map = [](const Node& node) { return node.kind == ValueKind::Map; };
+    if (is_map(*value)) {
+      for (Node& entry : value->children) entries->push_back(std::move(entry));
+      return true;
+    }
+    if (value->is_scalar() || !std::ranges::all_of(value->children, is_map)) return false;
+    for (Node& map : value->children) merge(&map, entries);
+    return true;
+  }
+
+  Node copy_within_limits(const Node& node, TextPosition position) {
+    copied_.depth = 0;
+    measure_node(node, open_.size(), &copied_);
+    if (copied_.depth > kDocumentDepthLimit) throw Error(nested_too_deeply(position).value());
+    const std::size_t values = kAliasValues + text_.size();
+    const std::size_t text_bytes = kAliasTextBytes + kAliasTextPerByte * text_.size();
+    if (copied_.values > values || copied_.text_bytes > text_bytes) {
+      stop(position, fmt::format("aliases expand to more than {} values or {} bytes, the limit for "
+                                 "a file of this size",
+                                 values, text_bytes));
+    }
+    return node;
+  }
+
+  std::string_view text_;
+  PositionFinder positions_;
+  Documents* documents_;
+  std::vector<Open> open_;
+  std::map<YAML::anchor_t, Node> anchors_;
+  Extent copied_;
+  int document_offset_ = -1;
+  std::optional<TextPosition> unclosed_string_;
+};
+
+// yaml-cpp scans nested brackets to their end before it reports the first one, at 300 bytes each.
+// A run this long is not inside a string of any real file.
+Result<void> check_bracket_runs(std::string_view text) {
+  constexpr std::size_t kRunLimit = 10'000;
+  std::size_t run = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == ']' || text[at] == '}') run = 0;
+    if ((text[at] == '[' || text[at] == '{') && ++run > kRunLimit)
+      return nested_too_deeply(position_in(text, at));
+  }
+  return {};
+}
+
+std::string_view yaml_syntax_hint(std::string_view text, std::size_t offset) {
+  const std::size_t start = text.substr(0, offset).rfind('\n') + 1;
+  const std::string_view line = text.substr(start, text.find('\n', start) - start);
+  if (line.substr(0, line.find_first_not_of(" \t")).find('\t') != line.npos)
+    return "indent with spaces, not tabs";
+  if (line.find('\\') != line.npos) return "put a value that has backslashes in single quotes";
+  return "check the indentation, and quote a value that starts with one of {[*&!@%` or contains "
+         "\": \"";
+}
+
+}  // namespace
+
+Result<void> read_yaml(const std::string& text, Documents* documents) {
+  if (auto checked = check_bracket_runs(text); !checked) return checked;
+  try {
+    std::istringstream stream(text);
+    YAML::Parser parser(stream);
+    TreeBuilder builder(text, documents);
+    while (parser.HandleNextDocument(builder)) {
+    }
+    return {};
+  } catch (const Error& error) {
+    return fail(error);
+  } catch (const YAML::Exception& error) {
+    const std::size_t offset = error.mark.is_null() ? text.size() : offset_of(error.mark);
+    return invalid_at(position_in(text, offset), escape_control_characters(error.msg) + "; " +
+                                                     std::string(yaml_syntax_hint(text, offset)));
+  }
+}
+
+}  // namespace dkron::codec

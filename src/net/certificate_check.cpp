@@ -1,0 +1,43 @@
+#include "net/certificate_check.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509_vfy.h>
+
+#include <memory>
+
+namespace dkron::net {
+namespace {
+
+struct FreeCertificateStack {
+  void operator()(STACK_OF(X509) * stack) const { sk_X509_pop_free(stack, X509_free); }
+};
+using CertificateStack = std::unique_ptr<STACK_OF(X509), FreeCertificateStack>;
+
+CertificateStack read_certificate_stack(const std::string& pem) {
+  const std::unique_ptr<BIO, decltype(&::BIO_free)> bio(
+      ::BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &::BIO_free);
+  CertificateStack stack(sk_X509_new_null());
+  while (X509* certificate = ::PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr))
+    sk_X509_push(stack.get(), certificate);
+  return stack;
+}
+
+}  // namespace
+
+std::optional<std::string> find_certificate_fault(const TlsTexts& texts) {
+  const CertificateStack chain = read_certificate_stack(texts.certificate);
+  const CertificateStack trusted = read_certificate_stack(texts.trusted);
+  const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> context(
+      ::X509_STORE_CTX_new(), &::X509_STORE_CTX_free);
+  ::X509_STORE_CTX_init(context.get(), nullptr, sk_X509_value(chain.get(), 0), chain.get());
+  ::X509_STORE_CTX_set0_trusted_stack(context.get(), trusted.get());
+  const bool is_valid = ::X509_verify_cert(context.get()) == 1;
+  ::ERR_clear_error();
+  if (is_valid) return std::nullopt;
+  return std::string("cert-file does not verify against trusted-ca-file (") +
+         ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(context.get())) +
+         "), so nodes with the same trusted-ca-file will reject this node";
+}
+
+}  // namespace dkron::net
