@@ -123,7 +123,7 @@ TEST_F(JobListTest, a_created_job_is_answered_as_stored) {
       ask(Method::Post, "/v1/jobs", R"({"name":"ß","schedule":"@every 1s","status":"success"})");
   EXPECT_EQ(response.status, 201);
   EXPECT_EQ(header(response, "Location"), "/v1/jobs/%C3%9F");
-  EXPECT_NE(response.body.find(R"("status":"")"), std::string::npos);
+  EXPECT_NE(response.body.find(R"("status":"success")"), std::string::npos);
   EXPECT_EQ(ask(Method::Put, "/v1/jobs/a", R"({"schedule":"@every 1s"})").status, 201);
   const auto other = ask(Method::Put, "/v1/jobs/a", R"({"name":"b","schedule":"@every 1s"})");
   EXPECT_EQ(other.status, 400);

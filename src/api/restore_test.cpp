@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "api/api_fixture.h"
+#include "base/log.h"
 
 namespace dkron::api {
 namespace {
@@ -42,7 +43,10 @@ TEST_F(RestoreTest, stores_nothing_of_a_file_with_an_error) {
 TEST_F(RestoreTest, limits_the_warnings_in_its_response) {
   std::string jobs;
   for (int i = 0; i < 1'100; ++i) jobs += R"({"name":"a",")" + std::string(250, 'x') + R"(":1})";
-  EXPECT_THAT(restore(jobs).body, testing::EndsWith("more are omitted; see the server's log\"]"));
+  log::set_level(log::Level::Error);
+  const std::string result = restore(jobs).body;
+  log::set_level(log::Level::Info);
+  EXPECT_THAT(result, testing::EndsWith("more are omitted; see the server's log\"]"));
 }
 
 }  // namespace

@@ -205,6 +205,7 @@ Result<void> check_bracket_runs(std::string_view text) {
 }
 
 std::string_view yaml_syntax_hint(std::string_view text, std::size_t offset) {
+  if (text.find(":\xc2\xa0") < offset) return "replace the no-break space after a colon";
   const std::size_t start = text.substr(0, offset).rfind('\n') + 1;
   const std::string_view line = text.substr(start, text.find('\n', start) - start);
   if (line.substr(0, line.find_first_not_of(" \t")).find('\t') != line.npos)

@@ -16,7 +16,7 @@ Line = collections.namedtuple("Line", "entries request place recorded ours reaso
 VARIES = "varies: "  # Such a line may find nothing.
 STORED = "the answer shows the stored job, not an echo of the request"
 ADDRESS = "Location is the address of the job"
-COMPUTED = "computed members are the server's; only a restore takes them over"
+COMPUTED = "computed members are the server's; only a restore or a create takes counters, status and last times"
 ZERO = "no time is always 0001-01-01T00:00:00Z"
 NEXT = "next is the next run: after starts_at, in the job's zone, none for disabled and used-up jobs"
 TEXT = "an error always says why"
@@ -24,7 +24,7 @@ OURS = "a member of ours, behind those of the original or as a further tag"
 METHOD = "a known path answers HEAD and OPTIONS, and others with 405"
 LEADER = "without leader: 503, and who is missing"
 NO_STATE = "a server that has no state yet responds with an error, not with an empty result"
-NEUTRAL = "parse errors name the member or the byte, not types of Go"
+NEUTRAL = "parse errors name the member or the position, not types of Go"
 TOLERANT = "what forms and templates send is understood"
 PAGE = "an impossible page is an empty one"
 SORT = "an unknown field to sort by is an error; every field of a job can be sorted by"
@@ -75,7 +75,7 @@ TABLE = [Line(*line) for line in [
     ("create.empty_maps create.client_dependents create.full update.dependents_old_wins", "POST /v1/jobs", "/*", "*",
      "*", STORED),
     ("create.time.starts_at.2 create.time.starts_at.8", "* /v1/jobs*", "/starts_at", "*", "*", STORED),
-    ("create.client_* create.time.last_* create.counts_* update.counters_only_up update.status_old_wins"
+    ("create.client_* create.counts_* update.counters_only_up update.status_old_wins"
      " update.dependents_old_wins dep.ghost_child", "*", "/*", "*", "*", COMPUTED),
     ("create.* update.* sched.after_within_grace_runs_at_once toggle.next_of_schedule_kept", "*", "/next", '"*"', '"*"',
      NEXT),
@@ -103,7 +103,7 @@ TABLE = [Line(*line) for line in [
     ("parse.* three.follower_invalid cors.post_error create.time.*", "P*", "body", "Unable to parse payload: *",
      "Unable to parse payload: *", NEUTRAL),
     ("parse.*_empty parse.tag_bool parse.config_number parse.processors_value_number parse.disabled_string"
-     " parse.next_short", "*", "body", "Unable to parse payload: *",
+     " parse.next_short parse.bom_text", "*", "body", "Unable to parse payload: *",
      "Job validation failed: can't parse job schedule: empty spec string.", TOLERANT),
 
     # Lists.

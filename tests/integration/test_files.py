@@ -58,7 +58,7 @@ class Configuration(ServerTest):
         self.assertNotIn("cert-file", check_config(*good).stdout)
         untrusted = check_config(*good, f"--trusted-ca-file={certificate}")
         self.assertIn("warning: cert-file does not verify", untrusted.stdout)
-        for flag, cause in ((f"--cert-file={directory / 'missing'}", "No such file"),
+        for flag, cause in ((f"--cert-file={directory / 'missing'}", "no such file"),
                             (f"--trusted-ca-file={key}", str(key)),
                             (f"--key-file={authority.key}", "does not match"),
                             (f"--key-file={directory / 'locked'}", "the key is encrypted"),
