@@ -2,7 +2,6 @@
 // since users see them in schedules, configuration files and API errors.
 #include <cstdint>
 
-#include "base/go_duration.h"
 #include "base/go_text.h"
 #include "base/time.h"
 
@@ -10,15 +9,15 @@ namespace dkron {
 namespace {
 
 // Nanoseconds of a unit, 0 for an unknown one.
-std::uint64_t unit_nanos(std::string_view unit, bool accepts_days) {
+std::uint64_t unit_nanos(std::string_view unit) {
   if (unit == "ns") return 1;
   if (unit == "us" || unit == "\xC2\xB5s" || unit == "\xCE\xBCs") return 1'000;
   if (unit == "ms") return 1'000'000;
   if (unit == "s") return 1'000'000'000;
   if (unit == "m") return 60'000'000'000;
   if (unit == "h") return 3'600'000'000'000;
-  if (accepts_days && unit == "d") return 86'400'000'000'000;
-  if (accepts_days && unit == "w") return 604'800'000'000'000;
+  if (unit == "d") return 86'400'000'000'000;
+  if (unit == "w") return 604'800'000'000'000;
   return 0;
 }
 
@@ -66,7 +65,9 @@ std::string fraction_text(std::uint64_t value, int digits) {
   return text.empty() ? "" : "." + text;
 }
 
-Result<Duration> parse_with_units(std::string_view text, bool accepts_days) {
+}  // namespace
+
+Result<Duration> parse_duration(std::string_view text) {
   const auto malformed = [&] {
     return fail(ErrorCode::InvalidArgument, "time: invalid duration " + go::quote_for_time(text));
   };
@@ -105,7 +106,7 @@ Result<Duration> parse_with_units(std::string_view text, bool accepts_days) {
     }
     const std::string_view unit = s.substr(0, length);
     s.remove_prefix(length);
-    const std::uint64_t nanos = unit_nanos(unit, accepts_days);
+    const std::uint64_t nanos = unit_nanos(unit);
     if (nanos == 0) {
       return fail(ErrorCode::InvalidArgument, "time: unknown unit " + go::quote_for_time(unit) +
                                                   " in duration " + go::quote_for_time(text));
@@ -123,16 +124,6 @@ Result<Duration> parse_with_units(std::string_view text, bool accepts_days) {
   if (negative) return Duration(static_cast<std::int64_t>(0 - total));
   if (total > kLimit - 1) return malformed();
   return Duration(static_cast<std::int64_t>(total));
-}
-
-}  // namespace
-
-Result<Duration> parse_duration(std::string_view text) {
-  return parse_with_units(text, true);
-}
-
-Result<Duration> parse_go_duration(std::string_view text) {
-  return parse_with_units(text, false);
 }
 
 std::string format_duration(Duration d) {

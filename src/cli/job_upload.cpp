@@ -16,10 +16,9 @@ namespace {
 // The API keeps Dkron 4's validation errors unchanged. These are the ones that need advice.
 std::string with_hint(const std::string& error) {
   static constexpr std::pair<std::string_view, std::string_view> kHints[] = {
-      {"exactly 6 fields, found 5", "the first field is the second; put 0 before a crontab entry"},
-      {"above maximum (6)", "the day of the week is 0 (Sunday) to 6"},
+      {"above maximum (6)", "the day of the week is 0 (Sunday) to 7 (Sunday)"},
       {"empty spec string", "set the field \"schedule\"; @manually means no schedule"},
-      {"unknown unit", "a duration takes the units h, m and s, such as 24h"},
+      {"unknown unit", "a duration takes the units w, d, h, m and s, such as 24h"},
       {"unknown time zone", "use an IANA name, such as Asia/Tokyo"},
       {"Error parsing job timeout value", "executor_config.timeout needs a unit, such as 30s"},
       {"name contains illegal character", "use lowercase letters, digits, _ and -"},

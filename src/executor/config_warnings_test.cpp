@@ -30,12 +30,19 @@ class ConfigWarnings : public ::testing::Test {
     config.insert({{"method", "GET"}, {"url", "http://example.test/"}});
     return of("http", config);
   }
+  const Descriptor& shell() const { return *registry_.find("shell"); }
 
  private:
   net::Loop loop_;
   process::Spawner spawner_{loop_, testing_support::the_reaper.connect().value()};
   Registry registry_;
 };
+
+TEST_F(ConfigWarnings, DaysInATimeoutNeedANewerNode) {
+  EXPECT_THAT(of_shell({{"timeout", "1d"}}), ElementsAre());
+  EXPECT_EQ(shell().settings_since({{"timeout", "1d"}}), 4U);
+  EXPECT_EQ(shell().settings_since({{"timeout", "24h"}}), 1U);
+}
 
 TEST_F(ConfigWarnings, FollowFromTheDescriptors) {
   EXPECT_THAT(of("Shell", {}), ElementsAre(HasSubstr(R"(did you mean "shell"?)")));

@@ -1,20 +1,18 @@
 #include "model/calendar.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "base/ascii.h"
 #include "base/go_text.h"
 #include "base/saved_text.h"
+#include "codec/json.h"
 #include "model/dates.h"
 #include "model/ical_events.h"
 #include "model/job_json.h"
 
 namespace dkron::model {
 namespace {
-
-namespace json = boost::json;
 
 // Every read of a job reads its calendars, so a dense calendar is expanded for fewer years.
 constexpr int kHorizonYears[] = {2, 10, 30, 100};
@@ -92,52 +90,61 @@ Result<Calendar> expand_recurrence(const cron::Days& days, const Recurrence& rec
   return expand_events(days, recurrence.events, now, *zone);
 }
 
-Result<Calendar> read_json_recurrence(const cron::Days& days, const json::value& value,
-                                      Instant now) {
-  const auto text_of = [&value](std::string_view name) {
-    const json::value* field = value.is_object() ? value.get_object().if_contains(name) : nullptr;
-    return field != nullptr && field->is_string() ? std::string(field->get_string()) : "";
-  };
-  if (text_of("events").empty())
+Result<Calendar> read_json_recurrence(const cron::Days& days, codec::JsonValue value, Instant now) {
+  Recurrence recurrence;
+  if (value.is(codec::ValueKind::Map)) {
+    for (const codec::JsonEntry field : value) {
+      if (field.key.text() == "events") recurrence.events = field.value.text();
+      if (field.key.text() == "timezone") recurrence.timezone = field.value.text();
+    }
+  }
+  if (recurrence.events.empty())
     return invalid("recurrence must have iCalendar text in \"events\"");
-  return expand_recurrence(days, {text_of("events"), text_of("timezone")}, now);
+  return expand_recurrence(days, recurrence, now);
 }
 
-Result<json::value> read_json_document(std::string_view text) {
-  json::parser parser;
-  boost::system::error_code error;
-  const std::size_t position = parser.write(text, error);
-  if (error) return invalid(position_in(text, position).to_string() + ": " + error.message());
-  return parser.release();
-}
-
-Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
-  const auto document = read_json_document(text);
-  if (!document) return fail(document.error());
-  const json::object* fields = document->if_object();
-  const json::value* dates = fields != nullptr ? fields->if_contains("dates") : &*document;
-  if (dates == nullptr || !dates->is_array())
+Result<cron::Days> read_json_dates(const std::optional<codec::JsonValue>& dates) {
+  if (!dates || !dates->is(codec::ValueKind::List))
     return invalid(
         "a calendar must be an object with a list of dates, such as {\"dates\": [\"2026-12-25\"]}");
   std::vector<cron::DayRange> ranges;
-  for (const json::value& entry : dates->get_array()) {
-    if (!entry.is_string()) return invalid("dates must be an array of strings");
-    const auto range = read_range(std::string_view(entry.get_string()));
+  for (const codec::JsonEntry entry : *dates) {
+    const auto range = read_range(entry.value.text());
     if (!range) return fail(range.error());
     ranges.push_back(*range);
   }
-  Result<Calendar> calendar = Calendar{cron::Days(std::move(ranges))};
-  if (fields == nullptr) return calendar;
-  const json::value* recurrence = fields->if_contains("recurrence");
-  if (recurrence != nullptr && !recurrence->is_null())
-    calendar = read_json_recurrence(calendar->days, *recurrence, now);
-  static constexpr std::string_view kKnown[] = {"dates", "recurrence", "name",
-                                                "jobs",  "changed_at", "changed_by"};
-  for (const auto& field : *fields) {
-    if (!calendar || std::ranges::count(kKnown, std::string_view(field.key())) > 0) continue;
-    calendar->warnings.push_back("the unknown field " + go::quote(field.key().substr(0, 64)) +
-                                 " is ignored");
+  return cron::Days(std::move(ranges));
+}
+
+Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
+  static constexpr std::string_view kOutputOnly[] = {"name", "jobs", "changed_at", "changed_by"};
+  std::size_t end = 0;
+  const auto document = codec::read_json_value(text, &end);
+  if (!document) return fail(document.error());
+  if (end < text.size())
+    return invalid(position_in(text, end).to_string() + ": unexpected text after the calendar");
+  std::optional<codec::JsonValue> dates;
+  std::optional<codec::JsonValue> recurrence;
+  std::string unknown;
+  if ((*document)->is(codec::ValueKind::List)) {
+    dates = **document;
+  } else {
+    for (const codec::JsonEntry field : **document) {
+      const std::string name = field.key.text();
+      if (name == "dates" && dates) return invalid("the field \"dates\" is given twice");
+      if (name == "dates") {
+        dates = field.value;
+      } else if (name == "recurrence") {
+        if (!field.value.is(codec::ValueKind::Null)) recurrence = field.value;
+      } else if (std::ranges::count(kOutputOnly, name) == 0) {
+        unknown = "the unknown field " + go::quote(name.substr(0, 64)) + " is ignored";
+      }
+    }
   }
+  const auto days = read_json_dates(dates);
+  if (!days) return fail(days.error());
+  auto calendar = recurrence ? read_json_recurrence(*days, *recurrence, now) : Calendar{*days};
+  if (calendar && !unknown.empty()) calendar->warnings.push_back(unknown);
   return calendar;
 }
 

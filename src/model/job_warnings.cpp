@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/go_text.h"
+#include "model/mail_addresses.h"
 #include "model/news.h"
 
 namespace dkron::model {
@@ -77,6 +78,11 @@ void warn_about_tags(const StringMap& tags, Warnings* warnings) {
 void warn_about_notifications(const Job& job, Warnings* warnings) {
   if (job.notify_on.size() > 1 && std::ranges::count(job.notify_on, "none") > 0)
     warnings->emplace_back("notify_on: \"none\" is ignored alongside other events; remove it");
+  const MailAddresses owners = parse_mail_addresses(job.owner_email);
+  for (const std::string& entry : owners.invalid) {
+    warnings->push_back("owner_email: " + go::quote(entry.substr(0, 64)) +
+                        " is not an email address, so it gets no mail; write name@example.com");
+  }
   if (!job.metadata) return;
   if (const auto webhook = job.metadata->find(kWebhookKey); webhook != job.metadata->end()) {
     const std::string url = ascii_lower(webhook->second);

@@ -23,6 +23,7 @@ TEST(JobWarnings, NameFieldsThatAreIgnoredOrSurprising) {
       {R"("schedule": "0 */90 * * * *", "disabled": true)", "@every 90m"},
       {R"("schedule": "@every 1h", "jitter": "5m")", "jitter is ignored"},
       {R"("parent_job": "p")", "the schedule is ignored"},
+      {R"("owner_email": "a@example.test; ops team")", "not an email address"},
       {R"("on_parent": "failure")", "also set parent_job"},
       {R"("retry_on": ["timeout"])", "also set retries"},
       {R"("timezone": "Etc/GMT+5")", "is UTC-5"},

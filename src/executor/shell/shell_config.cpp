@@ -7,7 +7,6 @@
 #include <unordered_set>
 
 #include "base/base64.h"
-#include "base/go_duration.h"
 #include "base/go_text.h"
 #include "executor/shell/memory_limit.h"
 #include "executor/shell/shell_words.h"
@@ -51,7 +50,7 @@ Result<std::vector<std::string>> parse_env(std::string_view text) {
 Result<void> read_own_keys(const Config& config, ShellPlan* plan) {
   const std::string_view grace = find_value(config, "kill_grace");
   if (!grace.empty()) {
-    const auto parsed = parse_go_duration(grace);
+    const auto parsed = parse_duration(grace);
     if (!parsed || *parsed < Duration(0))
       return invalid("kill_grace must be a duration such as 10s, not " + go::quote(grace));
     plan->kill_grace = *parsed;
@@ -106,7 +105,7 @@ Result<void> read_memory_limit(const Config& config, ShellPlan* plan) {
 Result<void> read_timeout(const Config& config, ShellPlan* plan) {
   const std::string_view timeout = find_value(config, "timeout");
   if (timeout.empty()) return {};
-  const auto parsed = parse_go_duration(timeout);
+  const auto parsed = parse_duration(timeout);
   if (!parsed || *parsed < Duration(0)) return invalid("shell: Error parsing job timeout");
   plan->timeout = *parsed;
   return {};
@@ -122,7 +121,7 @@ bool is_hidden(std::string_view name) {
 Result<void> validate_shell(const Config& config, const ShellOptions& options) {
   const std::string_view timeout = find_value(config, "timeout");
   if (!timeout.empty()) {
-    const auto parsed = parse_go_duration(timeout);
+    const auto parsed = parse_duration(timeout);
     if (!parsed || *parsed < Duration(0)) return invalid("Error parsing job timeout value");
   }
   const std::string_view memory = find_value(config, "mem_limit");

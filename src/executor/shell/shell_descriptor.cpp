@@ -44,6 +44,14 @@ std::vector<Setting> shell_settings() {
   };
 }
 
+// Version 4 added the units d and w.
+std::uint64_t shell_settings_since(const Config& config) {
+  for (const std::string_view key : {"timeout", "kill_grace"}) {
+    if (find_value(config, key).find_first_of("dw") != std::string_view::npos) return 4;
+  }
+  return 1;
+}
+
 Result<void> check_shell_inputs(const model::RunInputs& inputs) {
   for (const auto& [name, value] : inputs.env) {
     if (value.find('\0') != std::string::npos)
@@ -65,6 +73,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
       .make = [&loop, &spawner, options] { return make_shell_executor(loop, spawner, options); },
       .settings = shell_settings(),
       .capabilities = {.passes_environment = true},
+      .settings_since = shell_settings_since,
       .validate = [options](const Config& config) { return validate_shell(config, options); },
       .check_plan =
           [options](const Config& config) {

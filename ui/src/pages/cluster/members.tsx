@@ -22,9 +22,6 @@ const HIDDEN_TAGS = new Set([
   'role',
   'expect',
   'bootstrap',
-  'cluster_id',
-  'run_journal',
-  'recovery_epoch',
   'dkron_cv',
 ]);
 
@@ -37,7 +34,11 @@ function roleOf({ name, member, peer }: Node, leader?: string, peers?: Peers): s
 function NodeRow({ node, leader, own, peers }: { node: Node; leader?: string; own?: string; peers?: Peers }) {
   const { name, member } = node;
   const { rpc_addr, region, dc, version } = member?.Tags ?? {};
-  const tags = Object.entries(member?.Tags ?? {}).filter(([tag]) => !HIDDEN_TAGS.has(tag));
+  // Each of dkron's own tags is listed with the prefix, and without it unless the user has that tag.
+  const tags = Object.entries(member?.Tags ?? {}).filter(
+    ([tag, value]) =>
+      !HIDDEN_TAGS.has(tag) && !tag.startsWith('dkron:') && member?.Tags[`dkron:${tag}`] !== value,
+  );
   const status = member?.statusText ?? 'unknown';
   return (
     <tr>
