@@ -3,6 +3,7 @@
 
 #include "executor/registry.h"
 #include "state/features.h"
+#include <cstdint>
 
 namespace dkron::leader {
 

@@ -27,7 +27,7 @@ void check_header_lines(const Config& config, std::vector<std::string>* warnings
   const auto lines = parse_header_lines(text);
   if (!lines) {
     warnings->emplace_back(
-        R"(headers is not understood, so none are sent; write JSON such as ["Accept: text/plain"])");
+        R"(headers is not understood, so none are sent; write JSON such as ["Accept: */*"])");
     return;
   }
   if (std::ranges::any_of(*lines, [](const std::string& line) {
