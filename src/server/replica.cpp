@@ -36,13 +36,14 @@ Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store
   if (!replica && *log_end) {
     log::warning(
         "store: Rebuilding the store, which is ahead of the Raft log, probably because the disk "
-        "was full. Nothing is lost: the leader will send the remaining entries again",
-        {{"last_log_index", **log_end}});
+        "was full. The leader will send the remaining entries again. Delete the old database once "
+        "this server is ready and has all jobs",
+        {{"last_log_index", **log_end},
+         {"old_database", store::aside_database_path(store_directory).string()}});
     if (auto moved = store::set_database_aside(store_directory); !moved) return fail(moved.error());
     replica = open_as_is(loop, store_directory, std::move(raft));
     if (!replica) store::put_database_back(store_directory);
   }
-  if (replica) store::drop_database_aside(store_directory);
   return replica;
 }
 

@@ -29,9 +29,8 @@ void put_database_back(const Path& directory) {
     log::error("store: Could not put the old database back", {{"error", moved.error()}});
 }
 
-void drop_database_aside(const Path& directory) {
-  std::error_code ignored;
-  std::filesystem::remove_all(directory / kAsideName, ignored);
+Path aside_database_path(const Path& directory) {
+  return directory / kAsideName;
 }
 
 }  // namespace dkron::store

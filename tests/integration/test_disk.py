@@ -183,7 +183,7 @@ class FullNode(ClusterTest):
         ballast.unlink()
         eventually(lambda: full.leader() and full.call("GET", "/v1/jobs/job119").status == 200, "it has caught up")
         self.assertEqual(full.call("GET", "/v1/jobs?_end=1").headers["X-Total-Count"], "120")
-        self.assertFalse((data / "store/db.aside").exists())
+        self.assertTrue((data / "store/db.aside").exists())
 
     def test_jobs_run_on_a_node_whose_disk_is_full_and_only_their_output_is_lost(self):
         cluster = self.cluster(servers=1, agents=1)
