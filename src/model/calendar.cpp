@@ -17,7 +17,6 @@ namespace {
 // Every read of a job reads its calendars, so a dense calendar is expanded for fewer years.
 constexpr int kHorizonYears[] = {2, 10, 30, 100};
 constexpr std::size_t kPreferredRanges = kCalendarRangesLimit / 2;
-constexpr std::size_t kRecurrenceLimitBytes = std::size_t{128} * 1024;
 constexpr Duration kExpansionLimit = seconds(5);
 
 Result<cron::DayRange> read_range(std::string_view text) {
@@ -39,7 +38,10 @@ Result<cron::Days> parse_date_list(std::string_view text) {
     const std::size_t end = text.find_first_of(is_comment ? "\r\n" : kSeparators, at);
     if (!is_comment) {
       const auto range = read_range(text.substr(at, end - at));
-      if (!range) return invalid(position_in(text, at).to_string() + ": " + range.error().message);
+      if (!range) {
+        return invalid(position_in(text, at).to_string() + ": " + range.error().message +
+                       "; start a description with #");
+      }
       ranges.push_back(*range);
     }
     at = text.find_first_not_of(kSeparators, end);
@@ -52,8 +54,6 @@ Result<Calendar> with_limit(Calendar calendar) {
     return invalid("a calendar can have at most " + std::to_string(kCalendarRangesLimit) +
                    " dates and date ranges");
   }
-  if (calendar.recurrence && calendar.recurrence->events.size() > kRecurrenceLimitBytes)
-    return invalid("the rules of a calendar's recurring events must not exceed 128 KiB");
   return calendar;
 }
 
@@ -125,26 +125,26 @@ Result<Calendar> parse_json_calendar(std::string_view text, Instant now) {
     return invalid(position_in(text, end).to_string() + ": unexpected text after the calendar");
   std::optional<codec::JsonValue> dates;
   std::optional<codec::JsonValue> recurrence;
-  std::string unknown;
+  std::string warning;
   if ((*document)->is(codec::ValueKind::List)) {
     dates = **document;
   } else {
     for (const codec::JsonEntry field : **document) {
       const std::string name = field.key.text();
-      if (name == "dates" && dates) return invalid("the field \"dates\" is given twice");
+      if (name == "dates" && dates) warning = "only the last field \"dates\" counts";
       if (name == "dates") {
         dates = field.value;
       } else if (name == "recurrence") {
         if (!field.value.is(codec::ValueKind::Null)) recurrence = field.value;
       } else if (std::ranges::count(kOutputOnly, name) == 0) {
-        unknown = "the unknown field " + go::quote(name.substr(0, 64)) + " is ignored";
+        warning = "the unknown field " + go::quote(name.substr(0, 64)) + " is ignored";
       }
     }
   }
   const auto days = read_json_dates(dates);
   if (!days) return fail(days.error());
   auto calendar = recurrence ? read_json_recurrence(*days, *recurrence, now) : Calendar{*days};
-  if (calendar && !unknown.empty()) calendar->warnings.push_back(unknown);
+  if (calendar && !warning.empty()) calendar->warnings.push_back(warning);
   return calendar;
 }
 

@@ -71,11 +71,21 @@ Result<std::int64_t> read_ical_duration(std::string_view written) {
   return cron::parse_iso_duration(text).map([](Duration length) { return length / seconds(1); });
 }
 
+std::int64_t whole_days(std::int64_t second) {
+  return day_of_second(second + kSecondsPerDay / 2) * kSecondsPerDay;
+}
+
+tl::unexpected<Error> no_valid_date(const IcalProperty& property) {
+  return invalid_at(property.line, property.name + " has no valid date, such as 20261225");
+}
+
 class EventReader {
  public:
   explicit EventReader(TimeZone server_zone) : server_zone_(std::move(server_zone)) {}
 
-  Result<IcalEvents> read(const std::vector<IcalComponent>& components) {
+  Result<IcalEvents> read(const IcalComponents& file) {
+    const std::vector<IcalComponent>& components = file.components;
+    for (const auto& [line, text] : file.repairs) warn(line, text);
     for (const IcalComponent& component : components) {
       const IcalProperty* uid = component.find("UID");
       const IcalProperty* replaced = component.find("RECURRENCE-ID");
@@ -112,19 +122,36 @@ class EventReader {
     return zone_named(calendar_zone_->value, calendar_zone_->line);
   }
 
+  // Some programs write the local midnight of an all-day event in UTC, and others end a rule at
+  // 23:59:59 UTC of its last day.
+  std::int64_t as_time_of_all_day_event(std::int64_t utc) {
+    const std::int64_t time = second_of_day(utc);
+    if (time == 0 || time == kSecondsPerDay - 1) return utc;
+    const auto zone = zone_of_calendar();
+    if (calendar_zone_ != nullptr && zone) return local_seconds(*zone, utc);
+    const bool is_eastern_midnight = time > kSecondsPerDay / 2 && time % 900 == 0;
+    return is_eastern_midnight ? utc - time + kSecondsPerDay : utc;
+  }
+
   // A time of the property, on the clock of the event that starts at `start`.
   Result<IcalTime> read_time(const IcalProperty& property, std::string_view text,
                              const IcalTime& start) {
     auto time = read_ical_time(text, property.zone);
-    if (!time)
-      return invalid_at(property.line, property.name + " has no valid date, such as 20261225");
+    if (!time) return no_valid_date(property);
+    if (!time->has_time) time->seconds -= days_ahead_of_utc_ * kSecondsPerDay;
+    if (!start.has_time && time->has_time && time->zone == "UTC")
+      time->seconds = as_time_of_all_day_event(time->seconds);
     if (!time->has_time || !start.has_time || time->zone.empty() || time->zone == start.zone)
       return *time;
     const auto from = zone_named(time->zone, property.line);
     const auto to = start.zone.empty() ? zone_of_calendar() : zone_named(start.zone, property.line);
-    // An unknown zone moves only the end of a rule or an exception by some hours.
     if (!from || !to) {
-      warn(property.line, "the time zone is unknown, so " + property.name + " is taken as written");
+      // An exception, or the end of a rule, is usually the start of an occurrence.
+      const bool is_occurrence = property.name != "DTEND" && property.name != "RDATE";
+      if (is_occurrence) time->seconds = start.seconds + whole_days(time->seconds - start.seconds);
+      warn(property.line,
+           "the time zone is unknown, so " + property.name +
+               (is_occurrence ? " is matched to the nearest day" : " is taken as written"));
       return *time;
     }
     const Civil civil = TimeZone::utc().to_civil(Instant::from_unix(time->seconds)).civil;
@@ -218,15 +245,24 @@ class EventReader {
     if (status != nullptr && ascii_upper(status->value).starts_with("CANCEL")) return {};
     const IcalProperty* begin = component.find("DTSTART");
     if (begin == nullptr) return invalid_at(component.line, "the event has no DTSTART");
-    const auto start = read_time(*begin, begin->value, {});
-    if (!start) return fail(start.error());
+    auto start = read_ical_time(begin->value, begin->zone);
+    if (!start) return no_valid_date(*begin);
+    days_ahead_of_utc_ = 0;
     const auto length = read_length(component, *start);
     if (!length) return fail(length.error());
     IcalEvent event{component.line, {start->seconds, *length}};
+    // Outlook writes an all-day event with the UTC times of local midnight.
+    const IcalProperty* all_day = component.find("X-MICROSOFT-CDO-ALLDAYEVENT");
+    if (all_day != nullptr && ascii_upper(all_day->value) == "TRUE" && calendar_zone_ == nullptr) {
+      event.first = {whole_days(start->seconds), whole_days(*length)};
+      start = IcalTime{event.first.start};
+    }
     if (start->has_time && ascii_upper(begin->value).ends_with('Z')) {
       const auto zone = zone_of_calendar();
       if (!zone) return fail(zone.error());
       event.utc_days_of = *zone;
+      days_ahead_of_utc_ =
+          day_of_second(local_seconds(*zone, start->seconds)) - day_of_second(start->seconds);
     }
     if (auto added = add_repetitions(component, *start, &event); !added) return added;
     file_.events.push_back(std::move(event));
@@ -235,6 +271,8 @@ class EventReader {
 
   TimeZone server_zone_;
   const IcalProperty* calendar_zone_ = nullptr;
+  // For the current event, if its clock is UTC: a date without a time is a local one.
+  std::int32_t days_ahead_of_utc_ = 0;
   std::map<std::string, std::optional<TimeZone>> zones_;
   std::map<std::string, std::vector<const IcalProperty*>> replaced_;  // By UID.
   IcalEvents file_;
@@ -243,9 +281,9 @@ class EventReader {
 }  // namespace
 
 Result<IcalEvents> read_ical_events(std::string_view text, const TimeZone& zone) {
-  const auto components = read_ical_components(text);
-  if (!components) return fail(components.error());
-  return EventReader(zone).read(*components);
+  const auto file = read_ical_components(text);
+  if (!file) return fail(file.error());
+  return EventReader(zone).read(*file);
 }
 
 }  // namespace dkron::model

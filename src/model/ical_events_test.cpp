@@ -55,9 +55,12 @@ TEST(IcalEvents, AreNeitherDroppedNorMisread) {
       {"X-WR-TIMEZONE:Nowhere\n" + ical_event("DTSTART:20270501"), "2027-05-01"},
       {ical_event("DTSTART;TZID=(UTC+01:00) Bern:20270501T230000"), "2027-05-01"},
       {"BEGIN:VEVENT\nDTSTART:20270501\n" + ical_event("DTSTART:20270601"),
-       "line 4: END:VEVENT is missing"},
-      {"END:VCALENDAR\n" + ical_event("DTSTART:20270601"),
-       "line 3: expected BEGIN:VCALENDAR or the end of the file"}};
+       "2027-05-01 2027-06-01"},
+      {"END:VCALENDAR\n" + ical_event("DTSTART:20270601"), "2027-06-01"},
+      {"BEGIN:VEVENT\n  UID:a\n  DTSTART:20270501\n  DTEND:20270503\nEND:VEVENT\n",
+       "2027-05-01..2027-05-02"},
+      {ical_event("DTSTART:20270501\nDESCRIPTION:It was\n STATUS:Cancelled"), "2027-05-01"},
+      {ical_event("DTSTART:20270501\nBEGIN:VALARM") + "END:VCALENDAR\n\x1a\n", "2027-05-01"}};
   for (const auto& [text, days] : cases) EXPECT_EQ(first_ranges(read_ical(text)), days) << text;
 }
 
@@ -75,6 +78,19 @@ TEST(IcalEvents, RecurWithExceptions) {
        "2027-01-04 2027-01-13"},
       {ical_event("DTSTART:19701231\nDTEND:19710102\nRRULE:freq=yearly;until=20261231"),
        "2024-12-31..2025-01-01 2025-12-31..2026-01-01 2026-12-31..2027-01-01"},
+      {ical_event("UID:a\nDTSTART:20271225\nRRULE:FREQ=YEARLY;UNTIL=20291224T230000Z") +
+           ical_event("UID:a\nRECURRENCE-ID:20281224T230000Z\nDTSTART:20281227"),
+       "2027-12-25 2028-12-27 2029-12-25"},
+      {"X-WR-TIMEZONE:Europe/Berlin\n" +
+           ical_event(
+               "DTSTART:20271224T230000Z\nRRULE:FREQ=YEARLY;UNTIL=20291225\nEXDATE:20281225"),
+       "2027-12-25 2029-12-25"},
+      {ical_event(
+           "DTSTART:20271224T230000Z\nDTEND:20271225T230000Z\nX-MICROSOFT-CDO-ALLDAYEVENT:TRUE"),
+       "2027-12-25"},
+      {ical_event("DTSTART;TZID=Customized:20271225T000000\nRRULE:FREQ=YEARLY;UNTIL="
+                  "20291224T230000Z\nEXDATE:20281224T230000Z"),
+       "2027-12-25 2029-12-25"},
       {ical_event("DTSTART:20250129\nRRULE:RSCALE=CHINESE;FREQ=YEARLY"),
        "line 4: RRULE: the part \"RSCALE\" is not supported"},
       {ical_event("DTSTART:20270101\nRRULE:FREQ=MINUTELY;BYMONTH=2;BYMONTHDAY=30"),
@@ -101,6 +117,9 @@ TEST(IcalEvents, ThatRecurNeverRunOut) {
 }
 
 TEST(IcalEvents, WarnAboutWhatAddsNoDays) {
+  EXPECT_THAT(
+      read_ical(ical_event("DTSTART:20271126\nRRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH"))->warnings,
+      ElementsAre(HasSubstr("its first day is 2028-11-23")));
   EXPECT_THAT(read_ical("BEGIN:VTODO\nDTSTART:20270101\nEND:VTODO\n")->warnings,
               ElementsAre(HasSubstr("line 2: VTODO is ignored"), HasSubstr("has no days")));
   EXPECT_THAT(read_ical(ical_event("DTSTART:20200101"))->warnings,

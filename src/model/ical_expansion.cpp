@@ -13,6 +13,7 @@ namespace {
 constexpr cron::DayRange kWritableDays{-719'162, 2'932'896};
 // Ranges are merged whenever this many have been collected, which bounds the memory.
 constexpr std::size_t kUnmergedRanges = 100'000;
+constexpr std::size_t kRecurrenceLimitBytes = std::size_t{128} * 1024;
 
 std::string ical_time_text(std::int64_t second) {
   std::string text = format_rfc3339(Instant::from_unix(second)).substr(0, 19);
@@ -28,7 +29,7 @@ std::string rule_as_calendar(const IcalEvent& event, const IcalEvent::Rule& rule
           (event.utc_days_of ? "Z" : "") + "\nDURATION:PT" + std::to_string(event.first.length) +
           "S\nRRULE:" + rule.text + "\n";
   for (const std::int32_t day : event.excluded_days)
-    text += "EXDATE:" + ical_time_text(day * kSecondsPerDay).substr(0, 8) + "\n";
+    text += "EXDATE:" + ical_time_text(day * kSecondsPerDay) + "\n";
   return text + "END:VEVENT\nEND:VCALENDAR\n";
 }
 
@@ -51,6 +52,9 @@ Result<IcalExpansion> expand_ical_events(const std::vector<IcalEvent>& events,
                                          std::chrono::steady_clock::time_point deadline) {
   IcalExpansion expansion;
   std::vector<cron::DayRange> ranges;
+  const auto warn = [&expansion](const IcalEvent& event, const std::string& text) {
+    expansion.warnings.push_back("line " + std::to_string(event.line) + ": " + text);
+  };
   for (const IcalEvent& event : events) {
     if (event.rules.empty()) add_occurrence(event, event.first, &ranges);
     for (const IcalEvent::Period& period : event.added) add_occurrence(event, period, &ranges);
@@ -62,22 +66,26 @@ Result<IcalExpansion> expand_ical_events(const std::vector<IcalEvent>& events,
         return invalid("the recurring events cannot be expanded within 5 seconds; use fewer rules");
       const std::int32_t last = std::min(window.last, rule.last_day.value_or(window.last));
       if (last < first) continue;
-      bool has_occurred = false;
+      std::optional<std::int32_t> earliest;
       const auto continues = rule.rule.expand(start, {first, last}, [&](std::int32_t day) {
         const std::int64_t second = day * kSecondsPerDay + second_of_day(event.first.start);
         if (day_of_second(second + event.first.length) >= window.first)
           add_occurrence(event, {second, event.first.length}, &ranges);
-        has_occurred = true;
+        if (!earliest) earliest = day;
       });
       if (!continues) return invalid_at(event.line, "RRULE: " + continues.error().message);
       if (ranges.size() > kUnmergedRanges) ranges = cron::Days(std::move(ranges)).ranges();
+      if (earliest && *earliest != start && start >= window.first) {
+        warn(event, "DTSTART does not match the event's RRULE, so its first day is " +
+                        date_text(*earliest));
+      }
+      if (!earliest && *continues && start <= window.last && last >= window.first + 366) {
+        warn(event, "the event's RRULE selects no day until " + date_text(last));
+      }
       if (!*continues || rule.last_day.value_or(INT32_MAX) <= window.last) continue;
       expansion.unfinished += rule_as_calendar(event, rule);
-      if (!has_occurred && start <= window.last) {
-        expansion.warnings.push_back("line " + std::to_string(event.line) +
-                                     ": the event's RRULE selects no day until " +
-                                     date_text(window.last));
-      }
+      if (expansion.unfinished.size() > kRecurrenceLimitBytes)
+        return invalid("the rules of a calendar's recurring events must not exceed 128 KiB");
     }
   }
   expansion.days = cron::Days(std::move(ranges));

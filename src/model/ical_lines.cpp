@@ -9,31 +9,40 @@ namespace dkron::model {
 namespace {
 
 constexpr std::size_t kComponentDepthLimit = 8;
+constexpr std::size_t kRepairsLimit = 5;
 
 struct UnfoldedLine {
   std::size_t number = 0;
   std::string text;
 };
 
+bool starts_with_property_name(std::string_view line) {
+  const std::size_t end = line.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ-");
+  return end > 2 && end != line.npos && (line[end] == ':' || line[end] == ';');
+}
+
 // A line that starts with a blank continues the previous one, unless the file is merely indented.
 std::vector<UnfoldedLine> unfold(std::string_view text) {
-  static constexpr std::string_view kStructure[] = {
-      "BEGIN:V", "END:V", "DTSTART", "DTEND",   "DURATION:",
-      "RRULE:",  "RDATE", "EXDATE",  "STATUS:", "RECURRENCE-ID"};
-  std::vector<UnfoldedLine> lines;
+  std::vector<UnfoldedLine> raw;
+  bool is_indented = false;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(line.size());
     text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(text.size(), 1));
     const std::string_view trimmed = go::trim_space(line);
     if (trimmed.empty()) continue;
-    const bool is_continuation =
-        !lines.empty() && (line[0] == ' ' || line[0] == '\t') &&
-        std::ranges::none_of(kStructure, [&](auto start) { return trimmed.starts_with(start); });
-    if (is_continuation) {
-      lines.back().text += line.substr(1);
+    is_indented |= trimmed.data() != line.data() &&
+                   (trimmed == "BEGIN:VEVENT" ||
+                    (trimmed.starts_with("DTSTART") && starts_with_property_name(trimmed)));
+    raw.push_back({number, std::string(line)});
+  }
+  std::vector<UnfoldedLine> lines;
+  for (UnfoldedLine& line : raw) {
+    const bool is_folded = !lines.empty() && (line.text[0] == ' ' || line.text[0] == '\t');
+    if (is_folded && !(is_indented && starts_with_property_name(go::trim_space(line.text)))) {
+      lines.back().text += line.text.substr(1);
     } else {
-      lines.push_back({number, std::string(line)});
+      lines.push_back(std::move(line));
     }
   }
   return lines;
@@ -62,6 +71,69 @@ IcalProperty read_property(const UnfoldedLine& line) {
   return property;
 }
 
+class ComponentReader {
+ public:
+  Result<void> take(IcalProperty property) {
+    const std::string name = ascii_upper(property.value.substr(0, 64));
+    if (property.name == "BEGIN") return begin(name, property.line);
+    if (property.name == "END" && std::ranges::count(open_, name) > 0) {
+      close_inside(name, property.line);
+      open_.pop_back();
+      has_ended_ |= open_.empty();
+    } else if (open_.empty() || property.name == "END") {
+      note(property.line, "this line is outside the calendar's components, so it is ignored");
+    } else if (open_.size() == 1 && property.name == "DTSTART") {
+      note(property.line, "BEGIN:VEVENT is missing, so this event is ignored");
+    } else if (open_.size() <= 2) {
+      (open_.size() == 1 ? file_.components[calendar_] : file_.components.back())
+          .properties.push_back(std::move(property));
+    }
+    return {};
+  }
+
+  Result<IcalComponents> finish() {
+    const bool is_after_last_event = has_ended_ && open_.size() == 1;
+    if (!open_.empty() && !is_after_last_event)
+      return invalid("the calendar is incomplete: END:VCALENDAR is missing");
+    return std::move(file_);
+  }
+
+ private:
+  Result<void> begin(const std::string& name, std::size_t line) {
+    if (name == "VCALENDAR") {
+      if (!open_.empty() && !has_ended_) note(line, "END:VCALENDAR is missing before this line");
+      open_.clear();
+      has_ended_ = false;
+      calendar_ = file_.components.size();
+    } else if (file_.components.empty()) {
+      return invalid_at(line, "expected BEGIN:VCALENDAR");
+    } else if (open_.empty()) {
+      open_.emplace_back("VCALENDAR");  // Events that were appended to a calendar belong to it.
+    } else if (name == "VEVENT") {
+      close_inside("VCALENDAR", line);
+    }
+    if (open_.size() == kComponentDepthLimit)
+      return invalid_at(line, "components are nested more than 8 deep");
+    if (open_.size() < 2) file_.components.push_back({line, name});
+    open_.push_back(name);
+    return {};
+  }
+
+  void close_inside(const std::string& name, std::size_t line) {
+    for (; open_.back() != name; open_.pop_back())
+      note(line, "END:" + open_.back() + " is missing before this line");
+  }
+
+  void note(std::size_t line, std::string text) {
+    if (file_.repairs.size() < kRepairsLimit) file_.repairs.emplace_back(line, std::move(text));
+  }
+
+  IcalComponents file_;
+  std::vector<std::string> open_;
+  std::size_t calendar_ = 0;  // An index into the components.
+  bool has_ended_ = false;    // The current calendar has had its END.
+};
+
 }  // namespace
 
 std::string ascii_upper(std::string_view text) {
@@ -80,36 +152,12 @@ const IcalProperty* IcalComponent::find(std::string_view property) const {
   return found == properties.rend() ? nullptr : &*found;
 }
 
-Result<std::vector<IcalComponent>> read_ical_components(std::string_view text) {
-  std::vector<IcalComponent> components;
-  std::vector<std::string> open;
-  std::size_t calendar = 0;  // An index into `components`.
+Result<IcalComponents> read_ical_components(std::string_view text) {
+  ComponentReader reader;
   for (const UnfoldedLine& line : unfold(text)) {
-    IcalProperty property = read_property(line);
-    const std::string name = ascii_upper(property.value.substr(0, 64));
-    if (open.empty() && (property.name != "BEGIN" || name != "VCALENDAR"))
-      return invalid_at(line.number, "expected BEGIN:VCALENDAR or the end of the file");
-    if (property.name == "BEGIN") {
-      const bool is_misplaced =
-          name == "VCALENDAR" ? !open.empty() : name == "VEVENT" && open.size() > 1;
-      if (is_misplaced) return invalid_at(line.number, "END:" + open.back() + " is missing");
-      if (open.size() == kComponentDepthLimit)
-        return invalid_at(line.number, "components are nested more than 8 deep");
-      if (open.empty()) calendar = components.size();
-      if (open.size() < 2) components.push_back({line.number, name});
-      open.push_back(name);
-    } else if (property.name == "END") {
-      if (name != open.back()) return invalid_at(line.number, "expected END:" + open.back());
-      open.pop_back();
-    } else if (open.size() == 1 && property.name == "DTSTART") {
-      return invalid_at(line.number, "BEGIN:VEVENT is missing");
-    } else if (open.size() <= 2) {
-      (open.size() == 1 ? components[calendar] : components.back())
-          .properties.push_back(std::move(property));
-    }
+    if (auto taken = reader.take(read_property(line)); !taken) return fail(taken.error());
   }
-  if (!open.empty()) return invalid("the calendar is incomplete: END:VCALENDAR is missing");
-  return components;
+  return reader.finish();
 }
 
 }  // namespace dkron::model

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -31,8 +32,14 @@ struct IcalComponent {
   const IcalProperty* find(std::string_view property) const;
 };
 
-// Reads every calendar in the text. Anything outside them is an error.
-Result<std::vector<IcalComponent>> read_ical_components(std::string_view text);
+struct IcalComponents {
+  std::vector<IcalComponent> components;
+  // The first lines that were ignored or found missing, each with a description.
+  std::vector<std::pair<std::size_t, std::string>> repairs;
+};
+
+// Reads every calendar in the text. One that is cut off is an error.
+Result<IcalComponents> read_ical_components(std::string_view text);
 
 std::string ascii_upper(std::string_view text);
 tl::unexpected<Error> invalid_at(std::size_t line, const std::string& message);

@@ -97,11 +97,15 @@ Result<void> RecurrenceRule::take(const std::string& name, std::string value) {
   } else if (name == "BYHOUR" || name == "BYMINUTE" || name == "BYSECOND") {
     if (!go::parse_int(value))
       return invalid("a calendar holds whole days, so " + name + " can have only one value");
-  } else if (name == "BYMONTHDAY" || name == "BYYEARDAY") {
-    const std::int64_t limit = name == "BYMONTHDAY" ? 31 : 366;
-    return numbers(-limit, limit, [&](const auto&) { parts_[name] = value; });
+  } else if (name == "BYYEARDAY") {
+    parts_[name] = value;
+    return numbers(-366, 366, [](const auto&) {});
+  } else if (name == "BYMONTHDAY") {
+    parts_[name] = value;
+    return numbers(-31, 31, [this](const auto& list) { month_days_ = list; });
   } else if (name == "BYMONTH") {
-    return numbers(1, 12, [&](const auto&) { parts_[name] = value; });
+    parts_[name] = value;
+    return numbers(1, 12, [this](const auto& list) { months_ = list; });
   } else if (name == "BYDAY") {
     parts_[name] = std::move(value);
   } else if (!name.starts_with("X-")) {
@@ -111,7 +115,8 @@ Result<void> RecurrenceRule::take(const std::string& name, std::string value) {
 }
 
 std::string RecurrenceRule::warning() const {
-  if (frequency_ != Frequency::Yearly || !has("BYMONTHDAY") || has("BYMONTH") || !weeks_.empty())
+  if (frequency_ != Frequency::Yearly || !has("BYMONTHDAY") || has("BYMONTH") || has("BYYEARDAY") ||
+      !weeks_.empty())
     return "";
   return "a yearly rule with BYMONTHDAY but no BYMONTH recurs in every month; add BYMONTH";
 }
@@ -123,7 +128,11 @@ std::string RecurrenceRule::library_rule(std::int32_t start) const {
   auto parts = parts_;
   parts["FREQ"] = frequency_ == Frequency::Yearly && weeks_.empty() ? "YEARLY" : "MONTHLY";
   const bool has_days = has("BYDAY") || has("BYMONTHDAY") || has("BYYEARDAY");
-  if (!has_days && (frequency_ == Frequency::Daily || !weeks_.empty())) {
+  if (has("BYYEARDAY")) {
+    parts["FREQ"] = "YEARLY";
+    parts.erase("BYMONTH");
+    parts.erase("BYMONTHDAY");
+  } else if (!has_days && (frequency_ == Frequency::Daily || !weeks_.empty())) {
     parts["BYDAY"] = kEveryDay;
   } else if (!has_days && frequency_ == Frequency::Weekly) {
     parts["BYDAY"] = kWeekdayCodes[weekday_of(start)];
@@ -158,7 +167,7 @@ Result<std::vector<std::int32_t>> RecurrenceRule::candidates(std::int32_t start,
   while (!icaltime_is_null_time(time = icalrecur_iterator_next(iterator.get()))) {
     const std::int32_t day = day_number(std::chrono::year(time.year) / time.month / time.day);
     if (day > window.last) break;
-    if (is_in_wanted_week(day)) days.push_back(day);
+    if (is_in_wanted_week(day) && is_in_wanted_month(day)) days.push_back(day);
   }
   std::ranges::sort(days);
   days.erase(std::unique(days.begin(), days.end()), days.end());
@@ -183,6 +192,13 @@ bool RecurrenceRule::is_in_wanted_week(std::int32_t day) const {
   const std::int32_t middle = week_start_of(day) + 3;
   const std::int32_t index = (middle - first_day_of_year(middle)) / 7;
   return selects(weeks_, index, index + 1 + (first_day_of_year(middle, 1) - 1 - middle) / 7);
+}
+
+bool RecurrenceRule::is_in_wanted_month(std::int32_t day) const {
+  const auto date = date_of(day);
+  const auto length = static_cast<unsigned>((date.year() / date.month() / std::chrono::last).day());
+  return selects(months_, static_cast<unsigned>(date.month()) - 1, 12) &&
+         selects(month_days_, static_cast<unsigned>(date.day()) - 1, length);
 }
 
 Result<bool> RecurrenceRule::expand(std::int32_t start, cron::DayRange window,

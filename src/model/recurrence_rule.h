@@ -40,6 +40,7 @@ class RecurrenceRule {
   std::int32_t week_start_of(std::int32_t day) const;
   std::int64_t period_of(std::int32_t day) const;
   bool is_in_wanted_week(std::int32_t day) const;
+  bool is_in_wanted_month(std::int32_t day) const;
 
   Frequency frequency_ = Frequency::Yearly;
   std::map<std::string, std::string> parts_;  // Those that libical evaluates.
@@ -49,6 +50,8 @@ class RecurrenceRule {
   unsigned first_weekday_ = 1;  // 0 is Sunday.
   std::vector<std::int64_t> positions_;
   std::vector<std::int64_t> weeks_;
+  std::vector<std::int64_t> months_;
+  std::vector<std::int64_t> month_days_;
 };
 
 }  // namespace dkron::model

@@ -35,7 +35,7 @@ def random_rule(chance):
         parts["BYWEEKNO"] = some([2, 20, 42, -2])
     elif frequency != "WEEKLY" and form < 0.55:
         parts["BYMONTHDAY"] = some([1, 2, 3, 13, 28, 29, 30, 31, -1, -2], 4)
-    if "BYYEARDAY" not in parts and chance.random() < 0.5:
+    if chance.random() < 0.5:
         parts["BYMONTH"] = some(range(1, 13))
     if chance.random() < 0.5:
         is_numbered = frequency in ("YEARLY", "MONTHLY") and form >= 0.55 and chance.random() < 0.6
@@ -66,6 +66,7 @@ class Recurrence(ServerTest):
         chance = random.Random(25)
         rules = [random_rule(chance) for _ in range(RULES)]
         rules.append((f"{THIS_YEAR}-01-01", "FREQ=YEARLY;BYWEEKNO=53;BYDAY=MO"))
+        rules.append((f"{THIS_YEAR}-01-01", "FREQ=YEARLY;BYYEARDAY=359,-1;BYMONTH=12;BYMONTHDAY=25"))
         oracle = subprocess.run(
             ["/usr/bin/python3", "-B", pathlib.Path(__file__).with_name("recurrence_oracle.py"), str(LAST_YEAR_COMPARED)],
             input=json.dumps(rules), capture_output=True, text=True, check=True, timeout=120)
