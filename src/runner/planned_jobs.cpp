@@ -53,16 +53,28 @@ std::optional<Instant> corrected_next(const state::JobSummary& summary, const Pl
         schedule, scheduler::newest_due(schedule, summary.next, summary.last_instant));
   }
   // A time that was estimated, or computed by other time zone rules, must not launch a run early.
-  // A time that was due when its calendar changed still gets its run.
-  const bool follows_calendar = planned.job->days && summary.last_missed != summary.last_instant;
-  if (planned.is_estimate || follows_calendar || schedule.zone().name() == "Local" ||
-      schedule.kind() != cron::Schedule::Kind::Fields ||
-      schedule.next_after(summary.next - nanoseconds(1)) == summary.next)
+  const auto includes_next = [&summary](const cron::Schedule& one) {
+    return one.next_after(summary.next - nanoseconds(1)) == summary.next;
+  };
+  if (planned.is_estimate || schedule.zone().name() == "Local" ||
+      schedule.kind() != cron::Schedule::Kind::Fields || includes_next(schedule))
     return std::nullopt;
-  const Instant right =
-      schedule.next_after(std::max(summary.last_instant, summary.next - kLargestClockChange));
+  // A time that was due when its calendar changed still gets its run.
+  model::Job on_any_day = *planned.job;
+  on_any_day.days = nullptr;
+  const auto unrestricted = model::parse_schedule(on_any_day, schedule.zone());
+  if (unrestricted && includes_next(*unrestricted)) return std::nullopt;
+  const Instant right = nearest_activation(schedule, summary.next, summary.last_instant);
   if (!right.is_zero() && right < summary.next) return std::nullopt;
   return right;
+}
+
+Instant nearest_activation(const cron::Schedule& schedule, Instant stored, Instant last_instant) {
+  const Instant later = schedule.next_after(stored - nanoseconds(1));
+  const Instant first = schedule.next_after(std::max(last_instant, stored - kLargestClockChange));
+  if (first.is_zero() || first >= stored) return later;
+  const Instant earlier = scheduler::newest_due(schedule, first, stored);
+  return later.is_zero() || stored - earlier < later - stored ? earlier : later;
 }
 
 raft::Command set_next_command(std::uint64_t uid, std::uint64_t schedule_revision, Instant next,

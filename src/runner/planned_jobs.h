@@ -28,6 +28,10 @@ std::vector<Planned> load_planned(const store::Reader& reader,
 // the stored one is right.
 std::optional<Instant> corrected_next(const state::JobSummary& summary, const Planned& planned);
 
+// The activation of a cron expression that a `stored` time stands for after the UTC offset has
+// changed. It is after `last_instant`; zero if there is none.
+Instant nearest_activation(const cron::Schedule& schedule, Instant stored, Instant last_instant);
+
 raft::Command set_next_command(std::uint64_t uid, std::uint64_t schedule_revision, Instant next,
                                Instant now, bool clock_went_back = false);
 

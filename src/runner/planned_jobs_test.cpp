@@ -57,5 +57,30 @@ TEST_F(DueInZone, AnEstimateThatIsSlightlyLateStillGetsItsRun) {
   EXPECT_EQ(next(), "2026-01-16T07:00:00Z");
 }
 
+TEST(PlannedJobs, ANewOffsetNeitherDropsNorRepeatsADailyRun) {
+  const auto time = [](const std::string& text) {
+    return *parse_rfc3339("2026-01-" + text + ":00Z");
+  };
+  const auto in_zone = [](const char* zone) {
+    return *cron::Schedule::parse("0 0 9 * * *", "a", {.zone = *TimeZone::load(zone)});
+  };
+  EXPECT_EQ(nearest_activation(in_zone("Europe/Helsinki"), time("15T08:00"), time("14T08:00")),
+            time("15T07:00"));
+  EXPECT_EQ(nearest_activation(in_zone("Europe/London"), time("16T08:00"), time("15T08:00")),
+            time("16T09:00"));
+}
+
+TEST(PlannedJobs, ATimeThatWasDueWhenItsCalendarChangedStays) {
+  model::Job job;
+  job.schedule = "0 0 9 * * *";
+  job.timezone = "UTC";
+  job.days = std::make_shared<const cron::Days>();
+  state::JobSummary summary;
+  summary.next = *parse_rfc3339("2026-01-15T09:00:00Z");
+  EXPECT_EQ(corrected_next(summary, {std::make_shared<const model::Job>(job),
+                                     *model::parse_schedule(job, TimeZone::utc())}),
+            std::nullopt);
+}
+
 }  // namespace
 }  // namespace dkron::runner

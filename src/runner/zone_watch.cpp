@@ -1,6 +1,5 @@
 #include "runner/zone_watch.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -18,7 +17,9 @@ std::optional<raft::Command> follow_new_rules(const model::Job& job, const TimeZ
   if (job.next < now + kLaunchMargin) return std::nullopt;
   const auto schedule = model::parse_schedule(job, server_zone);
   if (!schedule || schedule->kind() == cron::Schedule::Kind::Every) return std::nullopt;
-  const Instant next = model::next_activation(job, *schedule, std::max(now, job.last_instant));
+  const Instant next = schedule->kind() == cron::Schedule::Kind::Fields
+                           ? nearest_activation(*schedule, job.next, job.last_instant)
+                           : schedule->instant();
   if (next == job.next || next.is_zero()) return std::nullopt;
   return set_next_command(job.uid, job.schedule_revision, next, now);
 }
