@@ -184,21 +184,22 @@ Result<Range> parse_range(std::string_view part, const Bounds& bounds, Remarks* 
   return range;
 }
 
+constexpr std::size_t kStepWarningsLimit = 6;
+
 // A step counts from the start of its range, so it is an interval only if it divides the field.
 void check_step(std::string_view part, const Range& range, std::size_t position, Remarks* remarks) {
   const Bounds& bounds = bounds_of(position);
-  const bool is_open = range.is_single && range.end == bounds.max;
-  if (range.step == 1 || !is_open) return;
+  if (range.step == 1 || remarks->warnings.size() >= kStepWarningsLimit) return;
   const std::string subject =
       "in the " + std::string(bounds.field_name) + " field, " + std::string(part);
   std::string advice;
   if (position <= kDayField)
     advice = "; for a fixed interval, use @every " + std::to_string(range.step) + "smhd"[position];
-  if (range.step > bounds.max - range.start) {
+  if (range.step > range.end - range.start) {
     // */60 and */24 mean what they seem to.
     if (range.step == bounds.max - bounds.min + 1 && position != kDayField) return;
     remarks->warnings.push_back(subject + " selects only " + std::to_string(range.start) + advice);
-  } else if (position <= kHourField && (bounds.max + 1) % range.step != 0) {
+  } else if (range.is_single && position <= kHourField && (bounds.max + 1) % range.step != 0) {
     static constexpr std::string_view kPeriods[] = {"minute", "hour", "day"};
     remarks->warnings.push_back(subject + " starts again every " + std::string(kPeriods[position]) +
                                 ", so the intervals are uneven" + advice);
@@ -242,10 +243,9 @@ bool add_special_weekday(std::string_view lower, SpecialDays* special) {
 Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDays* special,
                           Remarks* remarks) {
   const Bounds& bounds = bounds_of(position);
-  const auto parts = split(text, ',');
   Field field;
   bool has_special = false;
-  for (const std::string_view part : parts) {
+  for (const std::string_view part : split(text, ',')) {
     if (part.empty()) continue;
     if ((position == kDayField && add_special_day(ascii_lower(part), special)) ||
         (position == kWeekdayField && add_special_weekday(ascii_lower(part), special))) {
@@ -254,8 +254,8 @@ Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDa
     }
     const auto range = parse_range(part, bounds, remarks);
     if (!range) return fail(range.error());
-    if (parts.size() == 1) check_step(part, *range, position, remarks);
-    if (part.starts_with("*-") || part.starts_with("?-"))
+    check_step(part, *range, position, remarks);
+    if ((part.starts_with("*-") || part.starts_with("?-")) && !field.is_star)
       remarks->warnings.push_back(std::string(part) + " is read as *; a range needs two values");
     field.is_star = field.is_star || range->is_star;
     // `end` is below 64 here, so a step beyond it ends the loop without any overflow.

@@ -46,28 +46,40 @@ std::string joined(const std::vector<std::string_view>& texts) {
   return out;
 }
 
-// Five fields are not guessed at: Dkron 1 read them as starting with the second.
-std::string field_count_hint(std::vector<std::string_view> texts) {
-  Remarks ignored;
-  if (texts.size() == 5) {
-    texts.insert(texts.begin(), "0");
-    return " (hint: the first field is the second; write this crontab entry as \"" + joined(texts) +
-           "\")";
-  }
-  if (texts.size() != 7) return "";
-  texts.pop_back();
-  if (!parse_fields(texts, &ignored)) return "";
-  return " (hint: there is no field for the year; write \"" + joined(texts) +
-         "\", and limit the job with starts_at and expires_at)";
+// Five fields are not guessed at: early versions of Dkron read them as starting with the second.
+// Empty unless the text looks like that of another scheduler.
+std::string conversion_hint(const std::vector<std::string_view>& texts) {
+  const auto is_valid = [](const std::vector<std::string_view>& six) {
+    Remarks ignored;
+    return parse_fields(six, &ignored).has_value();
+  };
+  if (texts.size() < 5) return "";
+  if (texts.size() > 6 && std::ranges::any_of(texts, [](auto text) { return text.ends_with(','); }))
+    return "a list must not contain blanks";
+  std::vector<std::string_view> six{"0"};
+  six.insert(six.end(), texts.begin(), texts.begin() + 5);
+  const std::string crontab =
+      "the first field is the second; write this crontab entry as \"" + joined(six) + "\"";
+  if (texts.size() == 5) return crontab;
+  if (texts[5].starts_with('/') && is_valid(six))
+    return crontab + ", and put the command in executor_config";
+  six.assign(texts.begin(), texts.begin() + 6);
+  const bool has_year = texts.size() == 7 && (texts[6] == "*" || go::is_digit(texts[6].front()));
+  if (!has_year || !is_valid(six)) return "";
+  return "there is no field for the year; write \"" + joined(six) +
+         "\", and limit the job with starts_at and expires_at";
 }
 
 Result<FieldSet> parse_calendar(std::string_view text, Remarks* remarks) {
   const auto texts = go::fields(text);
-  if (texts.size() != 6) {
-    return invalid("expected exactly 6 fields, found " + std::to_string(texts.size()) + ": [" +
-                   joined(texts) + "]" + field_count_hint(texts));
-  }
-  return parse_fields(texts, remarks);
+  auto fields = texts.size() == 6
+                    ? parse_fields(texts, remarks)
+                    : invalid("expected exactly 6 fields, found " + std::to_string(texts.size()) +
+                              ": [" + joined(texts) + "]");
+  const std::string hint = fields ? "" : conversion_hint(texts);
+  if (hint.empty()) return fields;
+  const std::string& message = fields.error().message;
+  return invalid(message.substr(0, message.rfind(" (hint: ")) + " (hint: " + hint + ")");
 }
 
 // The text after a descriptor such as "@at ".

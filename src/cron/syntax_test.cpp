@@ -79,6 +79,9 @@ TEST(ExtendedSyntax, ReadsAOneOffTimeInTheZoneOfTheJob) {
 }
 
 TEST(ExtendedSyntax, OffersTheSixFieldForm) {
+  EXPECT_THAT(parse_in("30 2 * * * /bin/backup").error().message,
+              HasSubstr(R"("0 30 2 * * *", and put the command)"));
+  EXPECT_THAT(parse_in("0 0 9 * * MON, WED").error().message, HasSubstr("must not contain blanks"));
   EXPECT_THAT(parse_in("30 2 * * 1").error().message, HasSubstr(R"(as "0 30 2 * * 1")"));
   EXPECT_THAT(parse_in("0 30 2 * * ? *").error().message, HasSubstr(R"(write "0 30 2 * * ?")"));
 }
@@ -86,6 +89,7 @@ TEST(ExtendedSyntax, OffersTheSixFieldForm) {
 TEST(ScheduleWarnings, NameWhatIsReadInASurprisingWay) {
   const std::pair<const char*, const char*> cases[] = {
       {"0 */90 * * * *", "*/90 selects only 0; for a fixed interval, use @every 90m"},
+      {"0 5,0-59/90 * * * *", "selects only 0"},
       {"0 */45 * * * *", "starts again every hour"},
       {"0 0 0 */45 * *", "selects only 1; for a fixed interval, use @every 45d"},
       {"0 *-5 * * * *", "is read as *"},

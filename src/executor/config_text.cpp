@@ -50,6 +50,13 @@ std::vector<std::string> split_codes(std::string_view text) {
   return items;
 }
 
+void simplify_codes(Config* config, const std::string& key) {
+  std::string list;
+  for (const std::string& item : split_codes(find_value(*config, key)))
+    list += (list.empty() ? "" : ",") + item;
+  if (!list.empty()) (*config)[key] = std::move(list);
+}
+
 Result<CodeSet> CodeSet::parse(std::string_view text, bool with_classes) {
   CodeSet set;
   for (const std::string& item : split_codes(text)) {

@@ -19,6 +19,9 @@ std::string_view find_value(const Config& config, std::string_view key);
 // The items of a list of codes. Commas, `|`, `;` and blanks separate them.
 std::vector<std::string> split_codes(std::string_view text);
 
+// Rewrites the list of codes in `key`, if there is one, with commas only.
+void simplify_codes(Config* config, const std::string& key);
+
 // A set of numbers: `0,2,10-20`, blanks around numbers allowed; `2xx` is 200-299 where
 // `with_classes`.
 class CodeSet {

@@ -30,7 +30,10 @@ class ConfigWarnings : public ::testing::Test {
     config.insert({{"method", "GET"}, {"url", "http://example.test/"}});
     return of("http", config);
   }
-  const Descriptor& shell() const { return *registry_.find("shell"); }
+  Config simplified(const std::string& executor, Config config) const {
+    registry_.find(executor)->simplify(&config);
+    return config;
+  }
 
  private:
   net::Loop loop_;
@@ -38,10 +41,14 @@ class ConfigWarnings : public ::testing::Test {
   Registry registry_;
 };
 
-TEST_F(ConfigWarnings, DaysInATimeoutNeedANewerNode) {
-  EXPECT_THAT(of_shell({{"timeout", "1d"}}), ElementsAre());
-  EXPECT_EQ(shell().settings_since({{"timeout", "1d"}}), 4U);
-  EXPECT_EQ(shell().settings_since({{"timeout", "24h"}}), 1U);
+TEST_F(ConfigWarnings, NewerFormsAreSimplifiedForOlderNodes) {
+  EXPECT_EQ(simplified("shell", {{"timeout", "1d"}, {"success_codes", "0|3"}}),
+            (Config{{"timeout", "24h0m0s"}, {"success_codes", "0,3"}}));
+  EXPECT_EQ(
+      simplified("http",
+                 {{"timeout", "1500ms"}, {"headers", R"({"A": 1})"}, {"expectCode", "200 201"}}),
+      (Config{{"timeout", "2"}, {"headers", R"(["A: 1"])"}, {"expectCode", "200,201"}}));
+  EXPECT_EQ(simplified("http", {{"timeout", "soon"}}), (Config{{"timeout", "soon"}}));
 }
 
 TEST_F(ConfigWarnings, FollowFromTheDescriptors) {
@@ -56,7 +63,10 @@ TEST_F(ConfigWarnings, FollowFromTheDescriptors) {
 TEST_F(ConfigWarnings, NameShellSyntaxInACommandWithoutAShell) {
   const std::pair<const char*, const char*> cases[] = {{"dump && upload", R"(ends at "&&")"},
                                                        {"dump 2>log", R"(ends at ">")"},
-                                                       {"echo \"$HOME\"", "$ is passed"},
+                                                       {"echo \"$HOME\"", "even in double quotes"},
+                                                       {"echo $HOME", "$ is passed"},
+                                                       {"rm /tmp/[ab].log", "matches no files"},
+                                                       {"cp a{1,2} /tmp", "matches no files"},
                                                        {"echo `date`", "backquotes"},
                                                        {"rm /tmp/*.log", "matches no files"},
                                                        {"ls ~/in", "home directory"},
@@ -69,22 +79,35 @@ TEST_F(ConfigWarnings, NameShellSyntaxInACommandWithoutAShell) {
     EXPECT_THAT(of_shell({{"command", command}}), ElementsAre(HasSubstr(warning))) << command;
     EXPECT_THAT(of_shell({{"command", command}, {"shell", "true"}}), ElementsAre()) << command;
   }
-  for (const char* command : {"sh -c 'a && $B *'", "dump;", "dump\n", R"(ls a\ b \* "x\"y" a#b a~)",
-                              "curl http://example.test/?a=1"})
+  for (const char* command : {"sh -c 'a && $B *'", "dump;", R"(/bin/bash -c "echo $HOME")",
+                              "find / -exec ls {} +", "rsync --exclude=*.tmp a b", "dump\n",
+                              R"(ls a\ b \* "x\"y" a#b a~)", "curl http://example.test/?a=1"})
     EXPECT_THAT(of_shell({{"command", command}}), ElementsAre()) << command;
 }
 
+TEST_F(ConfigWarnings, NameWhatWasPastedFromElsewhere) {
+  EXPECT_THAT(of_shell({{"command", "touch \u201ca b\u201d"}}),
+              ElementsAre(HasSubstr("straight quotes")));
+  EXPECT_THAT(of_shell({{"command", "#!/bin/bash\ntrue"}, {"shell", "true"}}),
+              ElementsAre(HasSubstr("#! line")));
+  EXPECT_THAT(of_shell({{"command", "#!/bin/sh\ntrue"}, {"shell", "true"}}), ElementsAre());
+}
+
 TEST_F(ConfigWarnings, NameVariablesButNeverTheirValues) {
-  const std::pair<const char*, const char*> cases[] = {
-      {"HOSTS=x,secret,z", "first comma"},    {"A=1, B=secret", "includes blanks"},
-      {"A=1 B=secret", "another variable"},   {"A=\"secret\"", "keeps its quotes"},
-      {"PATH=$PATH:/secret", "not expanded"}, {"secret", "without ="}};
+  const std::pair<const char*, const char*> cases[] = {{"HOSTS=x,secret,z", "first comma"},
+                                                       {"A=1, B=secret", "includes blanks"},
+                                                       {"A=1 B=secret", "another variable"},
+                                                       {"A=\"secret\"", "keeps its quotes"},
+                                                       {"PATH=$PATH:/secret", "not expanded"},
+                                                       {"DN=cn=secret,dc=a,dc=b", "set twice"},
+                                                       {"secret", "without ="}};
   for (const auto& [env, warning] : cases) {
     EXPECT_THAT(of_shell({{"env", env}}),
                 ElementsAre(AllOf(HasSubstr(warning), Not(HasSubstr("secret")))));
   }
   EXPECT_THAT(of_shell({{"env", R"({"HOSTS": "a,b c=d"})"}}), ElementsAre());
-  EXPECT_THAT(of_shell({{"env", "A=1,OPTIONS=-x a=b,"}, {"mem_limit", "1MB"}}), ElementsAre());
+  EXPECT_THAT(of_shell({{"env", "A=1,OPTIONS=-x a=b,DSN=host=db user=app,"}, {"mem_limit", "1MB"}}),
+              ElementsAre());
   EXPECT_THAT(of_shell({{"mem_limit", "512"}}), ElementsAre(HasSubstr("512 bytes")));
 }
 

@@ -54,8 +54,8 @@ struct Descriptor {
   Capabilities capabilities{};
   // The cluster version that introduced it. Its runs go only to nodes that support that version.
   std::uint64_t since = 1;
-  // The same for settings that earlier nodes cannot read.
-  std::function<std::uint64_t(const Config&)> settings_since = [](const Config&) { return 1U; };
+  // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
+  std::function<void(Config*)> simplify = [](Config*) {};
 
   // A job that fails this check is rejected.
   Check<Config> validate = [](const Config&) { return Result<void>(); };

@@ -45,7 +45,11 @@ RemoteRuns::Services Leader::remote_services() {
           .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
           .offers = services_.dispatch_retries,
           .requirement =
-              [this](const model::Job& job) { return run_requirement(job, services_.executors); }};
+              [this](const model::Job& job) { return run_requirement(job, services_.executors); },
+          .adapt =
+              [this](model::Job* job, state::ClusterVersion node_version) {
+                adapt_to_node(job, node_version, services_.executors);
+              }};
 }
 
 void Leader::add_duty(Duty duty) {

@@ -124,6 +124,7 @@ void RemoteRuns::order(Attempt& attempt) {
   const raft::Identity identity = services_.identity();
   rpc::RunRequest request;
   request.job = *attempt.opened.job;
+  services_.adapt(&request.job, peer->max_version);
   request.execution = attempt.last;
   if (attempt.last.started_at.is_zero()) request.execution.started_at = attempt.opened.started_at;
   request.launch =

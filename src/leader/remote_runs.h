@@ -72,6 +72,8 @@ class RemoteRuns {
     std::function<state::Requirement(const model::Job&)> requirement = [](const model::Job&) {
       return state::Requirement();
     };
+    std::function<void(model::Job*, state::ClusterVersion)> adapt = [](model::Job*,
+                                                                       state::ClusterVersion) {};
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();

@@ -3,7 +3,6 @@
 
 #include "executor/registry.h"
 #include "state/features.h"
-#include <cstdint>
 
 namespace dkron::leader {
 
@@ -11,13 +10,17 @@ inline state::Requirement run_requirement(const model::Job& job,
                                           const executor::Registry& executors) {
   state::Requirement highest = state::requirement_to_run(job);
   const executor::Descriptor* executor = executors.find(job.executor);
-  if (executor == nullptr) return highest;
-  if (executor->since > highest.version)
+  if (executor != nullptr && executor->since > highest.version)
     highest = {executor->since, "the " + executor->name + " executor"};
-  const std::uint64_t since =
-      job.executor_config ? executor->settings_since(*job.executor_config) : 1;
-  if (since > highest.version) highest = {since, "a setting in the job's executor_config"};
   return highest;
+}
+
+// Rewrites the job's executor settings for a node that supports only `node_version`.
+inline void adapt_to_node(model::Job* job, state::ClusterVersion node_version,
+                          const executor::Registry& executors) {
+  const executor::Descriptor* executor = executors.find(job->executor);
+  if (node_version < 4 && executor != nullptr && job->executor_config)
+    executor->simplify(&*job->executor_config);
 }
 
 }  // namespace dkron::leader

@@ -1,4 +1,8 @@
 // The settings and checks of the http executor.
+#include <boost/json.hpp>
+#include <chrono>
+
+#include "base/go_text.h"
 #include "executor/builtin.h"
 #include "executor/http/http_config.h"
 
@@ -42,6 +46,17 @@ std::vector<Setting> http_settings() {
   };
 }
 
+void simplify_http_settings(Config* config) {
+  simplify_codes(config, "expectCode");
+  const std::string_view timeout = find_value(*config, "timeout");
+  if (const auto limit = parse_request_timeout(timeout); limit && !timeout.empty())
+    (*config)["timeout"] = std::to_string(std::chrono::ceil<seconds>(*limit).count());
+  const std::string_view headers = find_value(*config, "headers");
+  const auto lines = parse_header_lines(headers);
+  if (!lines || !go::trim_space(headers).starts_with('{')) return;
+  (*config)["headers"] = boost::json::serialize(boost::json::array(lines->begin(), lines->end()));
+}
+
 Result<void> check_http_plan(const Config& config) {
   const auto plan = plan_http(config);
   return plan ? Result<void>() : fail(plan.error());
@@ -59,6 +74,7 @@ Descriptor http_descriptor(net::Loop& loop) {
       .name = "http",
       .make = [&loop] { return make_http_executor(loop, net::make_fetcher()); },
       .settings = http_settings(),
+      .simplify = simplify_http_settings,
       .validate = validate_http,
       .check_plan = check_http_plan,
       .warnings = http_warnings,

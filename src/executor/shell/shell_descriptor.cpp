@@ -44,12 +44,13 @@ std::vector<Setting> shell_settings() {
   };
 }
 
-// Version 4 added the units d and w.
-std::uint64_t shell_settings_since(const Config& config) {
-  for (const std::string_view key : {"timeout", "kill_grace"}) {
-    if (find_value(config, key).find_first_of("dw") != std::string_view::npos) return 4;
+void simplify_shell_settings(Config* config) {
+  for (const char* key : {"timeout", "kill_grace"}) {
+    const auto duration = parse_duration(find_value(*config, key));
+    if (duration && find_value(*config, key).find_first_of("dw") != std::string_view::npos)
+      (*config)[key] = format_duration(*duration);
   }
-  return 1;
+  simplify_codes(config, "success_codes");
 }
 
 Result<void> check_shell_inputs(const model::RunInputs& inputs) {
@@ -73,7 +74,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
       .make = [&loop, &spawner, options] { return make_shell_executor(loop, spawner, options); },
       .settings = shell_settings(),
       .capabilities = {.passes_environment = true},
-      .settings_since = shell_settings_since,
+      .simplify = simplify_shell_settings,
       .validate = [options](const Config& config) { return validate_shell(config, options); },
       .check_plan =
           [options](const Config& config) {

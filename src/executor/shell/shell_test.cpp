@@ -134,6 +134,11 @@ TEST_F(ShellTest, gives_the_recorded_results) {
     }
     // The reference mixes two pipes; here the order of the writes is kept.
     if (name == "shell.stdout_stderr_fail") expected = "exit status 1\nout\nerr\n";
+    if (name == "shell.cwd_missing") {
+      expected =
+          "chdir /no/such/dir: no such file or directory: the working directory (cwd) does not "
+          "exist\n";
+    }
     if (name == "shell.pipe_without_shell") expected += "Warning: " + describe_cut("|");
     if (name == "shell.and_without_shell") expected += "Warning: " + describe_cut("&&");
     EXPECT_EQ(refused(config), "") << name;

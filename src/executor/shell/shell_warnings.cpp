@@ -1,7 +1,9 @@
 // Settings of a shell job that do not do what they seem to.
 #include <algorithm>
 #include <cctype>
+#include <map>
 
+#include "base/base64.h"
 #include "base/go_text.h"
 #include "executor/shell/shell_config.h"
 #include "executor/shell/shell_words.h"
@@ -23,11 +25,18 @@ bool is_assignment(std::string_view word) {
   return equals != word.npos && is_variable_name(word.substr(0, equals));
 }
 
+// Whether the program evaluates its arguments, so that `$` is meant to reach it as text.
+bool is_interpreter(std::string_view word) {
+  static constexpr std::string_view kPrograms[] = {"sh",  "bash", "dash", "zsh", "ssh",  "su",
+                                                   "awk", "perl", "php",  "jq",  "pwsh", "mongosh"};
+  return std::ranges::count(kPrograms, word.substr(word.rfind('/') + 1)) > 0;
+}
+
 void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
   static constexpr std::pair<char, std::string_view> kEffects[] = {
       {'$', "the command's $ is passed on as text, so nothing is substituted"},
       {'`', "the command's backquotes are passed on as text, so nothing is substituted"},
-      {'*', "the command's * is passed on as text, so it matches no files"},
+      {'*', "the command's pattern is passed on as text, so it matches no files"},
       {'~', "the command's ~ is passed on as text, not as the home directory"},
       {'#', "the command's # starts no comment, so the words after it become arguments"},
       {'\n', "the command's lines run as one command, so later lines become arguments"}};
@@ -44,11 +53,33 @@ void check_words(const ShellWords& split, std::vector<std::string>* warnings) {
         "a backslash in the command is removed, or changes the next character; put the argument "
         "in single quotes to keep it");
   }
+  if (split.literal_syntax.find('"') != std::string::npos &&
+      std::ranges::none_of(split.words, is_interpreter)) {
+    warnings->push_back(
+        "the command's $ or backquotes are passed on as text, even in double quotes" +
+        std::string(kUseShell));
+  }
   if (split.words.empty()) return;
   const std::string& program = split.words.front();
   if (is_assignment(program) || std::ranges::find(kBuiltins, program) != std::end(kBuiltins))
     warnings->push_back("the command starts with shell syntax, not a program" +
                         std::string(kUseShell));
+}
+
+void check_pasted_text(const Config& config, std::vector<std::string>* warnings) {
+  const std::string_view command = find_value(config, "command");
+  const bool has_plain_quotes = command.find_first_of("\"'") != command.npos;
+  if (!has_plain_quotes &&
+      (command.find(" \u201c") != command.npos || command.find(" \u2018") != command.npos))
+    warnings->emplace_back("typographic quotes do not group words; use straight quotes");
+  const std::string_view first_line = go::trim_space(command.substr(0, command.find('\n')));
+  if (first_line.starts_with("#!") && !first_line.ends_with("/sh") &&
+      !first_line.ends_with(" sh")) {
+    warnings->emplace_back(
+        "the command's #! line does not choose an interpreter; call it, as in bash -c '...'");
+  }
+  if (!decode_base64(find_value(config, "payload")))
+    warnings->emplace_back("payload must be encoded in Base64");
 }
 
 // `entry` is NAME=value. `is_list`: it comes from the comma-separated form.
@@ -67,13 +98,13 @@ void check_variable(std::string_view entry, bool is_list, std::vector<std::strin
       warnings->push_back(subject + " is replaced by dkron's own; use another name");
   }
   if (value.find("$" + std::string(name)) != value.npos || value.find("${") != value.npos ||
-      value.starts_with("$HOME") || value.starts_with("~/"))
+      value.starts_with("$HOME") || value.find("$PATH") != value.npos || value.starts_with("~/"))
     warnings->push_back(subject + " is not expanded; write it out in full");
   if (!is_list) return;
   if (value.starts_with('"') || value.starts_with('\''))
     warnings->push_back(subject + " keeps its quotes; remove them, or write env as a JSON object");
   const std::size_t gap = value.find_first_of(" \n;");
-  if (gap != value.npos && !value.starts_with('-') &&
+  if (gap != value.npos && !value.starts_with('-') && value.find('=') > gap &&
       is_assignment(go::trim_space(value.substr(gap + 1)))) {
     warnings->push_back(subject +
                         " includes what looks like another variable; separate "
@@ -84,11 +115,17 @@ void check_variable(std::string_view entry, bool is_list, std::vector<std::strin
 void check_environment(const ShellPlan& plan, bool is_list, std::vector<std::string>* warnings) {
   std::string_view previous;
   bool is_reported = false;
+  std::map<std::string_view, int> counts;
   for (const std::string_view entry : plan.env) {
     if (entry.find('=') != entry.npos) {
       previous = entry.substr(0, std::min<std::size_t>(entry.find('='), 64));
       is_reported = false;
       check_variable(entry, is_list, warnings);
+      if (++counts[entry.substr(0, entry.find('='))] == 2) {
+        warnings->push_back(
+            "env: " + go::quote(previous) +
+            " is set twice; if a value contains commas, write env as a JSON object");
+      }
     } else if (!std::exchange(is_reported, true)) {
       warnings->push_back(
           previous.empty() ? "env: an entry without = is dropped; write A=1,B=2"
@@ -122,6 +159,7 @@ std::vector<std::string> shell_warnings(const Config& config, const ShellOptions
         "the command has Windows line ends, which the shell reads as part of the last word; "
         "use Unix line ends");
   }
+  check_pasted_text(config, &warnings);
   const auto plan = plan_shell(config, options);
   if (!plan) return warnings;
   check_environment(*plan, !find_value(config, "env").starts_with('{'), &warnings);

@@ -64,9 +64,16 @@ class Splitter {
     const auto following = static_cast<unsigned char>(rest.size() > 1 ? rest[1] : ' ');
     const bool is_expansion =
         std::isalpha(following) != 0 || following == '_' || following == '{' || following == '(';
-    if (c == '`' || (c == '$' && is_expansion)) note(c);
+    if (c == '`' || (c == '$' && is_expansion)) note(quote_ == Quote::Double ? '"' : c);
     if (quote_ == Quote::Double) return;
-    if (c == '*' || ((c == '~' || c == '#') && !has_word_)) note(c);
+    const std::string_view ahead = rest.substr(0, c == '{' ? 256 : 0);
+    const std::string_view start = ahead.substr(0, ahead.find_first_of(" \t\n}"));
+    const bool is_in_path = word_.starts_with('/') || word_.starts_with("./");
+    if (((c == '?' || c == '[') && is_in_path) ||
+        (c == '{' && !word_.starts_with('-') && start.find(',') != start.npos &&
+         start.find(':') == start.npos))
+      note('*');
+    if ((c == '*' && !word_.starts_with('-')) || ((c == '~' || c == '#') && !has_word_)) note(c);
     if (c == '\n' && (has_word_ || !result_.words.empty()) && rest.size() > trailing_blanks_)
       note(c);
     const std::size_t length = std::min(rest.find_first_not_of(";&|<>"), rest.size());
