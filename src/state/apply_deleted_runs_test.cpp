@@ -80,6 +80,15 @@ TEST_F(OutlivingRuns, DoNotDeleteAnEphemeralJobThatWasEdited) {
   EXPECT_EQ(bench.count("j/"), 0U);
 }
 
+TEST_F(OutlivingRuns, AreNotRetriedWithTheNewDefinitionOfAnEphemeralJob) {
+  store::JobDefinition job = run_ephemeral_job();
+  job.set_retries(1);
+  bench.set_job(job);
+  bench.finish("a", 1, false);
+  EXPECT_TRUE(bench.changes_of<RetryScheduled>().empty());
+  EXPECT_EQ(bench.state("a").status(), "failed");
+}
+
 TEST_F(OutlivingRuns, DeleteAnEphemeralJobThatWasSavedUnchanged) {
   bench.set_job(run_ephemeral_job());
   bench.finish("a", 1, true);

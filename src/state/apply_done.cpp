@@ -135,7 +135,9 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
   }
 
   store::Execution row = execution_row(command, definition.name(), &**group);
-  row.set_has_retry(is_retried(definition, *target, row));
+  // A retry would run the new definition of a one-off job before its time.
+  const bool is_superseded = definition.ephemeral() && (*group)->is_outdated();
+  row.set_has_retry(!is_superseded && is_retried(definition, *target, row));
   if (auto stored = store_result(command, row, &state); !stored) return fail(stored.error());
   target->set_success(command.success());
   if (command.has_started_at()) *target->mutable_started_at() = command.started_at();
