@@ -72,7 +72,10 @@ class Examples(PageTest):
         for page in ("jobs", "schedules", "executors", "notifications"):
             for block in blocks(f"docs/{page}.md", "json"):
                 # Disabled, so that no example runs or contacts the hosts that it names.
-                answer = server.call("POST", "/v1/jobs", {**base, **json.loads(block["body"]), "disabled": True})
+                job = {**base, **json.loads(block["body"]), "disabled": True}
+                if "parent_job" in job or "parents" in job:
+                    del job["schedule"]
+                answer = server.call("POST", "/v1/jobs", job)
                 self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]), (201, None), block["body"])
 
     def test_notifications(self):
@@ -95,7 +98,7 @@ class Examples(PageTest):
 
         systemctl("reload", server)  # The page adds the webhook after its last reload.
         server.run("mail-test")
-        self.assertEqual(json.loads(web.get()[2]), {"text": "failure: mail-test"})
+        self.assertEqual(json.loads(web.get()[2]), {"text": "mail-test: failure\nexit status 1\n"})
 
     def test_settings_are_valid(self):
         path = self.cluster(servers=0).directory / "dkron.yml"

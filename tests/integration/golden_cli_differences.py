@@ -177,7 +177,7 @@ DIFFERENCES = [
     Difference("an API that nobody can reach ends the process (cli 3): its address is checked", agents("http addr bad"),
                with_error("HTTP address resolution failed: address 999:1:1: too many colons in address"), True),
     Difference("the data directory is opened before the API, and not only for raft", agents("data dir is a file"),
-               with_error("file: <reason>"), True),
+               with_error("the data directory file cannot be used: file: <reason>"), True),
     Difference("the tags are complete from the start, so nothing is updated without a cluster", agents("bootstrap expect 0"),
                without_logs("member-update", "Updating LAN server")),
 ]

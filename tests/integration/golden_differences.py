@@ -37,6 +37,7 @@ PLUGINS = "executors are parts of the server and cannot exit by themselves"
 LIMIT = "limits: 1 MiB for a body, 255 bytes for a name"
 RESULT = "the last attempts decide about a run: success behind a retry is success"
 NO_NODE = "a run without a node is recorded as failed"
+RELATIVE = "redirects are relative, so that they work below the path of a proxy"
 RESTORE = "a restore takes JSON, finds parents in the state, rebuilds dependent_jobs and says what is wrong"
 
 JSON, PLAIN = "application/json; charset=utf-8", "text/plain; charset=utf-8"
@@ -99,6 +100,18 @@ TABLE = [Line(*line) for line in [
     ("stray.*", "GET *", "status", "200", "404", STRAY),
     ("stray.*", "GET *", "header Content-Type", JSON, PLAIN, STRAY),
     ("stray.*", "GET *", "body", "{*}", "job * not found", STRAY),
+
+    ("validate.shell_timeout.'1d' validate.every_bad", "POST /v1/jobs", "*", "*", "*", "durations can have the units d and w"),
+    ("validate.at_two_blanks validate.every_empty", "POST /v1/jobs", "*", "*", "*", "stray blanks in a schedule are ignored"),
+    ("validate.timezone_case", "POST /v1/jobs", "*", "*", "*", "time zone names are not case-sensitive"),
+    ("validate.seven_fields", "POST /v1/jobs", "body", "*found *", "*found * (hint: *)", "the error offers the six-field form"),
+    ("validate.mem_limit.'0.0001B'", "POST /v1/jobs", "body", "*too large*", "*at least 1 byte.", "the error names the right cause"),
+    ("shell.pipe_without_shell shell.and_without_shell", "GET *", "/*/output", "*", '"*Warning: the command ends at *"',
+     "the output says that the command was cut"),
+    ("*", "*", "header Location", "/*", ".*", RELATIVE),
+    ("*", "*", "body", '<a href="/*', '<a href=".*', RELATIVE),
+    ("*", "GET /", "header Location", "/ui/", "ui/", RELATIVE),
+    ("*", "GET /", "body", '<a href="/ui/*', '<a href="ui/*', RELATIVE),
 
     # Reading the body.
     ("parse.* three.follower_invalid cors.post_error create.time.*", "P*", "body", "Unable to parse payload: *",

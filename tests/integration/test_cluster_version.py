@@ -12,6 +12,8 @@ from harness import eventually, run_dkron
 
 HOLD = "--max-cluster-version=1"
 
+HIGHEST = 4
+
 
 def version_at(server):
     return server.get("/v1/cluster/version")["cluster_version"]
@@ -20,7 +22,7 @@ def version_at(server):
 class ClusterVersion(ClusterTest):
     def test_a_request_is_refused_until_the_last_server_supports_its_version(self):
         source = self.cluster(servers=1).start()["server1"]
-        eventually(lambda: version_at(source) == 3, "a new cluster is at the highest version")
+        eventually(lambda: version_at(source) == HIGHEST, "a new cluster is at the highest version")
         source.set_job("saved")
         archive = str(source.directory / "saved.snap")
         self.assertEqual(run_dkron("snapshot", "save", archive, "--api-addr", source.address).returncode, 0)
@@ -38,12 +40,12 @@ class ClusterVersion(ClusterTest):
                 safety_copy.unlink()
         nodes = cluster["server1"].get("/v1/cluster/version")["nodes"]
         self.assertEqual({node["name"]: node["max_cluster_version"] for node in nodes},
-                         {"server1": 3, "server2": 1, "server3": 3})
+                         {"server1": HIGHEST, "server2": 1, "server3": HIGHEST})
 
         held.stop()
         held.arguments.remove(HOLD)
         held.start()
-        eventually(lambda: all(version_at(server) == 3 for server in cluster.servers), "the version rises")
+        eventually(lambda: all(version_at(server) == HIGHEST for server in cluster.servers), "the version rises")
         restored = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", held.address)
         self.assertEqual(restored.returncode, 0, restored.stderr)
         self.assertEqual([job["name"] for job in held.get("/v1/jobs?consistent=true")], ["saved"])
@@ -51,7 +53,7 @@ class ClusterVersion(ClusterTest):
     def test_an_old_server_is_refused_and_an_old_agent_is_not(self):
         cluster = self.cluster(servers=1).start()
         leader = cluster["server1"]
-        eventually(lambda: version_at(leader) == 3, "the version rises")
+        eventually(lambda: version_at(leader) == HIGHEST, "the version rises")
         old = cluster.add("old", True, arguments=[HOLD]).start()
         cluster.add("worker", False, arguments=[HOLD, "--tag=kind=worker"]).start()
 
@@ -67,11 +69,11 @@ class ClusterVersion(ClusterTest):
 
     def test_a_limit_below_the_cluster_version_is_ignored_with_a_warning(self):
         server = self.cluster(servers=1).start()["server1"]
-        eventually(lambda: version_at(server) == 3, "the version rises")
+        eventually(lambda: version_at(server) == HIGHEST, "the version rises")
         server.stop()
         server.arguments.append(HOLD)
         server.start().wait_log("Ignoring max-cluster-version")
-        self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], "3")
+        self.assertEqual(server.members()["server1"]["Tags"]["dkron_cv"], str(HIGHEST))
 
 
 class Forwarding(ClusterTest):

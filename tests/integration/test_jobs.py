@@ -90,7 +90,7 @@ class Jobs(ServerTest):
         self.assertEqual(answer.status, 201)
         self.assertEqual(s.get("/v1/jobs/trail1")["name"], "trail1")
         answer = s.call("POST", "/v1/jobs", '{"name":"a",}')
-        self.assertEqual(answer.text, "Unable to parse payload: unexpected '}' at byte 13.")
+        self.assertEqual(answer.text, "Unable to parse payload: line 1, column 13: unexpected '}'; remove the comma before it.")
 
     def test_toggle_stops_and_starts_the_schedule(self):
         s = self.shared
@@ -194,7 +194,7 @@ class Jobs(ServerTest):
         self.assertEqual(s.call("GET", "/ui/jobs/x").body, page.body)
         root = s.call("GET", "/", headers={"Accept": "text/html"})
         self.assertIn(root.status, (301, 302, 303, 307))
-        self.assertEqual(root.headers["Location"], "/ui/")
+        self.assertEqual(root.headers["Location"], "ui/")
 
 
 if __name__ == "__main__":

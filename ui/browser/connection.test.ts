@@ -77,7 +77,7 @@ test('behind a proxy that buffers, the page polls and leaves no request open', a
   await seen.page.getByRole('link', { name: 'hello' }).waitFor();
   await server.set('polled', 'true');
   await seen.page.getByRole('link', { name: 'polled' }).waitFor();
-  await seen.page.getByText('Updated every 5 s').waitFor();
+  await seen.page.getByTitle('Updated every 5 s').waitFor();
   await expect.poll(() => [...proxy.buffered], { timeout: 10_000 }).toEqual([]);
   await finish(seen);
 });
