@@ -4,6 +4,6 @@ dkron_library(net
           http_server.cpp http_url.cpp lanes.cpp listener.cpp loop.cpp multipart.cpp port.cpp tls.cpp tls_stream.cpp worker_pool.cpp
   DEPS dkron_base Boost::headers PkgConfig::CURL PkgConfig::OPENSSL_ PkgConfig::ZLIB)
 dkron_test(net
-  SOURCES certificate_check_test.cpp gzip_test.cpp http_client_test.cpp http_fetcher_test.cpp http_protocol_test.cpp http_proxy_test.cpp http_server_test.cpp http_test.cpp
+  SOURCES certificate_check_test.cpp gzip_test.cpp http_client_test.cpp http_fetcher_test.cpp http_hop_test.cpp http_protocol_test.cpp http_proxy_test.cpp http_server_test.cpp http_test.cpp
           http_tls_test.cpp lanes_test.cpp loop_test.cpp multipart_test.cpp port_test.cpp test_certificates.cpp unsent_bodies_test.cpp worker_pool_test.cpp
   DEPS dkron_net PkgConfig::OPENSSL_)

@@ -61,7 +61,10 @@ Hop follow_redirect(Hop hop, int status, std::string url) {
                                               "Content-Language", "Content-Location"});
   });
   const bool is_downgrade = url_scheme(hop.url) == "https" && url_scheme(url) == "http";
-  hop.referer = is_downgrade ? "" : url_origin(hop.url) + escaped_target(hop.url);
+  // The path and the query may hold a token, so another server learns only the origin.
+  const bool is_same_server = to == from && url_port(url) == url_port(hop.url);
+  const std::string target = is_same_server ? escaped_target(hop.url) : "/";
+  hop.referer = is_downgrade ? "" : url_origin(hop.url) + target;
   hop.url = std::move(url);
   return hop;
 }
