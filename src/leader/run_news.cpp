@@ -91,7 +91,7 @@ RunNews::~RunNews() {
 
 void RunNews::set(config::Notifications settings) {
   for (const std::string& fault : notify::find_faults(settings))
-    log::error("notifications: Invalid template", {{"error", fault}});
+    log::error("notifications: Invalid template or setting", {{"error", fault}});
   is_silent_ = is_silent(settings);
   settings_ = std::make_shared<const config::Notifications>(std::move(settings));
 }

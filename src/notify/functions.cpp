@@ -207,11 +207,7 @@ Result<Value> apply_function(std::string_view name, const Arguments& arguments) 
   if (name == "len") return length(arguments[0]);
   if (name == "index") return index(arguments);
   if (name == "slice") return slice(arguments);
-  if (name == "printf") {
-    auto text = print_formatted(arguments);
-    if (!text) return fail(text.error());
-    return Value(std::move(*text));
-  }
+  if (name == "printf") return print_formatted(arguments);
   if (name == "print" || name == "println") return Value(print(arguments, name == "println"));
   if (name == "html") return Value(escape(print(arguments, false), html_escape));
   if (name == "js") return Value(to_js(print(arguments, false)));
@@ -221,19 +217,9 @@ Result<Value> apply_function(std::string_view name, const Arguments& arguments) 
   return compare_by(name, arguments);
 }
 
-bool has_quoting_verb(std::string_view format) {
-  for (std::size_t at = format.find('%'); at != format.npos; at = format.find('%', at + 1)) {
-    at = format.find_first_not_of("+-# .*[]0123456789", at + 1);
-    if (at == format.npos) return false;
-    if (format[at] == 'q') return true;
-  }
-  return false;
-}
-
 // Whether every backslash in the result of this call comes from the template.
 bool gives_escaped_text(std::string_view name, const Arguments& arguments) {
   if (name == "js" || name == "json") return true;
-  if (name == "printf" && has_quoting_verb(arguments[0].print())) return true;
   return std::all_of(arguments.begin(), arguments.end(), [name](const Value& argument) {
     return argument.is_escaped ||
            (name != "index" && argument.print().find('\\') == std::string::npos);
@@ -249,8 +235,10 @@ bool is_function(std::string_view name) {
 
 Result<Value> call_function(std::string_view name, const Arguments& arguments) {
   auto result = apply_function(name, arguments);
-  if (result && result->as<std::string>() != nullptr)
-    result->is_escaped = gives_escaped_text(name, arguments);
+  if (!result || result->as<std::string>() == nullptr) return result;
+  if (result->verbs == nullptr) result->is_escaped = gives_escaped_text(name, arguments);
+  result->is_url_encoded =
+      name == "urlquery" || std::ranges::any_of(arguments, &Value::is_url_encoded);
   return result;
 }
 

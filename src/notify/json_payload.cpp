@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 
 #include "base/go_json.h"
 #include "base/go_text.h"
-#include "notify/value.h"
 
 namespace dkron::notify {
 namespace {
@@ -57,6 +57,10 @@ std::size_t append_string_unit(std::string_view text, bool keeps_escapes, std::s
   return size;
 }
 
+void append_string_content(std::string_view text, bool keeps_escapes, std::string* out) {
+  while (!text.empty()) text.remove_prefix(append_string_unit(text, keeps_escapes, out));
+}
+
 // Appends text whose quotes open and close strings. Returns whether it ends inside a string.
 bool append_json_source(std::string_view text, bool is_in_string, std::string* out) {
   while (!text.empty()) {
@@ -81,30 +85,100 @@ bool is_json_payload(std::string_view text) {
   return !go::json_error(text, &end) && end == text.size();
 }
 
+// Whether the text starts with brackets and then a string.
+bool starts_like_json(std::string_view text) {
+  const std::size_t first = text.find_first_not_of("[{ \t\r\n");
+  return first != text.npos && text[first] == '"' && text.find_first_of("[{") < first;
+}
+
+// The text from the first form field that holds JSON to the end. Empty if there is none.
+std::string_view find_json_field(std::string_view form) {
+  form = go::trim_space(form);
+  const std::size_t end = std::min(form.find_first_of("\"{< \t\r\n"), form.size());
+  const std::size_t equals = form.substr(0, end).rfind('=');
+  if (equals == form.npos || equals == 0 || !starts_like_json(form.substr(equals + 1))) return {};
+  return form.substr(equals + 1);
+}
+
+class PayloadWriter {
+ public:
+  explicit PayloadWriter(bool is_form) : is_form_(is_form) {}
+
+  // The text around the insertions is the template's. Its quotes open and close strings, unless
+  // all of it lies within one.
+  void write(std::string_view text, const std::vector<Insertion>& insertions) {
+    const bool is_within_string = is_in_string_;
+    const auto write_own_text = [&](std::string_view own) {
+      skeleton_ += own;
+      if (is_within_string) return append_string_content(own, true, &payload_);
+      is_in_string_ = append_json_source(own, is_in_string_, &payload_);
+    };
+    std::size_t position = 0;
+    for (const Insertion& insertion : insertions) {
+      write_own_text(text.substr(position, insertion.offset - position));
+      const std::string_view inserted = text.substr(insertion.offset, insertion.size);
+      if (insertion.verbs != nullptr) {
+        write(inserted, *insertion.verbs);  // Verbs have no verbs, so this recurses once.
+      } else {
+        write_value(inserted, insertion);
+      }
+      position = insertion.offset + insertion.size;
+    }
+    write_own_text(text.substr(position));
+  }
+
+  const std::string& payload() const { return payload_; }
+  const std::string& skeleton() const { return skeleton_; }  // The payload without its values.
+
+ private:
+  void write_value(std::string_view text, const Insertion& insertion) {
+    std::string json;
+    if (is_in_string_) {
+      append_string_content(text, insertion.is_escaped, &json);
+    } else if (insertion.is_escaped) {
+      append_json_source(text, false, &json);
+    } else {
+      json = text;
+    }
+    const bool encodes = is_form_ && !insertion.is_url_encoded;
+    for (const char c : json) {
+      if (encodes && (c == '&' || c == '+' || c == '%')) {
+        payload_ += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+      } else {
+        payload_ += c;
+      }
+    }
+  }
+
+  bool is_form_;
+  bool is_in_string_ = false;
+  std::string payload_;
+  std::string skeleton_;
+};
+
 }  // namespace
 
 std::optional<std::string> escape_json_payload(std::string_view rendered,
                                                const std::vector<Insertion>& insertions) {
-  std::string json;
-  std::size_t position = 0;
-  bool is_in_string = false;
-  for (const Insertion& insertion : insertions) {
-    is_in_string = append_json_source(rendered.substr(position, insertion.offset - position),
-                                      is_in_string, &json);
-    std::string_view text = rendered.substr(insertion.offset, insertion.size);
-    position = insertion.offset + insertion.size;
-    if (is_in_string) {
-      while (!text.empty())
-        text.remove_prefix(append_string_unit(text, insertion.is_escaped, &json));
-    } else if (insertion.is_escaped) {
-      append_json_source(text, false, &json);
-    } else {
-      json += text;
-    }
-  }
-  append_json_source(rendered.substr(position), is_in_string, &json);
-  if (!is_json_payload(json)) return std::nullopt;
-  return json;
+  PayloadWriter json(false);
+  json.write(rendered, insertions);
+  if (is_json_payload(json.payload())) return json.payload();
+  if (find_json_field(json.skeleton()).empty()) return std::nullopt;
+  PayloadWriter form(true);
+  form.write(rendered, insertions);
+  return form.payload();
+}
+
+std::optional<std::string> find_json_payload_error(std::string_view payload) {
+  const bool is_form = !starts_like_json(payload);
+  const std::string_view json = go::trim_space(is_form ? find_json_field(payload) : payload);
+  if (json.empty()) return std::nullopt;
+  std::size_t end = 0;
+  if (auto error = go::json_error(json, &end)) return error;
+  // Some receivers take one value per line.
+  const std::string_view rest = json.substr(end);
+  if (rest.empty() || (is_form ? rest[0] == '&' : starts_like_json(rest))) return std::nullopt;
+  return "unexpected text after the JSON value";
 }
 
 }  // namespace dkron::notify

@@ -37,6 +37,30 @@ TEST(JsonPayload, is_valid_for_any_bytes) {
   EXPECT_EQ(payload(R"(["{{json .Name}}"])"), R"(["\"j\""])");
 }
 
+TEST(JsonPayload, escapes_each_verb_of_printf_by_itself) {
+  for (const char* text :
+       {R"({{printf "{\"t\":\"%s\"}" .Output}})", R"({{printf `{"t":%q}` .Output}})",
+        R"({"t":{{.Output | printf "\"%v\""}}})"})
+    EXPECT_EQ(payload(text), R"({"t":"a \"b\"\nC:\\new"})") << text;
+  EXPECT_EQ(payload(R"(["{{printf "%s %q" .Output .Name}}"])", "C:\\new"), R"(["C:\\new \"j\""])");
+}
+
+TEST(JsonPayload, encodes_json_in_a_form_field) {
+  for (const char* text :
+       {R"(a=b&payload={"t": "{{.Output}}"})", R"(a=b&payload={"t": {{json .Output}}})",
+        R"(a=b&payload={{printf `{"t": %q}` .Output}})"})
+    EXPECT_EQ(payload(text, "\"1+1\"\n5%"), R"(a=b&payload={"t": "\"1%2B1\"\n5%25"})") << text;
+  EXPECT_EQ(payload(R"(p={"t":"{{urlquery .Output}} {{.Output}}"})", "&"), R"(p={"t":"%26 %26"})");
+  EXPECT_EQ(payload("p={{.Output}}", R"({"a":"&"})"), R"(p={"a":"&"})");
+}
+
+TEST(JsonPayload, finds_errors_only_in_what_looks_like_json) {
+  for (const char* text : {R"({"a":b})", R"([{"a":1})", R"({"a":1}})", R"(p={"a":"b"c"})"})
+    EXPECT_TRUE(find_json_payload_error(text)) << text;
+  for (const char* text : {"", "[j] failed", "{\"a\":1}\n{\"a\":2}\n", R"(p={"a":1}&q=2)", "a=b"})
+    EXPECT_FALSE(find_json_payload_error(text)) << text;
+}
+
 TEST(JsonPayload, leaves_other_payloads_alone) {
   EXPECT_EQ(payload(R"({"result":{{.Output}}})", R"({"a":"\n"})"), R"({"result":{"a":"\n"}})");
   EXPECT_EQ(payload(R"([{{.Name}}] said "{{.Output}}")", "a\n"), "[j] said \"a\n\"");

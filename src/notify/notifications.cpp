@@ -13,6 +13,7 @@
 #include "base/time_zone.h"
 #include "net/http_client.h"
 #include "net/http_url.h"
+#include "notify/json_payload.h"
 #include "notify/mail.h"
 #include "notify/template.h"
 
@@ -165,6 +166,10 @@ void add_webhook(const config::Webhook& hook, const Report& report, const char* 
   request.method = "POST";
   request.headers = hook.headers;
   request.body = render_or_say_why(hook.payload, template_data(report), Escaping::Json);
+  if (const auto error = find_json_payload_error(request.body)) {
+    log::warning("notifier: The webhook's payload is not valid JSON; sending it anyway",
+                 {{"job", report.execution.job_name}, {"error", *error}});
+  }
   if (net::find_header(request.headers, "Content-Type").empty() && is_json(request.body))
     request.headers.emplace_back("Content-Type", "application/json");
   if (net::find_header(request.headers, "User-Agent").empty())
@@ -221,19 +226,6 @@ void add_mail(const config::Notifications& settings, const Report& report,
 }
 
 }  // namespace
-
-std::vector<std::string> find_faults(const config::Notifications& settings) {
-  const std::pair<const char*, const std::string&> templates[] = {
-      {"mail-payload", settings.mail_payload},
-      {"webhook-payload", settings.webhook.payload},
-      {"pre-webhook-payload", settings.pre_webhook.payload}};
-  std::vector<std::string> faults;
-  for (const auto& [name, text] : templates) {
-    if (const auto parsed = Template::parse(text); !parsed)
-      faults.push_back(std::string(name) + ": " + parsed.error().message);
-  }
-  return faults;
-}
 
 Value template_data(const Report& report) {
   const model::Execution& e = report.execution;

@@ -38,7 +38,7 @@ struct Notification {
   std::function<Result<void>(const std::atomic<bool>& canceled)> send;
 };
 
-// What is wrong with the templates would else show with the first run only, in place of the text.
+// Faults in the templates, the headers and the sender, which would otherwise show at the first run.
 std::vector<std::string> find_faults(const config::Notifications& settings);
 
 // To those who are set and want to hear of such news of this job. A run begins on a node with each

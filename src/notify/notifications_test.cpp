@@ -130,6 +130,20 @@ TEST(Notifications, keep_the_secrets_of_their_urls) {
   }
 }
 
+TEST(Notifications, faults_in_the_settings_are_found_before_a_run) {
+  config::Notifications settings;
+  settings.mail_from = "Dkron <dkron@localhost>";
+  settings.webhook = {"", R"({"a":{{.Output}},"b":"{{slice .Output 0 99}}"})", {{"A", "b c"}}};
+  EXPECT_EQ(find_faults(settings), std::vector<std::string>());
+  settings.mail_from = "dkron";
+  settings.mail_payload = "{{if not .IsSuccess}}{{.Nope}}{{end}}";
+  settings.webhook = {"", R"({"a":{{.JobName}}})", {{"Bad Name", "b"}}};
+  settings.pre_webhook.headers = {{"A", "b\nc"}};
+  std::string names;
+  for (const std::string& fault : find_faults(settings)) names += fault.substr(0, fault.find(' '));
+  EXPECT_EQ(names, "mail-from:mail-payload:webhook-payload:webhook-headers:pre-webhook-headers:");
+}
+
 TEST(Notifications, the_report_has_the_labels_of_the_original) {
   EXPECT_EQ(render_or_say_why("{{.Report}}", template_data(report())),
             "Executed: j\nReporting node: s1\nStart time: 2025-12-20 10:28:11 +0000 UTC\n"

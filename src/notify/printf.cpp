@@ -209,7 +209,7 @@ class Formatter {
   explicit Formatter(const std::vector<Value>& arguments)
       : format_(*arguments[0].as<std::string>()), arguments_(arguments) {}
 
-  Result<std::string> run() {
+  Result<Value> run() {
     int directives = 0;
     while (!format_.empty()) {
       const std::size_t plain = std::min(format_.find('%'), format_.size());
@@ -224,7 +224,11 @@ class Formatter {
         return invalid("printf: the output exceeds the limit of 4 MiB");
     }
     if (!has_numbers_ && next_ < arguments_.size()) add_extra();
-    return std::move(text_);
+    Value result(std::move(text_));
+    result.is_escaped = arguments_[0].is_escaped && !has_plain_backslash_;
+    if (arguments_[0].is_escaped)
+      result.verbs = std::make_shared<const std::vector<Insertion>>(std::move(verbs_));
+    return result;
   }
 
  private:
@@ -263,8 +267,16 @@ class Formatter {
     } else if (next_ >= arguments_.size()) {
       text_ += "%!" + verb + "(MISSING)";
     } else {
-      text_ += print_value(size == 1 ? verb[0] : '?', arguments_[next_++], flags);
+      insert(size == 1 ? verb[0] : '?', arguments_[next_++], flags);
     }
+  }
+
+  void insert(char verb, const Value& argument, const Flags& flags) {
+    const std::string text = print_value(verb, argument, flags);
+    const bool is_escaped = argument.is_escaped || (verb == 'q' && !text.starts_with('`'));
+    has_plain_backslash_ |= !is_escaped && text.find('\\') != text.npos;
+    verbs_.push_back({text_.size(), text.size(), is_escaped, argument.is_url_encoded});
+    text_ += text;
   }
 
   Flags read_flags() {
@@ -329,11 +341,13 @@ class Formatter {
   bool has_numbers_ = false;
   bool is_bad_ = false;
   std::string text_;
+  std::vector<Insertion> verbs_;
+  bool has_plain_backslash_ = false;
 };
 
 }  // namespace
 
-Result<std::string> print_formatted(const std::vector<Value>& arguments) {
+Result<Value> print_formatted(const std::vector<Value>& arguments) {
   if (arguments[0].as<std::string>() == nullptr)
     return fail(ErrorCode::InvalidArgument, "printf: the format must be a string");
   return Formatter(arguments).run();

@@ -72,6 +72,6 @@ std::string render_or_say_why(std::string_view text, const Value& data,
 Result<Value> call_function(std::string_view name, const std::vector<Value>& arguments);
 bool is_function(std::string_view name);
 // fmt.Sprintf; the first argument is the format.
-Result<std::string> print_formatted(const std::vector<Value>& arguments);
+Result<Value> print_formatted(const std::vector<Value>& arguments);
 
 }  // namespace dkron::notify

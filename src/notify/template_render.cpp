@@ -93,7 +93,8 @@ class Renderer {
       if (!value) return fail(value.error());
       if (!node.pipeline.variables.empty()) return Flow::On;
       const std::string text = value->print();
-      insertions_.push_back({output_.size(), text.size(), value->is_escaped});
+      insertions_.push_back(
+          {output_.size(), text.size(), value->is_escaped, value->is_url_encoded, value->verbs});
       output_ += text;
       return Flow::On;
     }
@@ -253,7 +254,8 @@ class Renderer {
     if (!result) return result;
     const std::size_t result_bytes = result->size_bytes();
     if (result_bytes > Template::kOutputLimitBytes) return too_long();
-    if (!spend(input_bytes + result_bytes)) return too_much_work();
+    const std::size_t verbs = result->verbs == nullptr ? 0 : result->verbs->size();
+    if (!spend(input_bytes + result_bytes + verbs * kStepBytes)) return too_much_work();
     return result;
   }
 

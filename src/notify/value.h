@@ -37,6 +37,15 @@ struct NamedNumber {
   std::string name;
 };
 
+// Text that was inserted into other text: by an action into the output, or by a verb of printf.
+struct Insertion {
+  std::size_t offset = 0;
+  std::size_t size = 0;
+  bool is_escaped = false;  // See Value for these three.
+  bool is_url_encoded = false;
+  std::shared_ptr<const std::vector<Insertion>> verbs{};
+};
+
 struct Value {
   using ListPtr = std::shared_ptr<const List>;
   using ObjectPtr = std::shared_ptr<const Object>;
@@ -46,6 +55,9 @@ struct Value {
   // The backslashes in this text come from the template, through a literal or a function such as
   // `js`, so they start escapes. Those in a job's text are ordinary characters.
   bool is_escaped = false;
+  bool is_url_encoded = false;  // It has been through `urlquery`.
+  // For a result of printf, what each verb inserted. The rest is the template's own text.
+  std::shared_ptr<const std::vector<Insertion>> verbs;
 
   Value() = default;
   Value(bool v) : data(v) {}
