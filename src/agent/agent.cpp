@@ -15,6 +15,7 @@
 #include "agent/daemon.h"
 #include "agent/ignored_plugins.h"
 #include "agent/start_checks.h"
+#include "agent/stored_node.h"
 #include "agent/temporary_data_dir.h"
 #include "base/base64.h"
 #include "base/go_text.h"
@@ -27,8 +28,6 @@
 #include "notify/notifications.h"
 #include "process/init.h"
 #include "process/launch.h"
-#include "raft/identity.h"
-#include "recover/peers_file.h"
 
 namespace dkron::agent {
 namespace {
@@ -84,27 +83,32 @@ void expect_another(int) noexcept {
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, exit_at_once);
 }
 
-// A new container has a new host name, but is still the same server. A peers.json may rename it,
-// and a damaged identity is reported when the directory is opened.
-void use_stored_name(config::Config* config) {
-  const Path raft_directory = config->data_dir / "raft";
-  const auto stored = raft::read_identity(raft_directory);
-  if (!config->server || !stored || !*stored) return;
-  const auto peers =
-      read_file(raft_directory / "peers.json", recover::kPeersFileLimitBytes)
-          .and_then([](const std::string& text) { return recover::parse_peers(text); });
-  if (peers &&
-      std::ranges::find(*peers, config->node_name, &raft::Server::node_name) != peers->end())
-    return;
-  config->node_name = (*stored)->identity.node_name;
+Result<void> check_join_texts(const config::Config& config) {
+  for (const auto* texts : {&config.join, &config.retry_join}) {
+    for (const std::string& text : *texts) {
+      if (auto checked = discovery::check_join_text(text); !checked) return checked;
+    }
+  }
+  return {};
 }
 
+// Only the form counts, because a failed name lookup must not cause a setting to be ignored.
+Result<void> check_config_and_addresses(const config::Config& config) {
+  if (auto checked = check_config(config); !checked) return checked;
+  for (const auto* text : {&config.bind_addr, &config.advertise_addr, &config.http_addr}) {
+    if (text->find("{{") != text->npos || config::split_host_port(*text, 0)) continue;
+    if (const auto addresses = resolve_addresses(config); !addresses)
+      return fail(addresses.error());
+  }
+  return check_join_texts(config);
+}
+
+// The first attempt drops a malformed address that earlier releases did not read. Any other one is
+// reported where it is used.
 Result<config::Loaded> load_checked(const config::Sources& sources) {
-  auto loaded = config::load(sources);
-  if (!loaded) return loaded;
-  if (!loaded->has_explicit_name) use_stored_name(&loaded->config);
-  if (auto checked = check_config(loaded->config); !checked) return fail(checked.error());
-  return loaded;
+  auto loaded = load_node_settings(sources, check_config_and_addresses);
+  if (loaded) return loaded;
+  return load_node_settings(sources, check_config);
 }
 
 Result<log::Level> read_level(const std::map<std::string, std::string>& values) {
@@ -296,11 +300,7 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   if (!addresses) return fail(addresses.error());
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
   if (auto ok = check_start(config, *addresses, &loaded->warnings); !ok) return fail(ok.error());
-  for (const auto* texts : {&config.join, &config.retry_join}) {
-    for (const std::string& text : *texts) {
-      if (auto checked = discovery::check_join_text(text); !checked) return fail(checked.error());
-    }
-  }
+  if (auto checked = check_join_texts(config); !checked) return fail(checked.error());
   std::vector<std::string> lines{
       "configuration file: " + (loaded->file ? loaded->file->string() : "none"),
       "node: " + config.node_name + (config.server ? " (server)" : " (agent)"),

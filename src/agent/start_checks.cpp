@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agent/stored_node.h"
 #include "config/interfaces.h"
 #include "net/certificate_check.h"
 #include "net/loop.h"
@@ -29,7 +30,8 @@ Result<void> check_certificate_files(const config::Tls& files, std::vector<std::
 Result<void> check_data_path(const Path& directory) {
   std::error_code error;
   for (Path path = directory; path.has_relative_path(); path = path.parent_path()) {
-    if (std::filesystem::is_regular_file(path, error))
+    if (std::filesystem::exists(std::filesystem::symlink_status(path, error)) &&
+        !std::filesystem::is_directory(path, error) && error != std::errc::permission_denied)
       return invalid("config: cannot use data-dir: " + path.string() + " is not a directory");
   }
   return recover::check_formats(directory);
@@ -88,6 +90,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   if (config.server) check_listener_host("http-addr", addresses.http.host, warnings);
   auto checked = check_certificate_files(config.tls, warnings);
   if (checked) checked = check_data_path(config.data_dir);
+  if (checked) checked = check_stored_node(config, warnings);
   if (checked) checked = check_listener_ports(config, addresses);
   if (checked) checked = check_telemetry_targets(config);
   return checked;

@@ -3,6 +3,7 @@
 #include "api/warnings.h"
 #include "api/write_options.h"
 #include "base/log.h"
+#include "model/job_file.h"
 #include "model/job_json.h"
 #include "state/views.h"
 
@@ -97,6 +98,9 @@ void Api::run_job(const ExchangePtr& exchange) {
   if (!write) return exchange->error(write.error());
   auto inputs = model::parse_run_inputs(exchange->request().body);
   if (!inputs) return exchange->error(inputs.error());
+  if (const auto more =
+          *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
+    add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
   start_run(
       exchange, exchange->parameter(0),
       {exchange->flag("respect_concurrency"), exchange->flag("wait"), *write, std::move(*inputs)});

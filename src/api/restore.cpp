@@ -70,12 +70,14 @@ class Restore : public std::enable_shared_from_this<Restore> {
     std::vector<model::Job> jobs;
     for (const std::size_t end = file_.tree_end(next_); next_ < end && jobs.size() < kJobsPerWrite;
          ++next_) {
+      if (file_.is_oversized(next_)) break;
       model::Job job = file_.job(next_);
       const std::size_t size = model::to_definition(job).ByteSizeLong() + job.status.size();
       if (!jobs.empty() && write.size_bytes + size > state::Control::kJobsLimitBytes) break;
       write.size_bytes += size;
       jobs.push_back(std::move(job));
     }
+    if (jobs.empty()) ++next_;  // An oversized job fails in a write of its own.
     write.end = next_;
     bytes_in_progress_ += write.size_bytes;
     // The result may come at once. Posting it keeps this from recursing, and the loop responsive.
@@ -88,6 +90,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
         self->advance();
       });
     };
+    if (jobs.empty()) return done(invalid("the job is larger than 256 KiB"));
     if (unavailable_) return done(fail(*unavailable_));
     services_.control.restore_jobs(std::move(jobs), continued(repeatable_, ++writes_sent_),
                                    std::move(done));

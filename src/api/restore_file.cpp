@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/assert.h"
 #include "base/saved_text.h"
 #include "model/job_json.h"
@@ -23,13 +24,22 @@ Result<model::JobFile> open_restored_file(const net::Request& request) {
     return fail(ErrorCode::NotFound, std::string(kNoJobs));
   const std::string_view bytes = upload ? *upload : std::string_view(request.body);
   auto file = model::JobFile::open(bytes, "", RestoreFile::kYamlLimitBytes);
-  if (file) return file;
+  if (file || file.error().code == ErrorCode::TooLarge) return file;
   if (upload || model::looks_like_json(bytes)) return invalid(file.error().message);
   return fail(ErrorCode::NotFound, fmt::format("{} ({})", kNoJobs, file.error().message));
 }
 
 std::string shown_job_name(std::string_view name) {
   return escape_control_characters(name.substr(0, model::kNameLimitBytes));
+}
+
+std::string name_of_oversized_job(const codec::JsonValue& job) {
+  std::string name;
+  for (const auto& [key, value] : job) {
+    if (ascii_lower(key.raw()) == "\"name\"" && value.is(codec::ValueKind::String))
+      name = shown_job_name(value.text());
+  }
+  return name;
 }
 
 }  // namespace
@@ -51,8 +61,12 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
                               const Checks& checks) {
   const auto job = model::read_job(value, true);
   auto valid = job ? checks.validate(*job) : fail(job.error());
-  if (valid && model::to_definition(*job).ByteSizeLong() > model::kJobLimitBytes)
-    valid = invalid("the job is larger than 256 KiB");
+  if (job ? valid && model::to_definition(*job).ByteSizeLong() > model::kJobLimitBytes
+          : job.error().code == ErrorCode::TooLarge) {
+    offsets_and_sizes_.emplace_back(0, 0);
+    order_.add(name_of_oversized_job(value), {});
+    return {};
+  }
   if (!valid) {
     const std::string name = job && !job->name.empty()
                                  ? shown_job_name(job->name)

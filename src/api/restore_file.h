@@ -27,12 +27,17 @@ class RestoreFile {
     std::function<Result<void>(const model::Job&)> validate;
     std::function<bool(const std::string& name)> is_stored;
   };
-  // Fails unless every job is valid and has its parents. `request` must outlive the result.
+  // Fails unless every job is valid and has its parents, or is oversized. `request` must outlive
+  // the result.
   static Result<RestoreFile> read(const net::Request& request, const Checks& checks);
 
   // An index counts the jobs in the order in which they are stored.
   std::size_t size() const { return arrangement_.jobs.size(); }
   std::string_view name(std::size_t index) const { return order_.name(arrangement_.jobs[index]); }
+  // Such a job cannot be stored, and job() must not be called for it.
+  bool is_oversized(std::size_t index) const {
+    return offsets_and_sizes_[arrangement_.jobs[index]].second == 0;
+  }
   model::Job job(std::size_t index, std::vector<std::string>* warnings = nullptr) const;
   // The index after the last job that is connected to this one through parents.
   std::size_t tree_end(std::size_t index) const;

@@ -40,6 +40,22 @@ TEST_F(RestoreTest, stores_nothing_of_a_file_with_an_error) {
   EXPECT_TRUE(control_.restored.empty());
 }
 
+TEST_F(RestoreTest, an_oversized_job_fails_alone) {
+  for (const std::size_t size : {300'000U, 3'000'000U}) {
+    EXPECT_EQ(restore(R"([{"name":"a"},{"name":"big","owner":")" + std::string(size, 'x') +
+                      R"("},{"name":"c"}])")
+                  .body,
+              R"(["success create a","fail create big",)"
+              R"("error big: the job is larger than 256 KiB","success create c"])");
+  }
+}
+
+TEST_F(RestoreTest, names_the_limit_of_yaml) {
+  const net::Response response = restore("name: " + std::string(300'000, 'a'));
+  EXPECT_EQ(response.status, 413);
+  EXPECT_THAT(response.body, testing::HasSubstr("YAML is limited to 256 KiB"));
+}
+
 TEST_F(RestoreTest, limits_the_warnings_in_its_response) {
   std::string jobs;
   for (int i = 0; i < 1'100; ++i) jobs += R"({"name":"a",")" + std::string(250, 'x') + R"(":1})";

@@ -25,23 +25,31 @@ void append_code_point(std::string* out, char32_t point) {
   }
 }
 
-Result<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
+// `width` is the size of a code unit: 2 for UTF-16, 4 for UTF-32.
+Result<std::string> from_wide_text(std::string_view bytes, std::size_t width, bool is_big_endian) {
+  // Tools such as `echo >>` append a line end of single bytes.
+  while (bytes.size() % width != 0 && " \t\r\n"sv.find(bytes.back()) != bytes.npos)
+    bytes.remove_suffix(1);
   std::string text;
   const auto unit = [&](std::size_t at) {
-    const auto high = static_cast<unsigned char>(bytes[is_big_endian ? at : at + 1]);
-    const auto low = static_cast<unsigned char>(bytes[is_big_endian ? at + 1 : at]);
-    return static_cast<char32_t>(high * 0x100U + low);
+    char32_t value = 0;
+    for (std::size_t i = 0; i < width; ++i) {
+      const char byte = bytes[at + (is_big_endian ? i : width - 1 - i)];
+      value = (value << 8U) | static_cast<unsigned char>(byte);
+    }
+    return value;
   };
-  const auto damaged = [&text] {
-    return fail(ErrorCode::InvalidArgument, position_in(text, text.size()).to_string() +
-                                                ": invalid UTF-16; save the file as UTF-8");
+  const auto damaged = [&] {
+    return invalid(fmt::format("{}: invalid UTF-{}; save the file as UTF-8",
+                               position_in(text, text.size()).to_string(), 8 * width));
   };
-  for (std::size_t at = 0; at < bytes.size(); at += 2) {
-    if (at + 1 == bytes.size()) return damaged();
+  for (std::size_t at = 0; at < bytes.size(); at += width) {
+    if (at + width > bytes.size()) return damaged();
     char32_t point = unit(at);
+    if (point > 0x10ffff) return damaged();
     if (point >= 0xd800 && point < 0xe000) {
       at += 2;
-      if (point >= 0xdc00 || at + 1 >= bytes.size() || (unit(at) & 0xfc00U) != 0xdc00)
+      if (width != 2 || point >= 0xdc00 || at + 1 >= bytes.size() || (unit(at) & 0xfc00U) != 0xdc00)
         return damaged();
       point = 0x10000 + ((point - 0xd800) << 10U) + (unit(at) - 0xdc00);
     }
@@ -64,15 +72,16 @@ bool is_control_character(char32_t rune) {
 
 Result<std::string> decode_saved_text(std::string bytes) {
   const std::string_view view = bytes;
-  if (view.starts_with("\xff\xfe\0\0"sv) || view.starts_with("\0\0\xfe\xff"sv)) {
-    return fail(ErrorCode::InvalidArgument, "UTF-32 is not supported; save the file as UTF-8");
-  }
-  if (view.starts_with("\xff\xfe")) return from_utf16(view.substr(2), false);
-  if (view.starts_with("\xfe\xff")) return from_utf16(view.substr(2), true);
-  // Without a mark, UTF-16 shows in the zero bytes of its first two ASCII characters.
+  if (view.starts_with("\xff\xfe\0\0"sv)) return from_wide_text(view.substr(4), 4, false);
+  if (view.starts_with("\0\0\xfe\xff"sv)) return from_wide_text(view.substr(4), 4, true);
+  if (view.starts_with("\xff\xfe")) return from_wide_text(view.substr(2), 2, false);
+  if (view.starts_with("\xfe\xff")) return from_wide_text(view.substr(2), 2, true);
+  // Without a mark, the encoding shows in the zero bytes of the first ASCII characters.
+  if (view.size() >= 4 && view[1] == 0 && view[2] == 0 && (view[0] == 0) != (view[3] == 0))
+    return from_wide_text(view, 4, view[0] == 0);
   if (view.size() >= 4 && (view[0] == 0) == (view[2] == 0) && (view[1] == 0) == (view[3] == 0) &&
       (view[0] == 0) != (view[1] == 0)) {
-    return from_utf16(view, view[0] == 0);
+    return from_wide_text(view, 2, view[0] == 0);
   }
   if (view.starts_with("\xef\xbb\xbf")) bytes.erase(0, 3);
   return Result<std::string>(std::move(bytes));

@@ -12,9 +12,9 @@
 
 namespace dkron {
 
-// Returns the text without a byte order mark. UTF-16 of either byte order, with or without a mark,
-// becomes UTF-8. Line ends and bytes that are not UTF-8 stay as they are. InvalidArgument for
-// UTF-32 and for damaged UTF-16.
+// Returns the text without a byte order mark. UTF-16 and UTF-32 of either byte order, with or
+// without a mark, become UTF-8. Line ends and bytes that are not UTF-8 stay as they are.
+// InvalidArgument for damaged UTF-16 or UTF-32.
 Result<std::string> decode_saved_text(std::string bytes);
 
 // Both count from 1, and the column counts characters. LF, CRLF and CR end a line.

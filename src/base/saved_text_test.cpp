@@ -22,7 +22,15 @@ TEST(SavedText, RefusesWhatItCannotDecode) {
   EXPECT_EQ(decode_saved_text("\xff\xfe\n\0\x3d\xd8"s).error().message,
             "line 2, column 1: invalid UTF-16; save the file as UTF-8");
   EXPECT_FALSE(decode_saved_text("\xff\xfe{\0}"s));
-  EXPECT_FALSE(decode_saved_text("\xff\xfe\0\0{\0\0\0"s));
+  EXPECT_FALSE(decode_saved_text("\xff\xfe\0\0\0\0\x11\0"s));
+  EXPECT_FALSE(decode_saved_text("\xff\xfe\0\0\x3d\xd8\0\0\0\xde\0\0"s));
+}
+
+TEST(SavedText, DecodesUtf32AndIgnoresAnAppendedLineEnd) {
+  EXPECT_EQ(decode_saved_text("\xff\xfe\0\0{\0\0\0\0\xf6\x01\0"s), "{😀");
+  for (const std::string& bytes :
+       {"\0\0\xfe\xff\0\0\0{"s, "{\0\0\0"s, "\0\0\0{\r\n"s, "\xff\xfe{\0\n"s, "\xfe\xff\0{\n"s})
+    EXPECT_EQ(decode_saved_text(bytes), "{");
 }
 
 TEST(SavedText, PositionsCountCharactersAndAllLineEnds) {

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 
+#include "agent/stored_node.h"
 #include "cli/rpc_call.h"
 #include "cli/settings.h"
 #include "net/port.h"
@@ -90,7 +91,9 @@ Result<Path> data_directory(const Flags& flags) {
   if (!sources) return fail(sources.error());
   if (const auto file = flags.given.find("config"); file != flags.given.end())
     sources->flags.given.insert(*file);
-  const auto loaded = config::load(*sources);
+  sources->flags.given["server"] = {"true"};  // The service may get this as a flag.
+  const auto loaded =
+      agent::load_node_settings(*sources, [](const config::Config&) { return Result<void>(); });
   if (!loaded)
     return fail(loaded.error().code,
                 loaded.error().message + " (to skip the configuration, use --data-dir)");

@@ -79,7 +79,7 @@ Result<Documents> read_documents(Format format, std::string_view bytes) {
   if (const auto position = find_invalid_utf8(text))
     documents.warnings.add(*position, "the file is not valid UTF-8; save it as UTF-8");
   if (const auto read = read_format(format, text, &documents); !read) {
-    if (documents.roots.empty()) return fail(read.error());
+    if (documents.roots.empty() && !documents.starts_empty) return fail(read.error());
     documents.late_error = read.error();
   }
   return documents;

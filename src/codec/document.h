@@ -1,12 +1,13 @@
 // Files that users write in YAML, JSON, TOML or dotenv, read into one kind of tree.
 //
-// For every format: a byte order mark, UTF-16 and any line ends are understood, numbers stay as
-// they were written, nesting and expansion are limited, and a message starts with its line and
-// column. The caller adds the file's name. Pure functions, thread-safe.
+// For every format: a byte order mark, UTF-16, UTF-32 and any line ends are understood, numbers
+// stay as they were written, nesting and expansion are limited, and a message starts with its line
+// and column. The caller adds the file's name. Pure functions, thread-safe.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +30,8 @@ struct Node {
   std::string key{};        // Of an entry of a map. Keys are unique within it.
   std::string text{};       // Of a scalar.
   std::vector<Node> children{};
+  bool is_plain = false;   // A YAML scalar without quotes or a tag.
+  bool is_merged = false;  // An entry that YAML's `<<` brought into its map.
 
   bool is_scalar() const { return kind != ValueKind::List && kind != ValueKind::Map; }
 };
@@ -45,10 +48,19 @@ class Warnings {
   std::vector<std::string> texts_;
 };
 
+// The two sides of a dotenv line's `=`, with their blanks, quotes and comment.
+struct WrittenLine {
+  std::string name;
+  std::string value;  // Of a value with several lines, all of them.
+};
+
 struct Documents {
-  std::vector<Node> roots;  // Without empty documents.
+  std::vector<Node> roots;                          // Without empty documents.
+  bool starts_empty = false;                        // The first YAML document is empty.
+  std::map<std::size_t, WrittenLine> dotenv_lines;  // By line number.
   Warnings warnings;
-  // An error that still left at least one document: the text after it is missing from `roots`.
+  // An error that still left at least one document, even an empty one. The text after it is
+  // missing from `roots`.
   std::optional<Error> late_error;
 };
 

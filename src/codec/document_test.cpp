@@ -75,6 +75,7 @@ TEST(Document, warns_with_the_line) {
               HasSubstr("line 2, column 1: dup"));
   EXPECT_THAT(shown(Format::Dotenv, "a=1\nb=\xe9\n"),
               HasSubstr("line 2, column 3: the file is not"));
+  EXPECT_THAT(shown(Format::Yaml, "a: &secret\nb: 1\n"), HasSubstr("line 1, column 4: this is a"));
   EXPECT_THAT(shown(Format::Yaml, "a: !secret\n"), HasSubstr("put the value in quotes"));
 }
 
@@ -85,16 +86,20 @@ TEST(Document, errors_give_line_and_column) {
 }
 
 TEST(Document, reads_dotenv_comments_and_quotes) {
-  const std::pair<std::string, std::string> lines[] = {{"a=x # note", "x"},
-                                                       {"a=x#y", "x#y"},
-                                                       {"export\ta = x ", "x"},
-                                                       {"a='x # y' # 'note'", "x # y"},
-                                                       {R"(a="{"b":1}")", "{\"b\":1}"},
-                                                       {R"(a="{\"b\":1}")", "{\"b\":1}"},
-                                                       {"a=\"x\ny\"", "x\ny"},
-                                                       {R"(a="C:\dir\")", R"(C:\dir\)"},
-                                                       {"a=\"x", "\"x"},
-                                                       {"a= # note", ""}};
+  const std::pair<std::string, std::string> lines[] = {
+      {"a=x # note", "x"},
+      {"a=x#y", "x#y"},
+      {R"(a={"t":"\" #1"} # note)", R"({"t":"\" #1"})"},
+      {"a=echo 'x #1' # note", "echo 'x #1'"},
+      {"a=it's # note", "it's"},
+      {"export\ta = x ", "x"},
+      {"a='x # y' # 'note'", "x # y"},
+      {R"(a="{"b":1}")", "{\"b\":1}"},
+      {R"(a="{\"b\":1}")", "{\"b\":1}"},
+      {"a=\"x\ny\"", "x\ny"},
+      {R"(a="C:\dir\")", R"(C:\dir\)"},
+      {"a=\"x", "\"x"},
+      {"a= # note", ""}};
   for (const auto& [line, value] : lines)
     EXPECT_EQ(shown(Format::Dotenv, line + "\nz=\"1\"\n"), "(a=" + value + ";z=1;)");
 }
@@ -102,6 +107,7 @@ TEST(Document, reads_dotenv_comments_and_quotes) {
 TEST(Document, limits_nesting) {
   const std::pair<Format, std::string> files[] = {
       {Format::Yaml, repeated("[", 1'000'000)},
+      {Format::Yaml, repeated("[[],", 250'000)},
       {Format::Yaml, repeated("- ", 100'000)},
       {Format::Yaml, "a: &a " + repeated("[", 40) + repeated("]", 40) +
                          "\nb: " + repeated("[", 40) + "*a" + repeated("]", 40)},
@@ -113,6 +119,20 @@ TEST(Document, limits_nesting) {
     EXPECT_THAT(shown(format, text), HasSubstr("more than 64 levels")) << text.substr(0, 20);
   EXPECT_THAT(shown(Format::Toml, "# " + repeated(".", 99) + "\na = '" + repeated(".", 99) + "'"),
               HasSubstr("(a=..."));
+}
+
+TEST(Document, limits_what_one_pair_of_yaml_brackets_holds) {
+  for (const char* entry : {"a,", "']',", "? ", "a,\n "}) {
+    EXPECT_THAT(shown(Format::Yaml, "- [" + repeated(entry, 60'000) + "]"),
+                HasSubstr("line 1, column 3: a YAML value in brackets"));
+  }
+  EXPECT_TRUE(read_documents(Format::Yaml, repeated("- echo [a, b\n", 30'000)));
+}
+
+TEST(Document, limits_the_number_of_yaml_values) {
+  for (const std::string& text :
+       {"a: [" + repeated("a,", 50'000) + "]", repeated("- [a,a,a,a,a,a,a,a]\n", 10'000)})
+    EXPECT_THAT(shown(Format::Yaml, text), HasSubstr("values, the limit for a YAML file"));
 }
 
 TEST(Document, limits_aliases) {

@@ -1,6 +1,7 @@
 // Dotenv: NAME=value lines, with an optional `export`, comments, and single or double quotes.
 // Variables in values are not expanded.
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include "base/go_text.h"
@@ -47,6 +48,26 @@ std::string without_quote_escapes(std::string_view text) {
   return out;
 }
 
+// A comment starts at a `#` after a blank, unless a quote is open, as in {"text":"Run #1"}. The
+// apostrophe in "it's" opens none.
+std::string_view without_dotenv_comment(std::string_view line) {
+  char quote = 0;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    const char c = line[at];
+    const char before = at == 0 ? '=' : line[at - 1];
+    if (quote == '"' && c == '\\') {
+      ++at;
+    } else if (quote != 0) {
+      if (c == quote) quote = 0;
+    } else if (c == '"' || (c == '\'' && std::isalnum(static_cast<unsigned char>(before)) == 0)) {
+      quote = c;
+    } else if (c == '#' && (before == ' ' || before == '\t')) {
+      return line.substr(0, at);
+    }
+  }
+  return line;
+}
+
 // `*rest` starts after the `=`, and is advanced to the last line of the value.
 std::string take_dotenv_value(std::string_view* rest) {
   const std::string_view line = first_line_of(*rest);
@@ -58,7 +79,7 @@ std::string take_dotenv_value(std::string_view* rest) {
       return start[0] == '"' ? without_quote_escapes(quoted) : std::string(quoted);
     }
   }
-  return std::string(go::trim_space(line.substr(0, std::min(line.find(" #"), line.find("\t#")))));
+  return std::string(go::trim_space(without_dotenv_comment(line)));
 }
 
 }  // namespace
@@ -75,10 +96,16 @@ Result<void> read_dotenv(const std::string& text, Documents* documents) {
     const TextPosition position = positions.at(offset);
     const std::size_t equals = line.find('=');
     if (equals == line.npos || equals == 0) return invalid_at(position, "expected NAME=value");
-    rest = std::string_view(text).substr(offset + equals + 1);
+    const std::string_view start = std::string_view(text).substr(offset + equals + 1);
+    rest = start;
     root.children.push_back({ValueKind::String, position,
                              std::string(go::trim_space(line.substr(0, equals))),
                              take_dotenv_value(&rest)});
+    const std::string_view value =
+        start.substr(0, start.size() - rest.size() + first_line_of(rest).size());
+    documents->dotenv_lines[position.line] = {
+        std::string(line.substr(0, equals)),
+        std::string(value.substr(0, value.find_last_not_of(" \t") + 1))};
   }
   remove_duplicate_keys(&root, &documents->warnings);
   documents->roots.push_back(std::move(root));

@@ -5,13 +5,14 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <istream>
 #include <map>
 #include <set>
-#include <sstream>
 #include <utility>
 
 #include "codec/formats.h"
 #include "codec/source_text.h"
+#include "codec/yaml_input.h"
 
 namespace dkron::codec {
 namespace {
@@ -20,6 +21,10 @@ namespace {
 constexpr std::size_t kAliasValues = 100'000;
 constexpr std::size_t kAliasTextBytes = std::size_t{8} * 1024 * 1024;
 constexpr std::size_t kAliasTextPerByte = 16;
+
+// A value takes over a hundred bytes of memory, and as few as two of the file.
+constexpr std::size_t kYamlValues = 30'000;
+constexpr std::size_t kYamlBytesPerValue = 8;
 
 struct Extent {
   std::size_t values = 0;
@@ -55,8 +60,8 @@ bool is_unclosed_string(std::string_view text) {
 // Stops the parser by throwing an Error, which read_yaml() catches.
 class TreeBuilder final : public YAML::EventHandler {
  public:
-  TreeBuilder(std::string_view text, Documents* documents)
-      : text_(text), positions_(text), documents_(documents) {}
+  TreeBuilder(std::string_view text, YamlInput* input, Documents* documents)
+      : text_(text), positions_(text), input_(input), documents_(documents) {}
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     // At a stray token, yaml-cpp reports empty documents forever.
@@ -68,7 +73,13 @@ class TreeBuilder final : public YAML::EventHandler {
     if (unclosed_string_) stop(*unclosed_string_, "the closing quote of this string is missing");
   }
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    add({ValueKind::Null, position_of(mark)}, anchor);
+    const TextPosition position = position_of(mark);
+    if (anchor != YAML::NullAnchor) {
+      documents_->warnings.add(position,
+                               "this is a YAML anchor on an empty value; if the '&' is part of the "
+                               "value, put the value in quotes");
+    }
+    add({ValueKind::Null, position}, anchor);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
@@ -80,7 +91,7 @@ class TreeBuilder final : public YAML::EventHandler {
     }
     if (tag == "!" && is_unclosed_string(text_.substr(std::min(offset_of(mark), text_.size()))))
       unclosed_string_ = position;
-    add({ValueKind::String, position, {}, value}, anchor);
+    add({ValueKind::String, position, {}, value, {}, tag == "?"}, anchor);
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const TextPosition position = position_of(mark);
@@ -112,7 +123,11 @@ class TreeBuilder final : public YAML::EventHandler {
   [[noreturn]] static void stop(TextPosition position, std::string_view cause) {
     throw Error(invalid_at(position, cause).value());
   }
-  TextPosition position_of(const YAML::Mark& mark) { return positions_.at(offset_of(mark)); }
+  // Every event with a mark comes through here.
+  TextPosition position_of(const YAML::Mark& mark) {
+    input_->on_parsed(offset_of(mark));
+    return positions_.at(offset_of(mark));
+  }
 
   void open(ValueKind kind, const YAML::Mark& mark, YAML::anchor_t anchor) {
     if (open_.size() == kDocumentDepthLimit)
@@ -129,6 +144,7 @@ class TreeBuilder final : public YAML::EventHandler {
       std::set<std::string> keys;
       for (const Node& entry : done.node.children) keys.insert(entry.key);
       for (Node& entry : done.merged) {
+        entry.is_merged = true;
         if (keys.insert(entry.key).second) done.node.children.push_back(std::move(entry));
       }
     }
@@ -138,7 +154,11 @@ class TreeBuilder final : public YAML::EventHandler {
   void add(Node node, YAML::anchor_t anchor) {
     if (anchor != YAML::NullAnchor) anchors_[anchor] = copy_within_limits(node, node.position);
     if (open_.empty()) {
-      if (node.kind != ValueKind::Null) documents_->roots.push_back(std::move(node));
+      if (node.kind != ValueKind::Null) {
+        documents_->roots.push_back(std::move(node));
+      } else if (documents_->roots.empty()) {
+        documents_->starts_empty = true;
+      }
       return;
     }
     Open& parent = open_.back();
@@ -152,7 +172,16 @@ class TreeBuilder final : public YAML::EventHandler {
       parent.key.reset();
       if (node.key == "<<" && merge(&node, &parent.merged)) return;
     }
+    count_value(node.position);
     parent.node.children.push_back(std::move(node));
+  }
+
+  void count_value(TextPosition position) {
+    const std::size_t limit = kYamlValues + text_.size() / kYamlBytesPerValue;
+    if (++values_ <= limit) return;
+    throw Error{ErrorCode::TooLarge,
+                fmt::format("{}: more than {} values, the limit for a YAML file of this size",
+                            position.to_string(), limit)};
   }
 
   // False, and nothing is merged, unless the value is a map or a list of maps.
@@ -183,26 +212,15 @@ class TreeBuilder final : public YAML::EventHandler {
 
   std::string_view text_;
   PositionFinder positions_;
+  YamlInput* input_;
   Documents* documents_;
   std::vector<Open> open_;
   std::map<YAML::anchor_t, Node> anchors_;
   Extent copied_;
+  std::size_t values_ = 0;
   int document_offset_ = -1;
   std::optional<TextPosition> unclosed_string_;
 };
-
-// yaml-cpp scans nested brackets to their end before it reports the first one, at 300 bytes each.
-// A run this long is not inside a string of any real file.
-Result<void> check_bracket_runs(std::string_view text) {
-  constexpr std::size_t kRunLimit = 10'000;
-  std::size_t run = 0;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == ']' || text[at] == '}') run = 0;
-    if ((text[at] == '[' || text[at] == '{') && ++run > kRunLimit)
-      return nested_too_deeply(position_in(text, at));
-  }
-  return {};
-}
 
 std::string_view yaml_syntax_hint(std::string_view text, std::size_t offset) {
   if (text.find(":\xc2\xa0") < offset) return "replace the no-break space after a colon";
@@ -218,11 +236,11 @@ std::string_view yaml_syntax_hint(std::string_view text, std::size_t offset) {
 }  // namespace
 
 Result<void> read_yaml(const std::string& text, Documents* documents) {
-  if (auto checked = check_bracket_runs(text); !checked) return checked;
   try {
-    std::istringstream stream(text);
+    YamlInput input(text);
+    std::istream stream(&input);
     YAML::Parser parser(stream);
-    TreeBuilder builder(text, documents);
+    TreeBuilder builder(text, &input, documents);
     while (parser.HandleNextDocument(builder)) {
     }
     return {};

@@ -6,9 +6,11 @@
 
 #include "base/go_text.h"
 #include "config/address.h"
+#include "config/fallback.h"
 #include "config/file.h"
 #include "config/merge.h"
 #include "config/mistakes.h"
+#include "config/readings.h"
 
 namespace dkron::config {
 namespace {
@@ -405,6 +407,10 @@ Result<std::map<std::string, std::string>> load_values(const Sources& sources,
 }
 
 Result<Loaded> load(const Sources& sources) {
+  return load(sources, [](const Config&) { return Result<void>(); });
+}
+
+Result<Loaded> load(const Sources& sources, const ConfigCheck& check) {
   Loaded start;
   start.file = choose_file(sources);
   if (start.file && is_left_out(*start.file)) {
@@ -414,14 +420,27 @@ Result<Loaded> load(const Sources& sources) {
   auto file = start.file ? read_config_file(*start.file) : ConfigFile();
   if (!file) return invalid("config: " + file.error().message);
   start.warnings.insert(start.warnings.end(), file->warnings.begin(), file->warnings.end());
-  auto loaded = load_settings(sources, file->values, start);
-  if (loaded || !file->first_document) return loaded;
-  // Release 0.1.0 read only the first document, and a file that it started with must still start.
-  start.warnings.push_back("using only the first document of " + start.file->string() +
-                           ", because the later ones cause an error: " + loaded.error().message);
-  auto first = load_settings(sources, *file->first_document, std::move(start));
-  if (first) return first;
-  return loaded;
+  const auto load_checked = [&](const FileValues& values) -> Result<Loaded> {
+    auto loaded = load_settings(sources, values, start);
+    if (!loaded) return loaded;
+    if (auto checked = check(loaded->config); !checked) return fail(checked.error());
+    return loaded;
+  };
+  auto current = load_checked(file->values);
+  if (current) return current;
+  const auto passes = [&](const FileValues& values) {
+    return load_checked(values).map([](const Loaded&) {});
+  };
+  const auto values = without_new_errors(*file, passes, &start.warnings);
+  return values ? load_checked(*values) : current;
+}
+
+std::optional<Loaded> load_previous_reading(const Sources& sources) {
+  const auto path = choose_file(sources);
+  const auto file = path ? read_config_file(*path) : ConfigFile();
+  if (!file || !file->previous_reading) return std::nullopt;
+  auto loaded = load_settings(sources, *file->previous_reading, {});
+  return loaded ? std::optional(std::move(*loaded)) : std::nullopt;
 }
 
 }  // namespace dkron::config

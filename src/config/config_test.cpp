@@ -269,6 +269,51 @@ TEST_F(ConfigTest, reads_all_documents_and_starts_despite_a_broken_later_one) {
   }
 }
 
+TEST_F(ConfigTest, starts_despite_an_error_in_what_earlier_releases_did_not_read) {
+  const std::pair<std::string, std::string> files[] = {
+      {"c.env", "region=a\nDKRON_TAGS=a=b"},
+      {"c.env", "region=a\nDKRON_RPC_PORT=${PORT}"},
+      {"c.env", "region=a\nrpc-port = x"},
+      {"c.yml", "x-a: &a {rpc-port: x}\n<<: *a\nregion: a"}};
+  for (const auto& [name, content] : files) {
+    const Loaded loaded = load_file(name, content);
+    EXPECT_EQ(loaded.config.region, "a") << content;
+    EXPECT_FALSE(loaded.warnings.empty()) << content;
+  }
+  for (const std::string later : {"rpc-port: x", "a: [", "text"})
+    EXPECT_EQ(load_file("c.yml", "---\n# empty\n---\n" + later).warnings.size(), 1U) << later;
+  const Loaded others = load_file(
+      "c.env", "DKRON_RPC_PORT=x\nDKRON_CERT_FILE=a\nDKRON_KEY_FILE=b\nDKRON_TRUSTED_CA_FILE=c");
+  EXPECT_TRUE(others.config.tls.is_on());
+  EXPECT_THAT(others.warnings, ElementsAre(HasSubstr("ignoring 'rpc-port'")));
+  write("c.env", "rpc-port=x\nDKRON_REGION=a");
+  EXPECT_THAT(error_of({"--config=c.env"}), HasSubstr("rpc-port"));
+}
+
+TEST_F(ConfigTest, keeps_secrets_and_payloads_of_a_dotenv_file_whole) {
+  const auto secret = [this](const std::string& line, std::size_t warnings) {
+    const Loaded loaded = load_file("c.env", line);
+    EXPECT_EQ(loaded.warnings.size(), warnings) << line;
+    return loaded.config.notifications.webhook.secret;
+  };
+  EXPECT_EQ(secret("webhook-secret=a #b", 1), "a #b");
+  EXPECT_EQ(secret("DKRON_WEBHOOK_SECRET = a #b", 1), "a #b");
+  EXPECT_EQ(secret(R"(webhook-secret="a\"b")", 1), R"(a\"b)");
+  EXPECT_EQ(secret("webhook-secret='a' # note", 1), "a");
+  EXPECT_EQ(secret("webhook-secret='a #b'", 0), "a #b");
+  EXPECT_EQ(secret("webhook-secret = a$b", 0), "a$b");
+  EXPECT_EQ(load_file("c.env", "mail-payload=Run #1").config.notifications.mail_payload, "Run #1");
+}
+
+TEST_F(ConfigTest, warns_that_a_dotenv_file_does_not_expand_variables) {
+  const Loaded loaded =
+      load_file("c.env", "node-name=${HOSTNAME}\nDKRON_DATA_DIR=$HOME/x\nregion='$a'");
+  EXPECT_EQ(loaded.config.node_name, "${HOSTNAME}");
+  EXPECT_EQ(loaded.config.data_dir, "dkron.data");
+  EXPECT_THAT(loaded.warnings, ElementsAre(HasSubstr("'node-name' is taken literally"),
+                                           HasSubstr("'data-dir' is ignored")));
+}
+
 TEST_F(ConfigTest, unknown_nested_keys_only_warn) {
   const Loaded loaded =
       load_file("c.yml", "x-a: {b: {c: d}}\nvault: {a: [[b]]}\nacl: {enabled: false, z: {a: b}}\n");
@@ -302,6 +347,7 @@ TEST_F(ConfigTest, names_the_setting_that_a_notification_lacks) {
       {"webhook-payload: x", "'webhook-endpoint' is not"},
       {"mail-from: a@b", "'mail-host' is not"},
       {"mail-host: a\nmail-from: a@b", "'mail-port' is not"},
+      {"mail-host: a:smtp\nmail-port: 25\nmail-from: a@b", "numeric port"},
       {"mail-host: a:25", "'mail-from' is not"}};
   for (const auto& [content, warning] : files)
     EXPECT_THAT(load_file("c.yml", content).warnings, ElementsAre(HasSubstr(warning)));

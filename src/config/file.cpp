@@ -7,6 +7,7 @@
 #include "base/go_text.h"
 #include "codec/document.h"
 #include "codec/source_text.h"
+#include "config/dotenv_settings.h"
 
 namespace dkron::config {
 namespace {
@@ -32,18 +33,6 @@ std::string clean_key(const std::string& key) {
   std::string cleaned = ascii_lower(go::trim_space(key));
   while (!cleaned.empty() && (cleaned.back() == '"' || cleaned.back() == '\'')) cleaned.pop_back();
   return cleaned;
-}
-
-// DKRON_NODE_NAME in a dotenv file means what it means in the environment.
-void read_as_variable(Node* entry) {
-  constexpr std::string_view kPrefix = "dkron_";
-  if (!entry->key.starts_with(kPrefix)) return;
-  entry->key.erase(0, kPrefix.size());
-  std::ranges::replace(entry->key, '_', '-');
-  if (entry->key != "tag") return;
-  entry->kind = ValueKind::List;
-  for (const std::string_view tag : go::fields(entry->text))
-    entry->children.push_back({ValueKind::String, entry->position, {}, std::string(tag)});
 }
 
 void add_members(const Node& map, FileValue* value) {
@@ -82,6 +71,23 @@ FileValues to_values(const Path& name, const Node& root) {
   return values;
 }
 
+// Nullopt if release 0.1.0 read the same entries.
+std::optional<Node> previous_root(codec::Format format, const codec::Documents& documents) {
+  if (format == codec::Format::Dotenv) return read_dotenv_as_before(documents);
+  if (documents.roots.empty()) return std::nullopt;
+  if (documents.starts_empty) return Node{ValueKind::Map};
+  const Node& first = documents.roots.front();
+  if (documents.roots.size() == 1 && std::ranges::none_of(first.children, &Node::is_merged))
+    return std::nullopt;
+  Node root{ValueKind::Map};
+  for (const Node& entry : first.children) {
+    if (entry.is_merged) continue;
+    root.children.push_back(entry);
+    root.children.back().key = clean_key(entry.key);
+  }
+  return root;
+}
+
 // Only the first document can keep a node from starting, since release 0.1.0 read no other.
 Result<ConfigFile> read_settings(const Path& name, std::string_view bytes) {
   constexpr std::string_view kNoMapping = "the top level must be a mapping of keys to values";
@@ -90,9 +96,12 @@ Result<ConfigFile> read_settings(const Path& name, std::string_view bytes) {
   auto documents = codec::read_documents(*format, bytes);
   if (!documents) return fail(documents.error());
   ConfigFile file;
+  if (const auto root = previous_root(*format, *documents))
+    file.previous_reading = to_values(name, *root);
+  if (*format == codec::Format::Dotenv) read_dotenv_settings(&*documents);
   Node all{ValueKind::Map};
   for (Node& root : documents->roots) {
-    const bool is_first = &root == &documents->roots.front();
+    const bool is_first = &root == &documents->roots.front() && !documents->starts_empty;
     if (root.kind != ValueKind::Map) {
       if (is_first) return codec::invalid_at(root.position, kNoMapping);
       documents->warnings.add(root.position, "ignoring a document: " + std::string(kNoMapping));
@@ -100,10 +109,8 @@ Result<ConfigFile> read_settings(const Path& name, std::string_view bytes) {
     }
     for (Node& entry : root.children) {
       entry.key = clean_key(entry.key);
-      if (*format == codec::Format::Dotenv) read_as_variable(&entry);
+      all.children.push_back(std::move(entry));
     }
-    if (is_first && documents->roots.size() > 1) file.first_document = to_values(name, root);
-    for (Node& entry : root.children) all.children.push_back(std::move(entry));
   }
   if (documents->late_error && *format != codec::Format::Yaml) return fail(*documents->late_error);
   codec::remove_duplicate_keys(&all, &documents->warnings);

@@ -35,7 +35,9 @@ using FileValues = std::map<std::string, FileValue>;
 
 struct ConfigFile {
   FileValues values;  // Of all documents. A later one overrides an earlier one, with a warning.
-  std::optional<FileValues> first_document;  // Set if there are several.
+  // As release 0.1.0 read the file: only the first document, without merged keys, and dotenv lines
+  // without DKRON_ names and with their comments. Set if that can make a difference.
+  std::optional<FileValues> previous_reading;
   std::vector<std::string> warnings;
 };
 

@@ -8,6 +8,7 @@
 #include "base/edit_distance.h"
 #include "base/go_text.h"
 #include "base/saved_text.h"
+#include "config/interfaces.h"
 
 namespace dkron::config {
 namespace {
@@ -76,8 +77,11 @@ void check_mail(const Notifications& mail, std::vector<std::string>* warnings) {
     }
     return;
   }
-  if (mail.mail_host.find_first_of("/@ ") != std::string::npos)
-    warnings->emplace_back("'mail-host' must be a host name or host:port, or no mail is sent");
+  // A valid port has been split off, so only an IPv6 address still has a colon.
+  const std::string host = mail.mail_host.substr(0, mail.mail_host.find('%'));
+  if (host.find_first_of("/@ :[],") != std::string::npos && !IpAddress::parse(host))
+    warnings->emplace_back(
+        "'mail-host' must be a host name or host:port with a numeric port, or no mail is sent");
   if (mail.mail_port == 0) lacks("mail-host", "mail-port");
   if (mail.mail_from.empty()) lacks("mail-host", "mail-from");
   if (mail.mail_username.empty() && !mail.mail_password.empty())

@@ -11,19 +11,22 @@ namespace dkron::model {
 namespace {
 
 // The JSON of an unquoted or quoted YAML scalar, by the type of the field at `path`.
-void append_yaml_scalar(std::string* out, const std::string& path, const std::string& text) {
+void append_yaml_scalar(std::string* out, const std::string& path, const codec::Node& node) {
+  const std::string& text = node.text;
+  // The values in a request body have no known type, so YAML's own rules apply.
+  const bool is_untyped = node.is_plain && path.starts_with(".executor_config.body.");
   static constexpr std::string_view kNumberFields[] = {".retries",       ".keep_executions",
                                                        ".success_count", ".error_count",
                                                        ".retry.factor",  ".retry.jitter"};
-  if (path == ".disabled" || path == ".ephemeral" ||
-      (path.starts_with(".inputs.") && path.ends_with(".required"))) {
+  if (path == ".disabled" || (is_untyped && (text == "true" || text == "false")) ||
+      path == ".ephemeral" || (path.starts_with(".inputs.") && path.ends_with(".required"))) {
     const std::string word = ascii_lower(text);
     const bool is_true = word == "true" || word == "yes" || word == "on";
     if (is_true || word == "false" || word == "no" || word == "off") {
       *out += is_true ? "true" : "false";
       return;
     }
-  } else if (std::ranges::count(kNumberFields, path) > 0) {
+  } else if (is_untyped || std::ranges::count(kNumberFields, path) > 0) {
     std::size_t end = 0;
     const auto value = codec::read_json_value(text, &end);
     if (value && *value && (*value)->is(codec::ValueKind::Number) && end == text.size()) {
@@ -40,7 +43,7 @@ void append_yaml_node(std::string* out, const std::string& path, const codec::No
     *out += "null";
     return;
   }
-  if (node.is_scalar()) return append_yaml_scalar(out, path, node.text);
+  if (node.is_scalar()) return append_yaml_scalar(out, path, node);
   const bool is_map = node.kind == codec::ValueKind::Map;
   *out += is_map ? '{' : '[';
   for (const codec::Node& child : node.children) {
@@ -56,7 +59,24 @@ void append_yaml_node(std::string* out, const std::string& path, const codec::No
   *out += is_map ? '}' : ']';
 }
 
+// YAML is meant to include JSON, but yaml-cpp refuses parts of it, such as surrogate pairs.
+bool is_json_sequence(std::string_view text) {
+  for (std::size_t offset = 0;;) {
+    const auto value = codec::read_json_value(text, &offset, codec::kJsonDepthLimit + 1);
+    if (!value || !*value) return value.has_value();
+  }
+}
+
 }  // namespace
+
+std::optional<TextPosition> find_text_after_json(std::string_view bytes) {
+  const auto source = codec::SourceText::decode(bytes);
+  std::size_t offset = 0;
+  if (!source || !codec::read_json_value(source->view(), &offset) ||
+      offset >= source->view().size())
+    return std::nullopt;
+  return position_in(source->view(), offset);
+}
 
 bool looks_like_json(std::string_view bytes) {
   // Between these and the first character, every encoding has only marks, zeros and blanks.
@@ -72,8 +92,9 @@ Result<JobFile> JobFile::open(std::string_view bytes, std::string_view name,
   if (go::trim_space(source->view()).empty()) return invalid("the file is empty");
   JobFile file(std::move(*source));
   const std::string lower = ascii_lower(name);
-  file.is_yaml_ = lower.ends_with(".yaml") || lower.ends_with(".yml") ||
-                  (!lower.ends_with(".json") && !looks_like_json(bytes));
+  const bool has_yaml_name = lower.ends_with(".yaml") || lower.ends_with(".yml");
+  file.is_yaml_ = looks_like_json(bytes) ? has_yaml_name && !is_json_sequence(file.source_.view())
+                                         : !lower.ends_with(".json");
   if (!file.is_yaml_) return file;
   if (bytes.size() > yaml_limit_bytes) {
     return fail(ErrorCode::TooLarge, "the file is not JSON, and YAML is limited to " +

@@ -21,8 +21,9 @@ namespace dkron::model {
 
 class JobFile {
  public:
-  // The format follows from the extension of `name`, or else from the first character. `bytes`
-  // must outlive the result. YAML takes a hundred times its size to read, hence its own limit.
+  // The format follows from the extension of `name`, or else from the first character. Valid JSON
+  // is always read as JSON. `bytes` must outlive the result. YAML takes a hundred times its size to
+  // read, hence its own limit.
   static Result<JobFile> open(std::string_view bytes, std::string_view name,
                               std::size_t yaml_limit_bytes);
 
@@ -48,5 +49,8 @@ class JobFile {
 
 // Whether the text starts like a JSON object or array, in any encoding.
 bool looks_like_json(std::string_view bytes);
+
+// Where further text starts after a valid JSON value.
+std::optional<TextPosition> find_text_after_json(std::string_view bytes);
 
 }  // namespace dkron::model

@@ -33,6 +33,16 @@ TEST(JobFile, yaml_scalars_take_the_type_of_their_field) {
             R"("executor_config":{"shell":"true","retries":"1.10","x-b":"no"}} )");
 }
 
+TEST(JobFile, reads_json_in_a_yaml_file_as_json) {
+  EXPECT_EQ(jobs_in_file(R"({"owner": "\ud83d\ude00"})", "j.yaml"),
+            R"(1:{"owner": "\ud83d\ude00"} )");
+}
+
+TEST(JobFile, a_request_body_in_yaml_keeps_its_types) {
+  EXPECT_EQ(jobs_in_file("executor_config: {env: {A: 1}, body: {a: [1, '1', true, no]}}"),
+            R"(1:{"executor_config":{"env":{"A":"1"},"body":{"a":[1,"1",true,"no"]}}} )");
+}
+
 TEST(JobFile, reports_what_it_cannot_read) {
   EXPECT_EQ(jobs_in_file(" \n"), "the file is empty");
   EXPECT_EQ(jobs_in_file("[]\nx"), "line 2, column 1: unexpected 'x'; expected a JSON value");

@@ -19,7 +19,7 @@
 namespace dkron::model {
 
 // Reads one job. Computed members that a client sends are ignored unless `take_computed` (restore).
-// Errors are InvalidArgument with a cause for people, e.g. `retries must be a whole number`.
+// Errors are TooLarge, or InvalidArgument with a cause such as `retries must be a whole number`.
 // `warnings` gets a sentence for the first few parts that are ignored: unknown and repeated fields,
 // and text after the job. Byte order marks and UTF-16 are understood.
 Result<Job> parse_job(std::string_view json, bool take_computed = false,

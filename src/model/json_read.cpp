@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/edit_distance.h"
 #include "base/go_text.h"
+#include "codec/compact_json.h"
 #include "codec/source_text.h"
 #include "model/job_json.h"
 #include "model/unicode.h"
@@ -139,6 +140,18 @@ Result<void> read(const JsonValue& value, std::string_view member, std::optional
   StringMap map;
   if (auto done = read(value, member, &map); !done) return done;
   *out = std::move(map);
+  return {};
+}
+
+// Settings such as headers and env hold JSON text, which may be written as JSON itself.
+Result<void> read_executor_config(const JsonValue& value, std::string_view member,
+                                  std::optional<StringMap>* out) {
+  if (!value.is(ValueKind::Map)) return read(value, member, out);
+  StringMap& config = out->emplace();
+  for (const auto& [key, entry] : fields_of(value)) {
+    const bool is_nested = entry.is(ValueKind::List) || entry.is(ValueKind::Map);
+    config[key] = utf8(is_nested ? codec::compact_json(entry) : entry.text());
+  }
   return {};
 }
 
@@ -300,7 +313,7 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
   if (name == "processors") return read_processors(value, name, &job->processors);
   if (name == "concurrency") return read(value, name, &job->concurrency);
   if (name == "executor") return read(value, name, &job->executor);
-  if (name == "executor_config") return read(value, name, &job->executor_config);
+  if (name == "executor_config") return read_executor_config(value, name, &job->executor_config);
   if (name == "ephemeral") return read(value, name, &job->ephemeral);
   if (name == "expires_at") return read(value, name, &job->expires_at);
   if (name == "starts_at") return read(value, name, &job->starts_at);
@@ -398,8 +411,12 @@ class IgnoredParts {
       const std::string inner = path_to(path, key);
       if (has_fixed_fields && std::ranges::count(kNestedFields, inner) == 0) {
         add_unknown(inner);
-      } else {
+      } else if (path != "executor_config") {
         search(inner, entry);
+      } else if ((entry.is(ValueKind::List) || entry.is(ValueKind::Map)) && key != "headers" &&
+                 key != "env" && key != "body" && has_capacity()) {
+        warnings_->push_back("field " + go::quote(inner) +
+                             " should be a string; it is stored as JSON text");
       }
     }
   }
@@ -441,7 +458,7 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     leaves += value.count_leaves();
   }
   if (size_bytes > 8 * kJobLimitBytes || leaves > kJobLimitBytes / 2)
-    return invalid("the job is larger than 256 KiB");
+    return fail(ErrorCode::TooLarge, "the job is larger than 256 KiB");
   return fields;
 }
 
@@ -555,7 +572,6 @@ Result<RunInputsPtr> parse_run_inputs(std::string_view text) {
         return members.contains(std::string(name));
       }))
     return RunInputsPtr();
-  if (parsed->more) return codec::invalid_at(*parsed->more, "unexpected text after the inputs");
   RunInputs inputs;
   for (const auto& [key, entry] : members) {
     if (auto done = read_input(entry, key, &inputs); !done) return fail(done.error());

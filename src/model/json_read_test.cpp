@@ -125,8 +125,10 @@ TEST(JsonRead, booleans_and_numbers_become_text_in_maps_and_containers_do_not) {
                                             {"d", "-3"},
                                             {"e", ""},
                                             {"f", "18446744073709551615"}}));
-  EXPECT_EQ(error_of(R"({"executor_config":{"a":[]}})"),
-            "Job.executor_config.a must be a string, not array");
+  EXPECT_EQ(
+      job_of(R"({"executor_config":{"env":{ "B": "\" \\", "A": 1.10 },"headers":[ "A: b" ]}})")
+          .executor_config,
+      (StringMap{{"env", R"({"B":"\" \\","A":1.10})"}, {"headers", R"(["A: b"])"}}));
   EXPECT_EQ(error_of(R"({"tags":[]})"), "Job.tags must be an object of strings, not array");
   EXPECT_EQ(error_of(R"({"processors":{"log":5}})"),
             "Job.processors.log must be an object of strings, not number");
@@ -278,14 +280,14 @@ TEST(JsonRead, warns_of_every_part_that_it_ignores) {
                           "field \"name\" is repeated; only the last value is used",
                           "unknown field \"retry.dealy\" is ignored",
                           "field \"tags.a\" is repeated; only the last value is used"}));
-  EXPECT_FALSE(parse_run_inputs(R"({"args":["a"]} {"args":["b"]})"));
+  EXPECT_TRUE(parse_run_inputs(R"({"args":["a"]};)"));
 }
 
 TEST(JsonRead, only_the_list_of_dependents_has_no_limit) {
   std::string names = "[\"a\"";
   while (names.size() < 3'000'000) names += ",\"a\"";
   job_of("{\"dependent_jobs\":" + names + "]}");
-  EXPECT_EQ(error_of("{\"retry_on\":" + names + "]}"), "the job is larger than 256 KiB");
+  EXPECT_EQ(parse_job("{\"retry_on\":" + names + "]}").error().code, ErrorCode::TooLarge);
 }
 
 }  // namespace

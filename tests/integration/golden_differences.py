@@ -104,7 +104,7 @@ TABLE = [Line(*line) for line in [
     ("parse.* three.follower_invalid cors.post_error create.time.*", "P*", "body", "Unable to parse payload: *",
      "Unable to parse payload: *", NEUTRAL),
     ("parse.*_empty parse.tag_bool parse.config_number parse.processors_value_number parse.disabled_string"
-     " parse.next_short parse.bom_text", "*", "body", "Unable to parse payload: *",
+     " parse.next_short parse.bom_text parse.config_nested", "*", "body", "Unable to parse payload: *",
      "Job validation failed: can't parse job schedule: empty spec string.", TOLERANT),
 
     # Lists.

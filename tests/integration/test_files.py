@@ -69,8 +69,59 @@ class Configuration(ServerTest):
             self.assertEqual(result.returncode, 1, flag)
             self.assertIn(cause, result.stderr)
 
+    def test_invalid_settings_that_earlier_releases_did_not_read_are_ignored(self):
+        config = self.server().directory / "a.env"
+        config.write_text("DKRON_SERVER=true\nDKRON_PROFILE=x\nDKRON_HTTP_ADDR=a:b:c\nDKRON_TAGS=a=b\n")
+        result = check_config(f"--config={config}")
+        self.assertIn("(server)", result.stdout, result.stderr)
+        self.assertCountEqual(re.findall(r"ignoring '(.*?)'", result.stdout), ["profile", "http-addr", "tags"])
+
+    def test_the_check_looks_at_a_servers_data(self):
+        s = self.server().start()
+        data = s.directory / "data"
+        peers = data / "raft" / "peers.json"
+
+        def error(*flags):
+            return check_config("--server", f"--data-dir={data}", *flags).stderr
+
+        self.assertEqual(error("--node-name=node1"), "")
+        self.assertIn("is not a directory", error("--data-dir=/dev/null"))
+        self.assertIn('belongs to the node "node1"', error("--node-name=other"))
+        peers.write_text('[{"id": "other", "address": "127.0.0.1:6868"}]')
+        self.assertEqual(error("--node-name=other"), "")
+        self.assertIn("is not in peers.json", error("--node-name=node1"))
+        peers.write_text("[{")
+        self.assertIn(str(peers), error("--node-name=node1"))
+
+    def test_a_server_keeps_its_data_when_its_file_is_read_differently(self):
+        s = self.server(name="a # name").start()
+        s.set_job("kept")
+        s.stop()
+        data = s.directory / "data"
+        for name, text in (("a.env", f"node-name=a # name\ndata-dir={data}"),
+                           ("a.env", f"DKRON_NODE_NAME=b\ndata-dir={data}"),
+                           ("a.yml", f"data-dir: {data}\n---\ndata-dir: new"),
+                           ("a.yml", f"data-dir: {data}\n<<: {{node-name: b}}")):
+            (s.directory / name).write_text(text)
+            self.assertIn(f"node: a # name (server)\ndata directory: {data}\n",
+                          check_config("--server", f"--config={s.directory / name}").stdout, text)
+        (s.directory / "a.env").write_text("node-name=a # name\ndata-dir=data # where")
+        command = [word for word in s.command() if not word.startswith(("--node-name", "--data-dir"))]
+        s.command = lambda: [*command, "--config=a.env"]
+        data.rename(s.directory / "data # where")
+        s.start().wait_log("keeping node-name")
+        self.assertEqual(s.get("/v1/jobs/kept")["name"], "kept")
+
 
 class Jobs(ServerTest):
+    def test_settings_may_be_lists_and_text_after_the_inputs_is_reported(self):
+        s = self.server().start()
+        s.set_job("a", executor="shell", executor_config={"command": "printenv A B", "env": ["A=1,2"]})
+        answer = s.call("POST", "/v1/jobs/a/run?wait", '{"env":{"B":"b"}};')
+        self.assertEqual(answer.status, 200, answer.text)
+        self.assertIn("the text after the inputs is ignored", answer.headers["X-Dkron-Warning"])
+        self.assertEqual(s.get("/v1/jobs/a/executions")[0]["output"], "1,2\nb\n")
+
     def test_apply_reads_yaml_and_stores_parents_first_across_files(self):
         s = self.server().start()
         (s.directory / "child.yml").write_text(

@@ -24,7 +24,16 @@ bool is_on(const Config& config, std::string_view key) {
   return go::parse_bool(find_value(config, key)).value_or(false);
 }
 
-// Also a JSON object, so that values may hold commas.
+Result<std::vector<std::string>> read_env_list(const json::array& list) {
+  std::vector<std::string> entries;
+  for (const json::value& entry : list) {
+    if (!entry.is_string()) return invalid("env: the entries of the JSON list must be NAME=value");
+    entries.emplace_back(entry.get_string());
+  }
+  return entries;
+}
+
+// Also a JSON object or list, so that values may hold commas.
 Result<std::vector<std::string>> parse_env(std::string_view text) {
   std::vector<std::string> entries;
   if (text.starts_with('{')) {
@@ -37,6 +46,11 @@ Result<std::vector<std::string>> parse_env(std::string_view text) {
       entries.push_back(std::string(member.key()) + "=" + std::string(member.value().get_string()));
     }
     return entries;
+  }
+  if (text.starts_with('[')) {
+    boost::system::error_code error;
+    const json::value value = json::parse({text.data(), text.size()}, error);
+    if (!error) return read_env_list(value.get_array());
   }
   while (!text.empty()) {
     const std::size_t end = std::min(text.find(','), text.size());

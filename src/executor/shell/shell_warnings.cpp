@@ -124,7 +124,7 @@ std::vector<std::string> shell_warnings(const Config& config, const ShellOptions
   }
   const auto plan = plan_shell(config, options);
   if (!plan) return warnings;
-  check_environment(*plan, !find_value(config, "env").starts_with('{'), &warnings);
+  check_environment(*plan, find_value(config, "env").find_first_of("{[") != 0, &warnings);
   const std::string& directory = plan->working_directory;
   if (directory.starts_with('~') || directory.starts_with('$'))
     warnings.emplace_back("cwd is not expanded; write an absolute path");
