@@ -114,6 +114,11 @@ void SimNodes::on_change(const state::JobDeleted& change) {
   std::erase_if(under_way_, [&](const auto& order) { return order.second.uid == change.uid; });
 }
 
+void SimNodes::on_change(const state::DeletedRunChanged& change) {
+  const store::DeletedRun& run = change.run;
+  if (!change.is_open) under_way_.erase({run.node(), {run.uid(), run.group(), run.attempt()}});
+}
+
 void SimNodes::stop() {
   under_way_.clear();
 }

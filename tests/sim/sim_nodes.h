@@ -47,6 +47,7 @@ class SimNodes {
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
   void on_change(const state::JobDeleted& change);
+  void on_change(const state::DeletedRunChanged& change);
   void stop();  // Leadership is over.
 
  private:

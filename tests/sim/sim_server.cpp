@@ -41,6 +41,14 @@ SimServer::SimServer(Environment environment)
   load_index();
   leader_ = std::make_unique<leader::Leader>(leader_services());
   leader_->add_duty({.stop = [this] { nodes_->stop(); }});
+  // Some leaders raise the cluster version, so that the apply rules of both versions are used.
+  leader_->add_duty({[this] {
+    if (env_.random.below(3) != 0) return;
+    store::SetClusterVersionCommand command;
+    command.set_version(state::kMaxClusterVersion);
+    raft_->propose(
+        {state::make_command(state::Kind::SetClusterVersion, command)}, [](const auto&) {}, false);
+  }});
   loop_.post([this] { leader_->on_raft_change(); });
 }
 

@@ -85,6 +85,10 @@ void Witness::read_entry(const Entry& entry) {
                       opened->fence);
     } else if (const auto* moved = std::get_if<state::AttemptMoved>(&change)) {
       on_move(*moved);
+    } else if (const auto* left = std::get_if<state::DeletedRunChanged>(&change)) {
+      // It is dispatched again without its job, and so without a fence.
+      const store::DeletedRun& run = left->run;
+      opened_.emplace(run.uid(), run.group(), run.node(), run.attempt(), 0);
     } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
       jobs_.erase(deleted->uid);
     } else if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
@@ -262,6 +266,10 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
       const auto earliest = std::ranges::min(edits, {}, &Edit::now).now;
       if (!is_new) check_edit_lost_nothing(w, earliest);
       check_first(w, *job, edit->now, job->next);
+      for (const Edit& earlier : edits) {
+        if (earlier.clock_went_back && w.newest - earlier.now > state::kClockBack)
+          forget_future(&w, earlier.now);
+      }
       if (w.newest - edit->now > state::kClockBack) forget_future(&w, edit->now);
     }
     w.next = job->next;
@@ -469,6 +477,9 @@ void Witness::check_nothing_open() const {
   const auto work = must(state::list_open_work(store_.reader()));
   for (const store::OpenGroup& group : work.groups) {
     fail_simulation("a run stays open for ever: " + group.ShortDebugString());
+  }
+  for (const store::DeletedRun& run : work.deleted_runs.list()) {
+    fail_simulation("the run of a deleted job never ends: " + run.ShortDebugString());
   }
   for (const store::FollowUp& follow_up : work.follow_ups) {
     fail_simulation("children are never started: " + follow_up.ShortDebugString());
