@@ -113,6 +113,8 @@ class Restore : public std::enable_shared_from_this<Restore> {
   void report_stored(std::size_t index) {
     std::vector<std::string> warnings;
     model::Job job = file_.job(index, &warnings);
+    if (index > 0 && file_.name(index - 1) == job.name)
+      warnings.emplace_back("it replaces an earlier job of the same name in the file");
     state::JobRef ref;
     state::JobSummary stored;
     if (services_.index.find(job.name, &ref) && services_.index.find(ref.uid, &stored))

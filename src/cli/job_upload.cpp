@@ -132,6 +132,14 @@ Result<int> JobUpload::send_all() {
   model::JobOrder order;
   for (const Definition& job : jobs_) order.add(job.name, job.parents);
   auto arranged = order.arrange();
+  for (std::size_t job = 0; job < jobs_.size(); ++job) {
+    const auto same = order.find(jobs_[job].name);
+    if (jobs_[job].name.empty() || same.size() < 2 || same.back() != job) continue;
+    print_upload_note("warning: job " + jobs_[job].name + " is defined " +
+                      std::to_string(same.size()) + " times; the last definition (" +
+                      jobs_[job].source + ", line " + std::to_string(jobs_[job].line) +
+                      ") replaces the others");
+  }
   // The server says what is wrong with these.
   arranged.jobs.insert(arranged.jobs.end(), arranged.in_cycles.begin(), arranged.in_cycles.end());
   const bool is_reached =

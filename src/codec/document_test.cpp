@@ -77,6 +77,9 @@ TEST(Document, warns_with_the_line) {
               HasSubstr("line 2, column 3: the file is not"));
   EXPECT_THAT(shown(Format::Yaml, "a: &secret\nb: 1\n"), HasSubstr("line 1, column 4: this is a"));
   EXPECT_THAT(shown(Format::Yaml, "a: !secret\n"), HasSubstr("put the value in quotes"));
+  EXPECT_THAT(shown(Format::Yaml, "a: ! grep x\n"), HasSubstr("if the '!' is part of the value"));
+  EXPECT_THAT(shown(Format::Yaml, "a: echo issue #12\n"), HasSubstr("a YAML comment starts at"));
+  EXPECT_EQ(shown(Format::Yaml, "a: echo '!' # Why.\nb: 1 #port\n"), "(a=echo '!';b=1;)");
 }
 
 TEST(Document, errors_give_line_and_column) {

@@ -57,6 +57,14 @@ bool is_unclosed_string(std::string_view text) {
   return true;
 }
 
+// A real comment has a blank after its '#', unlike "issue #12" or "post to #ops".
+bool is_cut_by_comment(std::string_view source, std::string_view value) {
+  if (value.find(' ') == value.npos || !source.starts_with(value)) return false;
+  source.remove_prefix(value.size());
+  return source.size() > 2 && source.starts_with(" #") &&
+         static_cast<unsigned char>(source[2]) > ' ' && source[2] != '#';
+}
+
 // Stops the parser by throwing an Error, which read_yaml() catches.
 class TreeBuilder final : public YAML::EventHandler {
  public:
@@ -84,13 +92,18 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     const TextPosition position = position_of(mark);
-    if (tag.size() > 1 && tag.front() == '!') {
+    const std::string_view source = text_.substr(std::min(offset_of(mark), text_.size()));
+    if (tag.starts_with('!') && source.starts_with('!')) {
       documents_->warnings.add(position,
                                "a YAML tag is ignored; if the '!' is part of the value, "
                                "put the value in quotes");
     }
-    if (tag == "!" && is_unclosed_string(text_.substr(std::min(offset_of(mark), text_.size()))))
-      unclosed_string_ = position;
+    if (tag == "?" && is_cut_by_comment(source, value)) {
+      documents_->warnings.add(position,
+                               "a YAML comment starts at '#'; if it is part of the value, put the "
+                               "value in quotes");
+    }
+    if (tag == "!" && is_unclosed_string(source)) unclosed_string_ = position;
     add({ValueKind::String, position, {}, value, {}, tag == "?"}, anchor);
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {

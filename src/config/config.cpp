@@ -157,10 +157,12 @@ Result<void> read_times(const Settings& settings, Config* config,
     if (*time < Duration(0)) return undecodable(name, "must not be negative");
     *target = *time;
     if (is_bare_number(text) && *time != Duration(0)) {
+      const auto as_seconds = parse_duration(text + "s");
+      const bool is_seconds = as_seconds == *time;
       warnings->push_back(
-          fmt::format("'{}' has no unit, so {} is read as {}; add a unit, as in {}", name, text,
-                      *time == parse_duration(text + "ns") ? "nanoseconds" : "seconds",
-                      format_duration(*time)));
+          fmt::format("'{}' has no unit, so {} is read as {}; add a unit, as in {}{}", name, text,
+                      is_seconds ? "seconds" : "nanoseconds", format_duration(*time),
+                      is_seconds || !as_seconds ? "" : ", or " + text + "s if you mean seconds"));
     }
   }
   if (config->discovery_timeout == Duration(0))
@@ -378,7 +380,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
   split_mail_host(&config.notifications, &loaded.warnings);
   warn_of_incomplete_notifications(config.notifications, &loaded.warnings);
-  warn_of_stray_blanks(*settings, &loaded.warnings);
+  warn_of_literal_values(*settings, &loaded.warnings);
   return loaded;
 }
 

@@ -254,7 +254,15 @@ TEST_F(ConfigTest, a_small_bare_duration_means_seconds_in_every_source) {
   EXPECT_THAT(
       loaded->warnings,
       ElementsAre("'drain-timeout' has no unit, so 1.5 is read as seconds; add a unit, as in 1.5s",
-                  HasSubstr("seconds"), HasSubstr("seconds"), HasSubstr("nanoseconds")));
+                  HasSubstr("seconds"), HasSubstr("seconds"),
+                  HasSubstr("or 1000000s if you mean seconds")));
+}
+
+TEST_F(ConfigTest, warns_of_values_that_are_used_as_written) {
+  EXPECT_THAT(
+      load_file("c.yml", "node-name: ${HOSTNAME}\ndata-dir: ~/d\nhttp-addr: 8080\n").warnings,
+      ElementsAre(HasSubstr("'node-name' is used as written"), HasSubstr("'data-dir'"),
+                  HasSubstr("write :8080")));
 }
 
 TEST_F(ConfigTest, reads_all_documents_and_starts_despite_a_broken_later_one) {

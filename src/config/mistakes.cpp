@@ -113,12 +113,23 @@ void warn_of_unknown_keys(const FileValues& file, std::vector<std::string>* warn
     warnings->push_back(fmt::format("{} more keys are unknown", count - kUnknownKeysReported));
 }
 
-void warn_of_stray_blanks(const Settings& settings, std::vector<std::string>* warnings) {
+void warn_of_literal_values(const Settings& settings, std::vector<std::string>* warnings) {
   for (const std::string_view name : {"node-name", "datacenter", "region", "data-dir"}) {
     const std::string& value = settings.at(name).back();
     if (go::trim_space(value) != value)
       warnings->push_back(
           fmt::format("'{}' starts or ends with a blank: {}", name, go::quote(value)));
+    if (value.starts_with("~/") || value.starts_with('$') || value.find("${") != value.npos) {
+      warnings->push_back(
+          fmt::format("'{}' is used as written, because ~ and variables are not expanded: {}", name,
+                      go::quote(value)));
+    }
+  }
+  for (const std::string_view name : {"http-addr", "bind-addr", "advertise-addr"}) {
+    const std::string& value = settings.at(name).back();
+    if (value != "0" && go::parse_int(value))
+      warnings->push_back(
+          fmt::format("'{}' is read as a host; for a port, write :{}", name, value));
   }
 }
 

@@ -15,8 +15,8 @@ namespace dkron::config {
 
 void warn_of_unknown_keys(const FileValues& file, std::vector<std::string>* warnings);
 
-// Blanks around a name are kept, because removing them would rename a node that runs today.
-void warn_of_stray_blanks(const Settings& settings, std::vector<std::string>* warnings);
+// Blanks, ~ and variables in a name are kept, because changing it would rename a running node.
+void warn_of_literal_values(const Settings& settings, std::vector<std::string>* warnings);
 
 // Notifications that lack a setting, so that nothing is sent.
 void warn_of_incomplete_notifications(const Notifications& settings,

@@ -169,7 +169,7 @@ class EventReader {
     }
     const IcalProperty* duration = component.find("DURATION");
     if (duration == nullptr || duration->value.empty()) return 0;
-    const auto length = read_ical_duration(duration->value);
+    auto length = read_ical_duration(duration->value);
     if (!length) return invalid_at(duration->line, "DURATION: " + length.error().message);
     return length;
   }

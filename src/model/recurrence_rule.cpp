@@ -144,7 +144,8 @@ std::string RecurrenceRule::library_rule(std::int32_t start) const {
     parts["BYMONTH"] = "1,2,3,4,5,6,7,8,9,10,11,12";
   }
   std::string text;
-  for (const auto& [name, value] : parts) text += (text.empty() ? "" : ";") + name + "=" + value;
+  for (const auto& [name, value] : parts)
+    text.append(text.empty() ? "" : ";").append(name).append("=").append(value);
   return text;
 }
 

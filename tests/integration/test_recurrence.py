@@ -39,7 +39,8 @@ def random_rule(chance):
         parts["BYMONTH"] = some(range(1, 13))
     if chance.random() < 0.5:
         is_numbered = frequency in ("YEARLY", "MONTHLY") and form >= 0.55 and chance.random() < 0.6
-        parts["BYDAY"] = some([f"{n}{d}" for n in (1, 2, 4, 5, -1) for d in WEEKDAYS]) if is_numbered else some(WEEKDAYS, 5)
+        numbered = [f"{n}{d}" for n in (1, 2, 4, 5, -1) for d in WEEKDAYS]
+        parts["BYDAY"] = some(numbered) if is_numbered else some(WEEKDAYS, 5)
     if chance.random() < 0.2:
         parts["WKST"] = chance.choice(["SU", "WE"])
     if any(name.startswith("BY") for name in parts) and chance.random() < 0.25:
@@ -67,9 +68,9 @@ class Recurrence(ServerTest):
         rules = [random_rule(chance) for _ in range(RULES)]
         rules.append((f"{THIS_YEAR}-01-01", "FREQ=YEARLY;BYWEEKNO=53;BYDAY=MO"))
         rules.append((f"{THIS_YEAR}-01-01", "FREQ=YEARLY;BYYEARDAY=359,-1;BYMONTH=12;BYMONTHDAY=25"))
-        oracle = subprocess.run(
-            ["/usr/bin/python3", "-B", pathlib.Path(__file__).with_name("recurrence_oracle.py"), str(LAST_YEAR_COMPARED)],
-            input=json.dumps(rules), capture_output=True, text=True, check=True, timeout=120)
+        script = pathlib.Path(__file__).with_name("recurrence_oracle.py")
+        oracle = subprocess.run(["/usr/bin/python3", "-B", script, str(LAST_YEAR_COMPARED)],
+                                input=json.dumps(rules), capture_output=True, text=True, check=True, timeout=120)
         for (start, rule), expected in zip(rules, json.loads(oracle.stdout), strict=True):
             with self.subTest(start=start, rule=rule):
                 answer = server.call("PUT", "/v1/calendars/c", calendar(start, rule).encode())

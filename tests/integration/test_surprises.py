@@ -1,5 +1,6 @@
 """Jobs that would not do what they say: they are understood, or the user is told."""
 
+import json
 import pathlib
 import shutil
 import tempfile
@@ -28,6 +29,13 @@ class OneServer(ServerTest):
         self.shared.run("cut")
         self.assertRegex(self.shared.executions("cut")[0]["output"], r'^dump\n+Warning: the command ends at "&&"')
 
+    def test_a_name_that_a_file_uses_twice_is_reported(self):
+        jobs = json.dumps([{"name": "twice", "schedule": "@manually", "owner": owner} for owner in "ab"])
+        answer = self.shared.call("POST", "/v1/restore?format=json", jobs.encode())
+        self.assertIn("replaces an earlier job of the same name", answer.text)
+        done = run_dkron("job", "apply", "-", "--api-addr", self.shared.address, stdin=jobs)
+        self.assertIn("job twice is defined 2 times", done.stderr)
+
     def test_a_run_is_listed_when_its_request_is_answered(self):
         self.shared.set_job("slow", "sleep 30")
         self.shared.run("slow", wait=False)
@@ -51,7 +59,8 @@ class OneServer(ServerTest):
     def test_redirects_stay_below_the_path_of_a_proxy(self):
         for path, target in (("/", "/ui/"), ("/ui", "/ui/"), ("/v1/jobs/?a=1", "/v1/jobs?a=1")):
             location = self.shared.call("GET", path, headers={"Accept": "text/html"}).headers["Location"]
-            self.assertEqual(urllib.parse.urljoin("http://proxy.test/ops" + path, location), "http://proxy.test/ops" + target)
+            self.assertEqual(urllib.parse.urljoin("http://proxy.test/ops" + path, location),
+                             "http://proxy.test/ops" + target)
 
 
 class TimeZones(ServerTest):
