@@ -119,7 +119,13 @@ void warn_of_literal_values(const Settings& settings, std::vector<std::string>* 
     if (go::trim_space(value) != value)
       warnings->push_back(
           fmt::format("'{}' starts or ends with a blank: {}", name, go::quote(value)));
-    if (value.starts_with("~/") || value.starts_with('$') || value.find("${") != value.npos) {
+    // The reader of a dotenv file has already reported its variables.
+    const auto reports_it =
+        [text = fmt::format("'{}' is taken literally", name)](const auto& warning) {
+          return warning.find(text) != std::string::npos;
+        };
+    if ((value.starts_with("~/") || value.starts_with("$HOME") || value.find("${") != value.npos) &&
+        std::ranges::none_of(*warnings, reports_it)) {
       warnings->push_back(
           fmt::format("'{}' is used as written, because ~ and variables are not expanded: {}", name,
                       go::quote(value)));

@@ -19,7 +19,7 @@ dkron_fuzz(manifest SOURCES manifest.cpp DEPS dkron_state dkron_memory_store
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/manifest)
 dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot RUNS 500)
-dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config)
+dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 1000)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
 dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 500)

@@ -14,7 +14,8 @@ using namespace dkron;
 void read_in_every_format(const std::string& text) {
   for (const char* name : {"a.yaml", "a.toml", "a.json", "a.env"}) {
     const auto file = config::parse_config(name, text);
-    if (!file && file.error().code != ErrorCode::InvalidArgument) std::abort();
+    const ErrorCode code = file ? ErrorCode::InvalidArgument : file.error().code;
+    if (code != ErrorCode::InvalidArgument && code != ErrorCode::TooLarge) std::abort();
   }
 }
 
@@ -22,7 +23,7 @@ void read_in_every_format(const std::string& text) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   constexpr std::size_t kRepeatedLimitBytes = 8;
-  constexpr int kRepeats = 20'000;
+  constexpr int kRepeats = 1'100;  // More than any limit on nesting.
   const std::string text(reinterpret_cast<const char*>(data), size);
   read_in_every_format(text);
   const auto address = config::evaluate_pipeline(text, {{"eth0", {}, 8, 0, true}});

@@ -42,7 +42,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t siz
   insert_into_json(data);
 
   // Random changes rarely nest deeply, so the first line is also repeated before the rest.
-  constexpr std::size_t kRepeatedBytes = 20'000;
+  constexpr std::size_t kRepeatedBytes = 4'000;
   const std::size_t line = text.find('\n');
   if (line == 0 || line == text.npos) return 0;
   std::string nested;

@@ -34,7 +34,7 @@ class ClusterVersion(ClusterTest):
         for server in cluster.servers:
             refused = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", server.address)
             self.assertNotEqual(refused.returncode, 0)
-            self.assertRegex(refused.stderr, r"requires cluster version 3.*Upgrade these servers.*: server2\.")
+            self.assertRegex(refused.stderr, r"requires cluster version 4.*Upgrade these servers.*: server2\.")
             self.assertEqual(version_at(server), 1)
             for safety_copy in source.directory.glob("saved.snap.before-*"):
                 safety_copy.unlink()

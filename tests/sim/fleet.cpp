@@ -86,6 +86,8 @@ void Fleet::order(const std::string& name, rpc::RunRequest request,
       node.ordered_in.try_emplace(key, is_for_this_disk ? node.machine->boot() : 0).second;
   const bool is_scheduled = !request.launch->scheduled_at.is_zero() && key.attempt == 1;
   const node::NodeRuns& runs = node.program->own->runs();
+  // The dispatch for a deleted job has no executor, so nothing can be reattached after a crash.
+  if (request.job.executor.empty() && !runs.is_known(key)) node.ordered_in[key] = 0;
   const std::size_t before = runs.waiting();
   node.program->own->order(std::move(request), std::move(stream));
   if (is_new && is_scheduled && runs.waiting() > before) node.scheduled_waiting.insert(key);

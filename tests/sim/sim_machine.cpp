@@ -161,7 +161,8 @@ void SimMachine::check_result(const RunKey& key, const model::Execution& result,
                               std::uint64_t boot) const {
   if (result.lost) {
     if (boot == boot_)
-      fail_simulation(run_name(key) + " is lost on a machine that never went down");
+      fail_simulation(run_name(key) +
+                      " is lost on a machine that never went down: " + result.output);
     return;
   }
   const auto process = processes_.find(key);
