@@ -9,7 +9,7 @@ import collections
 import datetime
 
 from harness import ZERO_TIME, eventually, parse_time
-from life_jobs import GRACE_S, LIMIT_S, TIMEOUT_S, is_tried_again, is_unlucky, wanted_ends
+from life_jobs import GRACE_S, LIMIT_S, TIMEOUT_S, is_tried_again, is_unlucky, wanted_ends, was_withdrawn
 from ticking import check_instants
 
 LAUNCHED = ("launched", "late")
@@ -143,14 +143,14 @@ class Checks:
         for group in sorted(runs)[:-1]:  # All but the newest have a successor.
             last = runs[group][-1]
             # Canceled and lost, it may still have reached its end.
-            is_exempt = self.may_lose and (last["was_lost"] or last["success"])
+            is_exempt = self.may_lose and (last["was_lost"] or last["success"] or was_withdrawn(last))
             self.test.assertTrue(is_exempt or "concurrency replace" in last.get("cancelled_by", ""), last)
 
     def check_family(self):
         top = self.books["top"]
         good = top.succeeded()
         for group, run in top.runs.items():
-            if not run[-1]["was_lost"]:
+            if not run[-1]["was_lost"] and not (self.may_lose and was_withdrawn(run[-1])):
                 self.test.assertEqual(group not in good, is_unlucky(run[0]["scheduled_at"]), run)
         for name, wanted in self.wanted_children().items():
             self.test.assertGreater(len(wanted), 0, name)

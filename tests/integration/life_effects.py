@@ -3,7 +3,7 @@
 import collections
 
 from harness import parse_time
-from life_jobs import LINES
+from life_jobs import LINES, was_withdrawn
 
 
 def is_once(found, group):
@@ -49,7 +49,7 @@ def check_canceled(checks, canceled):
         run = books.runs.get(cancel.group)
         checks.test.assertIsNotNone(run, cancel)
         # The leader may have given up on the node before the request to cancel arrived.
-        if "the node did not start the run within" not in run[-1]["output"]:
+        if not was_withdrawn(run[-1]):
             checks.test.assertEqual(run[-1].get("status"), "cancelled", run)
     late = [m for run, m in marks.items() for c in canceled if run[0] == c.group and m.end and m.end > c.at + 10]
     checks.test.assertEqual(late, [], "canceled processes that went on")

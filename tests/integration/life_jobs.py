@@ -34,6 +34,11 @@ RETRIES = {"flaky": (2, [75, "lost"]), "moves": (1, [75, "lost"]), "stubborn": (
            "limited": (2, [143]), "long": (3, ["lost"])}
 
 
+def was_withdrawn(attempt):
+    """Whether the leader canceled the attempt because its node had not started it within `lost-run-timeout`."""
+    return "the node did not start the run within" in attempt["output"]
+
+
 def is_tried_again(attempt):
     """Whether another attempt follows this one, as the API has it. `was_lost`: its real end came too late to count."""
     retries, ends = RETRIES.get(attempt["job_name"], (0, []))
