@@ -82,6 +82,19 @@ test('behind a proxy that buffers, the page polls and leaves no request open', a
   await finish(seen);
 });
 
+test('one delayed probe does not keep the page from going live', async () => {
+  let probes = 0;
+  proxy.answer(/\/v1\/events\?probe=true$/, (_, outgoing) => {
+    outgoing.writeHead(200, { 'Content-Type': 'text/event-stream' });
+    outgoing.write('event: probe\ndata: {}\n\n');
+    if (++probes === 1) outgoing.end('event: end\ndata: {}\n\n');
+  });
+  const seen = await openBehindProxy('/jobs');
+  await seen.page.getByText('Live', { exact: true }).waitFor();
+  expect(probes).toBeGreaterThan(1);
+  await finish(seen);
+});
+
 test('an event refreshes what it concerns, long before the next poll', async () => {
   const send = proxy.stream(/\/v1\/events$/);
   const seen = await openBehindProxy('/jobs');
