@@ -11,7 +11,7 @@ namespace dkron {
 
 namespace {
 
-using namespace std::string_view_literals;
+using std::string_view_literals::operator""sv;
 
 void append_code_point(std::string* out, char32_t point) {
   if (point < 0x80) {

@@ -7,7 +7,7 @@
 namespace dkron {
 namespace {
 
-using namespace std::string_literals;
+using std::string_literals::operator""s;
 
 TEST(SavedText, DecodesWhatEditorsSave) {
   EXPECT_EQ(*decode_saved_text("\xef\xbb\xbf{}"), "{}");

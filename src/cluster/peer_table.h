@@ -23,7 +23,7 @@
 
 namespace dkron::cluster {
 
-// Tags beyond those of the original; server_tags.h says how gossip carries them. kLedgerTag: the id
+// Tags beyond those of Dkron 4; server_tags.h says how gossip carries them. kLedgerTag: the id
 // of the node's run journal (node/): ordering a run again is safe, and the node delivers results by
 // itself.
 inline constexpr std::string_view kClusterIdTag = "dkron:cluster_id";
