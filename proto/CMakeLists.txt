@@ -10,12 +10,12 @@ function(dkron_generate variable name suffix)
     OUTPUT ${outputs}
     COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN}
             ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto
-    DEPENDS ${name}.proto types/v1/dkron.proto
+    DEPENDS ${name}.proto store.proto types/v1/dkron.proto
     VERBATIM)
   set(${variable} ${${variable}} ${outputs} PARENT_SCOPE)
 endfunction()
 
-foreach(name store journal reaper cluster health otlp types/v1/dkron types/dkron)
+foreach(name store security journal reaper cluster health otlp types/v1/dkron types/dkron)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()
 add_library(dkron_proto STATIC ${MESSAGES})

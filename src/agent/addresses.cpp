@@ -6,6 +6,7 @@
 #include "agent/daemon.h"
 #include "base/base64.h"
 #include "cluster/server_tags.h"
+#include "config/interfaces.h"
 
 namespace dkron::agent {
 namespace {
@@ -47,6 +48,11 @@ Result<std::string> render_advertised(const std::string& setting,
 }
 
 }  // namespace
+
+bool is_loopback_host(const std::string& host) {
+  if (host == "localhost" || host == "::1") return true;
+  return host.starts_with("127.") && config::IpAddress::parse(host);
+}
 
 Result<Addresses> resolve_addresses(const config::Config& config) {
   Addresses addresses;

@@ -22,6 +22,9 @@ struct Addresses {
   std::vector<std::string> warnings;
 };
 
+// Whether only this machine can reach a listener on that host.
+bool is_loopback_host(const std::string& host);
+
 // Blocking (names, interfaces). Errors are those of spec cli 6.
 Result<Addresses> resolve_addresses(const config::Config& config);
 

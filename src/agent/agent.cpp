@@ -14,6 +14,7 @@
 #include "agent/addresses.h"
 #include "agent/daemon.h"
 #include "agent/ignored_plugins.h"
+#include "agent/security.h"
 #include "agent/start_checks.h"
 #include "agent/stored_node.h"
 #include "agent/temporary_data_dir.h"
@@ -316,6 +317,8 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   for (const std::string& fault : notify::find_faults(config.notifications))
     lines.push_back("warning: " + fault);
   for (const std::string& warning : addresses->warnings) lines.push_back("warning: " + warning);
+  for (const std::string& warning : security_warnings(config, *addresses))
+    lines.push_back("warning: " + warning);
   if (const std::string plugins = describe_ignored_plugins(loaded->file); !plugins.empty())
     lines.push_back("warning: " + plugins);
   return lines;

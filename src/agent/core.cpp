@@ -23,6 +23,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
     : loop_(loop),
       options_(std::move(options)),
       addresses_(std::move(addresses)),
+      security_(loop, options_.config, addresses_),
       workers_(kWorkers),
       gossip_instruments_(metrics_),
       job_instruments_(metrics_),
@@ -71,6 +72,7 @@ Result<void> Core::open_local(RunHooks hooks) {
                                        " cannot be used: " + lock.error().message);
   }
   lock_ = std::move(*lock);
+  if (auto opened = security_.open(); !opened) return opened;
   if (auto opened = open_executors(); !opened) return opened;
   if (auto opened = open_traces(); !opened) return opened;
   if (auto opened = open_tls(); !opened) return opened;

@@ -19,6 +19,7 @@
 #include "agent/metrics/gossip_instruments.h"
 #include "agent/metrics/job_instruments.h"
 #include "agent/metrics/metrics_push.h"
+#include "agent/security.h"
 #include "cluster/membership.h"
 #include "cluster/peer_table.h"
 #include "executor/registry.h"
@@ -103,6 +104,7 @@ class Core {
   rpc::Client& client() { return *client_; }
   rpc::TraceExporter* traces() { return traces_.get(); }  // Null: nobody wants them.
   cluster::Membership& membership() { return *membership_; }
+  Security& security() { return security_; }
   const net::TlsPtr& tls() const { return tls_; }
   rpc::Client::Options::Tls client_tls() const;  // As the certificates are now.
   const executor::Registry& executors() const { return executors_; }
@@ -129,6 +131,7 @@ class Core {
   DaemonOptions options_;
   Addresses addresses_;
   UniqueFd lock_;
+  Security security_;
   std::optional<net::WorkerPool> workers_;
   std::optional<net::WorkerPool> request_workers_;
   telemetry::Metrics metrics_;

@@ -64,6 +64,7 @@ Result<void> FencedDaemon::open_state() {
   own_.cluster_id = (*stored)->identity.cluster_id;
   own_.recovery_epoch = (*stored)->identity.recovery_epoch;
   own_.address = core_.addresses().rpc();
+  if (auto loaded = core_.security().load(state_.store->reader()); !loaded) return loaded;
   return state::load_index(state_.store->reader(), &index_);
 }
 
@@ -103,7 +104,7 @@ Result<void> FencedDaemon::open_api() {
   services.ui_enabled = config.ui;
   services.data_directory = config.data_dir;
   services.recovery = &recovery_->coordinator();
-  api_.emplace(std::move(services));
+  api_.emplace(std::move(services), core_.security().api_access());
   return listen_for_api(core_, *api_).map([this](auto http) { http_ = std::move(http); });
 }
 

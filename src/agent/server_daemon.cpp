@@ -149,7 +149,8 @@ class ServerDaemon final : public Daemon {
         core_.loop(), system_clock(), parts_->leader.control(), *locator_, *version_gate_,
         core_.client(), *log_, core_.timings(),
         [this] { return !shutdown_->is_stopping() && leaderless_->is_leader_near(); },
-        [this] { return !locator_->is_stalled() && leaderless_->is_leader_near(); }});
+        [this] { return !locator_->is_stalled() && leaderless_->is_leader_near(); },
+        core_.security().authenticator().table()});
     node_calls_.emplace(core_.own_runs(), std::bind_front(&ServerShutdown::leave, &*shutdown_));
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,
@@ -181,27 +182,31 @@ class ServerDaemon final : public Daemon {
         [this] { return shutdown_->is_stopping(); },
         std::bind_front(&ServerShutdown::leave, &*shutdown_), core_.options().settings});
     http_watch_.emplace(core_.metrics(), core_.traces());
-    api_.emplace(api::Services{
-        core_.loop(),
-        core_.request_workers(),
-        system_clock(),
-        writes_->for_clients(),
-        replica_->index(),
-        replica_->store(),
-        core_.executors(),
-        *backend_,
-        *backend_,
-        *backend_,
-        *backend_,
-        config().enable_prometheus ? &*metrics_ : nullptr,
-        std::bind_front(&HttpWatch::on_answered, &*http_watch_),
-        config().node_name,
-        std::string(version()),
-        config().ui,
-        config().data_dir,
-        {config().snapshots.directory, [this] { return parts_->snapshots.is_failing(); }},
-        &recovery_->online.coordinator()});
-    auto http = listen_for_api(core_, *api_);
+    api_.emplace(api::Services{core_.loop(),
+                               core_.request_workers(),
+                               system_clock(),
+                               writes_->for_clients(),
+                               replica_->index(),
+                               replica_->store(),
+                               core_.executors(),
+                               *backend_,
+                               *backend_,
+                               *backend_,
+                               *backend_,
+                               config().enable_prometheus ? &*metrics_ : nullptr,
+                               std::bind_front(&HttpWatch::on_answered, &*http_watch_),
+                               config().node_name,
+                               std::string(version()),
+                               config().ui,
+                               config().data_dir,
+                               {config().snapshots.directory,
+                                [this] { return parts_->snapshots.is_failing(); }},
+                               &recovery_->online.coordinator()},
+                 core_.security().api_access());
+    auto http =
+        core_.security().follow(*replica_, writes_->for_clients(), *backend_).and_then([this] {
+          return listen_for_api(core_, *api_);
+        });
     if (!http) return fail(http.error());
     http_ = std::move(*http);
     log::info("agent: usage report client disabled");  // Dkron 4 logs both lines.

@@ -63,6 +63,7 @@ Result<void> SurvivorDaemon::prepare() {
   auto store = store::Store::open(recover::prepared_state(order_.data_directory));
   if (!store) return fail(store.error());
   store_ = std::move(*store);
+  if (auto loaded = core_.security().load(store_->reader()); !loaded) return loaded;
   return state::load_index(store_->reader(), &index_);
 }
 
@@ -76,7 +77,8 @@ Result<void> SurvivorDaemon::open_api() {
   api_ = std::make_unique<api::Api>(
       api::Services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_, *store_,
                     core_.executors(), *backend_, *backend_, *backend_, *backend_, nullptr, nullptr,
-                    config.node_name, std::string(version()), config.ui, config.data_dir});
+                    config.node_name, std::string(version()), config.ui, config.data_dir},
+      core_.security().api_access());
   auto http = listen_for_api(core_, *api_);
   if (!http) return fail(http.error());
   http_ = std::move(*http);

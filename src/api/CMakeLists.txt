@@ -1,5 +1,6 @@
 dkron_library(api
-  SOURCES api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_health.cpp
+  SOURCES acl_policies.cpp acl_tokens.cpp audit.cpp browser_policy.cpp guard.cpp json_fields.cpp
+          api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_health.cpp
           cluster_health_route.cpp cluster_version.cpp event_data.cpp
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp
           expected_load.cpp explain_child.cpp ledger_entries.cpp node_routes.cpp scheduler_routes.cpp

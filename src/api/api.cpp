@@ -2,6 +2,7 @@
 
 #include "api/write_options.h"
 #include "model/job_json.h"
+#include "state/job_access.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -14,11 +15,14 @@ bool reads_replicated_state(std::string_view route) {
 
 }  // namespace
 
-Api::Api(Services services)
+Api::Api(Services services, Access access)
     : services_(std::move(services)),
+      guard_(services_.loop, std::move(access)),
+      access_admin_(services_.control, guard_.access().authenticator.table(),
+                    services_.data_directory),
       router_(
-          services_.node_name, [this](auto done) { services_.status.catch_up(std::move(done)); },
-          services_.on_answered),
+          services_.node_name, guard_,
+          [this](auto done) { services_.status.catch_up(std::move(done)); }, services_.on_answered),
       events_(output_sources(services_)) {
   // An empty store must not be mistaken for a cluster without jobs.
   router_.set_read_check([this](std::string_view route) -> Result<void> {
@@ -50,6 +54,9 @@ Api::Api(Services services)
   add_recovery_routes();
   add_online_recovery_routes();
   add_snapshot_routes();
+  add_token_routes();
+  add_policy_routes();
+  add_audit_route();
   add_openapi_route();
   if (services_.ui_enabled) add_ui_routes();
 }
@@ -61,6 +68,19 @@ void Api::on_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)
     exchange->error(
         503,
         "the server is overloaded: too many requests are waiting for the store. Try again later");
+}
+
+void Api::after_check(const ExchangePtr& exchange, bool needs_store,
+                      std::function<Result<void>(const store::Reader&)> check, Task proceed) {
+  if (!needs_store) {
+    const auto allowed = check(services_.store.reader());
+    return allowed ? proceed() : exchange->error(allowed.error());
+  }
+  on_worker(exchange,
+            [this, check = std::move(check), proceed = std::move(proceed)](const ExchangePtr& e) {
+              const auto allowed = check(services_.store.reader());
+              allowed ? services_.loop.post(proceed) : e->error(allowed.error());
+            });
 }
 
 std::optional<model::Job> Api::read_job(const ExchangePtr& exchange, const std::string& name,
@@ -112,7 +132,8 @@ void Api::answer_job(const ExchangePtr& exchange, int status, const std::string&
 
 void Api::answer_stored(const ExchangePtr& exchange, int status, const model::Job& job) {
   std::string body;
-  model::append_job(&body, job);
+  const auto visible = state::redacted(exchange->grant(), job);
+  model::append_job(&body, visible ? *visible : job);
   exchange->add_header("ETag", make_etag(job.revision));
   exchange->json(status, std::move(body));
 }

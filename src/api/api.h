@@ -19,6 +19,7 @@
 #include "api/job_cache.h"
 #include "api/router.h"
 #include "api/services.h"
+#include "state/access_admin.h"
 
 namespace dkron::api {
 
@@ -30,7 +31,7 @@ inline constexpr std::string_view kLeaderUnknownText =
 
 class Api {
  public:
-  explicit Api(Services services);
+  Api(Services services, Access access);
 
   void handle(net::Request request, net::Responder responder) {
     router_.handle(std::move(request), std::move(responder));
@@ -65,11 +66,21 @@ class Api {
   void add_recovery_routes();        // recovery.cpp
   void add_online_recovery_routes();  // online_recovery.cpp
   void add_snapshot_routes();        // snapshot.cpp
+  void add_token_routes();           // acl_tokens.cpp
+  void add_policy_routes();          // acl_policies.cpp
+  void add_audit_route();            // audit.cpp
   void add_openapi_route();          // openapi.cpp
   void add_ui_routes();              // ui.cpp
 
   // Runs `work` on a worker thread; 503 when too much waits there.
   void on_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work);
+  // Calls `proceed` if the permission check passes, which runs on a worker thread if it may block.
+  void after_check(const ExchangePtr& exchange, bool needs_store,
+                   std::function<Result<void>(const store::Reader&)> check, Task proceed);
+  // For the routes that exist only if acl-enabled is set.
+  void add_acl_route(net::Method method, const std::string& pattern, auth::Rule rule,
+                     RouteHandler handler);
+  void answer_self(const ExchangePtr& exchange);
   void answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page);
   // Answers with the job as it is stored now.
   void answer_job(const ExchangePtr& exchange, int status, const std::string& name);
@@ -98,6 +109,7 @@ class Api {
   void follow(const ExchangePtr& exchange, model::Job job, const model::Execution& run);
 
   void set_job(const ExchangePtr& exchange, const std::string& name_in_path);
+  void save_job(const ExchangePtr& exchange, model::Job job, std::vector<std::string> warnings);
   void run_job(const ExchangePtr& exchange);
   void repeat_run(const ExchangePtr& exchange);
   void start_run(const ExchangePtr& exchange, const std::string& name,
@@ -112,6 +124,8 @@ class Api {
   void add_restore_routes();
 
   Services services_;
+  Guard guard_;
+  state::AccessAdmin access_admin_;
   Router router_;
   JobCache cache_;
   EventFeed events_;

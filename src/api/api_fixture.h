@@ -13,6 +13,7 @@
 #include "api/api.h"
 #include "api/test_support.h"
 #include "model/rows.h"
+#include "state/access_rows.h"
 #include "state/command_table.h"
 #include "state/test_support.h"
 
@@ -36,7 +37,7 @@ class FakeControl final : public state::Control {
       }
     });
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable, OnDone done) override {
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions, OnDone done) override {
     for (model::Job& job : jobs) {
       restored.push_back(job.name);
       set_job(std::move(job), {}, [](const auto&) {});
@@ -65,6 +66,7 @@ class FakeControl final : public state::Control {
     if (!payload) return done(fail(payload.error()));
     const raft::Outcome outcome = bench_->apply(
         {static_cast<std::uint16_t>(write.kind), state::kCommandVersion, 0, *payload});
+    on_applied();
     if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
     done(outcome.payload);
   }
@@ -150,8 +152,10 @@ class FakeBackend : public ClusterBackend,
 
 class ApiTest : public testing::Test, public FakeBackend {
  protected:
-  ApiTest()
-      : control_(&bench_),
+  explicit ApiTest(auth::Authenticator::Options authentication = {})
+      : authenticator_(system_clock(), std::move(authentication)),
+        audit_(loop_, system_clock(), {}),
+        control_(&bench_),
         workers_(1),
         api_(Services{.loop = loop_,
                       .workers = workers_,
@@ -166,7 +170,8 @@ class ApiTest : public testing::Test, public FakeBackend {
                       .status = *this,
                       .metrics = this,
                       .node_name = "node1",
-                      .version = "1"}) {
+                      .version = "1"},
+             Access{authenticator_, audit_}) {
     control_.on_applied = [this] { follow(); };
   }
 
@@ -174,12 +179,14 @@ class ApiTest : public testing::Test, public FakeBackend {
     for (const state::Change& change : bench_.changes) {
       if (const auto* changed = std::get_if<state::JobChanged>(&change)) index_.apply(*changed);
       if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) index_.apply(*deleted);
+      state::update_access_table(change, &authenticator_.table());
     }
   }
   net::Response ask(net::Method method, const std::string& target, std::string body = "") {
     Answer answer;
     net::Request request = request_of(method, target);
     request.body = std::move(body);
+    request.headers.insert(request.headers.end(), headers_.begin(), headers_.end());
     api_.handle(std::move(request), answer.responder());
     std::thread turns([this] { loop_.run(); });  // Some answers take a turn of the main loop.
     net::Response response = answer.get();
@@ -192,10 +199,13 @@ class ApiTest : public testing::Test, public FakeBackend {
     ASSERT_EQ(response.status, 201) << response.body;
   }
 
+  net::Headers headers_;  // Sent with every request.
   executor::Registry executors_;
   net::Loop loop_;
   state::testing_support::Bench bench_;
   state::JobIndex index_;
+  auth::Authenticator authenticator_;
+  auth::AuditLog audit_;
   FakeControl control_;
   net::WorkerPool workers_;
   Api api_;

@@ -35,7 +35,7 @@ Result<void> check_filters(const Exchange& exchange) {
 Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::JobIndex& index,
                                         const store::Reader& reader, Instant now) {
   if (auto checked = check_filters(exchange); !checked) return fail(checked.error());
-  const auto meant = find_jobs(exchange, index, reader, now);
+  const auto meant = find_jobs(exchange, index, reader, now, auth::Capability::Cancel);
   if (!meant) return fail(meant.error());
   const auto busy = state::find_busy_jobs(reader, exchange.query("node"));
   if (!busy) return fail(busy.error());
@@ -77,21 +77,24 @@ void Api::cancel_all(const ExchangePtr& exchange, const std::set<std::string>& j
   const auto count = std::make_shared<Count>(Count{exchange, jobs.size(), 0, 0, {}});
   if (jobs.empty()) return count->answer();
   const std::string node(exchange->query("node"));
-  const std::string by = caller_of(exchange->request());
+  const std::string by = caller_of(*exchange);
+  const std::string& proof = exchange->grant().principal().proof;
   for (const std::string& job : jobs) {
-    services_.control.cancel_runs({job, 0, node, by},
+    services_.control.cancel_runs({job, 0, node, by, proof},
                                   [count](const auto& ended) { count->take(ended); });
   }
 }
 
 void Api::add_bulk_cancel_route() {
-  router_.add(net::Method::Post, "/v1/busy/cancel", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      auto jobs = find_busy(*e, services_.index, services_.store.reader(), services_.clock.wall());
-      if (!jobs) return e->error(jobs.error());
-      services_.loop.post([this, e, jobs = std::move(*jobs)] { cancel_all(e, jobs); });
-    });
-  });
+  router_.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  auto jobs = find_busy(*e, services_.index, services_.store.reader(),
+                                        services_.clock.wall());
+                  if (!jobs) return e->error(jobs.error());
+                  services_.loop.post([this, e, jobs = std::move(*jobs)] { cancel_all(e, jobs); });
+                });
+              });
 }
 
 }  // namespace dkron::api

@@ -40,9 +40,9 @@ void Api::answer_calendar(const ExchangePtr& exchange) {
 void Api::set_calendar(const ExchangePtr& exchange) {
   auto calendar = model::parse_calendar(exchange->request().body, services_.clock.wall());
   if (!calendar) return exchange->error(calendar.error());
-  const state::Write write =
-      state::to_write({exchange->parameter(0), std::move(calendar->days),
-                       caller_of(exchange->request()), calendar->recurrence});
+  state::Write write = state::to_write({exchange->parameter(0), std::move(calendar->days),
+                                        caller_of(*exchange), calendar->recurrence});
+  write.options.proof = exchange->grant().principal().proof;
   services_.loop.post([this, exchange, write, warnings = std::move(calendar->warnings)] {
     services_.control.submit(write, [this, exchange, warnings](const Result<std::string>& done) {
       if (!done) return exchange->error(done.error());
@@ -54,7 +54,7 @@ void Api::set_calendar(const ExchangePtr& exchange) {
 
 void Api::add_calendar_routes() {
   using net::Method;
-  router_.add(Method::Get, "/v1/calendars", [this](const ExchangePtr& exchange) {
+  router_.add(Method::Get, "/v1/calendars", auth::kByPath, [this](const ExchangePtr& exchange) {
     on_worker(exchange, [this](const ExchangePtr& e) {
       std::string body = "[";
       const auto visited =
@@ -67,18 +67,22 @@ void Api::add_calendar_routes() {
       e->json(200, body + ']');
     });
   });
-  router_.add(Method::Get, "/v1/calendars/:calendar",
+  router_.add(Method::Get, "/v1/calendars/:calendar", auth::kByPath,
               [this](const ExchangePtr& exchange) { answer_calendar(exchange); });
-  router_.add(Method::Put, "/v1/calendars/:calendar", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) { set_calendar(e); });
-  });
-  router_.add(Method::Delete, "/v1/calendars/:calendar", [this](const ExchangePtr& exchange) {
-    services_.control.submit(state::to_write({exchange->parameter(0), std::nullopt}),
-                             [exchange](const Result<std::string>& done) {
-                               if (!done) return exchange->error(done.error());
-                               exchange->json(200, "{}");
-                             });
-  });
+  router_.add(Method::Put, "/v1/calendars/:calendar", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) { set_calendar(e); });
+              });
+  router_.add(Method::Delete, "/v1/calendars/:calendar", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                state::Write write = state::to_write({exchange->parameter(0), std::nullopt});
+                write.options.proof = exchange->grant().principal().proof;
+                services_.control.submit(std::move(write),
+                                         [exchange](const Result<std::string>& done) {
+                                           if (!done) return exchange->error(done.error());
+                                           exchange->json(200, "{}");
+                                         });
+              });
 }
 
 }  // namespace dkron::api

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/api.h"
+#include "api/write_options.h"
 #include "model/job_json.h"
 #include "state/views.h"
 
@@ -142,10 +143,10 @@ void Api::add_cluster_routes() {
     }
     exchange->json(200, body + "}");
   };
-  router_.add(net::Method::Get, "/v1", status);
-  router_.add(net::Method::Get, "/v1/", status);
+  router_.add(net::Method::Get, "/v1", auth::kByPath, status);
+  router_.add(net::Method::Get, "/v1/", auth::kByPath, status);
 
-  router_.add(net::Method::Get, "/v1/members", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Get, "/v1/members", auth::kByPath, [this](const ExchangePtr& exchange) {
     auto members = services_.cluster.members();
     // By name; those that are no members, because they were refused, behind the others.
     std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
@@ -161,7 +162,7 @@ void Api::add_cluster_routes() {
     exchange->json(200, body + "]");
   });
 
-  router_.add(net::Method::Get, "/v1/leader", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Get, "/v1/leader", auth::kByPath, [this](const ExchangePtr& exchange) {
     const std::string leader = services_.control.leader_name();
     for (const Member& member : services_.cluster.members()) {
       if (leader.empty() || member.name != leader) continue;
@@ -175,7 +176,7 @@ void Api::add_cluster_routes() {
     exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
   });
 
-  router_.add(net::Method::Get, "/v1/isleader", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Get, "/v1/isleader", auth::kByPath, [this](const ExchangePtr& exchange) {
     if (services_.control.is_leader()) {
       exchange->json(200, "\"I am a leader\"");
     } else {
@@ -183,23 +184,24 @@ void Api::add_cluster_routes() {
     }
   });
 
-  router_.add(net::Method::Get, "/v1/agent/config", [this](const ExchangePtr& exchange) {
-    const auto settings = services_.status.settings();
-    if (!settings) return exchange->error(settings.error());
-    exchange->json(200, settings_json(*settings));
-  });
+  router_.add(net::Method::Get, "/v1/agent/config", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                const auto settings = services_.status.settings();
+                if (!settings) return exchange->error(settings.error());
+                exchange->json(200, settings_json(*settings));
+              });
 
   const auto answer_pause = [](const ExchangePtr& exchange, bool paused) {
     exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
   };
-  router_.add(net::Method::Get, "/v1/pause", [this, answer_pause](const ExchangePtr& e) {
-    answer_pause(e, services_.jobs.is_paused());
-  });
+  router_.add(
+      net::Method::Get, "/v1/pause", auth::kByPath,
+      [this, answer_pause](const ExchangePtr& e) { answer_pause(e, services_.jobs.is_paused()); });
   const auto set_paused = [this, answer_pause](bool paused) {
     return [this, answer_pause, paused](const ExchangePtr& exchange) {
       store::SetPauseCommand command;
       command.set_paused(paused);
-      services_.control.submit(state::make_write(state::Kind::SetPause, command),
+      services_.control.submit(write_of(*exchange, state::Kind::SetPause, command),
                                [exchange, answer_pause, paused](const Result<std::string>& done) {
                                  if (done) {
                                    answer_pause(exchange, paused);
@@ -209,20 +211,21 @@ void Api::add_cluster_routes() {
                                });
     };
   };
-  router_.add(net::Method::Post, "/v1/pause", set_paused(true));
-  router_.add(net::Method::Post, "/v1/unpause", set_paused(false));
+  router_.add(net::Method::Post, "/v1/pause", auth::kByPath, set_paused(true));
+  router_.add(net::Method::Post, "/v1/unpause", auth::kByPath, set_paused(false));
 
-  router_.add(net::Method::Get, "/v1/stats", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this, today = services_.clock.wall()](const ExchangePtr& e) {
-      auto days =
-          state::list_statistics(services_.store.reader(), today, read_days(e->query("days")));
-      if (!days) {
-        e->error(days.error());
-      } else {
-        e->json(200, statistics_json(*days));
-      }
-    });
-  });
+  router_.add(net::Method::Get, "/v1/stats", auth::on_all_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this, today = services_.clock.wall()](const ExchangePtr& e) {
+                  auto days = state::list_statistics(services_.store.reader(), today,
+                                                     read_days(e->query("days")));
+                  if (!days) {
+                    e->error(days.error());
+                  } else {
+                    e->json(200, statistics_json(*days));
+                  }
+                });
+              });
 }
 
 }  // namespace dkron::api

@@ -27,8 +27,9 @@ struct ClusterFacts {
   bool are_snapshots_failing = false;
   std::optional<std::string> scheduler_pause{};  // "since TIME by CLIENT".
   std::set<std::string> drained_nodes{};
-  bool is_fenced = false;                     // The server that responds.
-  std::vector<std::string> fenced_servers{};  // That the cluster has recorded.
+  bool is_fenced = false;                        // The server that responds.
+  std::vector<std::string> fenced_servers{};     // That the cluster has recorded.
+  std::vector<std::string> security_warnings{};  // About the server that responds.
 };
 
 struct ServerHealth {

@@ -19,7 +19,9 @@ const char* cluster_status_name(ClusterHealth::Status status) {
 }
 
 std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name) {
-  const ClusterHealth health = assess_cluster(facts);
+  ClusterHealth health = assess_cluster(facts);
+  health.warnings.insert(health.warnings.end(), facts.security_warnings.begin(),
+                         facts.security_warnings.end());
   boost::json::array servers;
   for (const ServerHealth& server : health.servers) {
     boost::json::object row{{"name", server.name},
@@ -60,19 +62,21 @@ void add_fencing(const recover::Coordinator& recovery, ClusterFacts* facts) {
 }  // namespace
 
 void Api::add_cluster_health_route() {
-  router_.add(net::Method::Get, "/v1/cluster/health", [this](const ExchangePtr& exchange) {
-    services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
-      ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
-      facts.are_snapshots_failing = services_.snapshots.are_failing();
-      if (services_.recovery != nullptr) add_fencing(*services_.recovery, &facts);
-      on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
-        if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
-          facts.last_snapshot = newest->written_at;
-        add_operator_state(services_.store.reader(), &facts);
-        e->json(200, cluster_health_json(facts, services_.node_name));
+  router_.add(
+      net::Method::Get, "/v1/cluster/health", auth::kByPath, [this](const ExchangePtr& exchange) {
+        services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
+          ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
+          facts.are_snapshots_failing = services_.snapshots.are_failing();
+          facts.security_warnings = guard_.access().warnings();
+          if (services_.recovery != nullptr) add_fencing(*services_.recovery, &facts);
+          on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
+            if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
+              facts.last_snapshot = newest->written_at;
+            add_operator_state(services_.store.reader(), &facts);
+            e->json(200, cluster_health_json(facts, services_.node_name));
+          });
+        });
       });
-    });
-  });
 }
 
 }  // namespace dkron::api

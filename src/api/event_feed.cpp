@@ -15,6 +15,15 @@ bool read_part_of_id(std::string_view text, Number* number) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
+// An event about the cluster needs the same permission as the route that has its content.
+bool may_see_event(const auth::Grant& grant, std::string_view type, const std::string& job_name) {
+  if (!job_name.empty()) return grant.allows(auth::Capability::Read, job_name);
+  if (type == "reset" || grant.allows_all(auth::Capability::Read)) return true;
+  const std::string path = type == "member" ? "/v1/members" : "/v1/" + std::string(type);
+  return auth::authorize(grant.shared_principal(), {auth::kByPath, bit(auth::Verb::Read), path})
+      .has_value();
+}
+
 }  // namespace
 
 // ---- Events
@@ -128,6 +137,7 @@ void EventFeed::on_member(const std::string& name) {
 // ---- Clients
 
 bool EventFeed::is_wanted(const Client& client, const Event& event) {
+  if (!may_see_event(client.grant, event.type, event.job_name)) return false;
   const bool is_of_job =
       client.job_name.empty() || event.job_name.empty() || client.job_name == event.job_name;
   return is_of_job &&
@@ -146,7 +156,10 @@ void EventFeed::serve(const ExchangePtr& exchange) {
     return;
   }
   if (exchange->flag("probe")) return serve_probe(exchange);
-  Client client{std::make_shared<net::BodyStream>(), {}, std::string(exchange->query("job"))};
+  Client client{std::make_shared<net::BodyStream>(),
+                {},
+                std::string(exchange->query("job")),
+                exchange->grant()};
   std::string_view types = exchange->query("types");
   while (!types.empty()) {
     const std::size_t end = std::min(types.find(','), types.size());
@@ -160,7 +173,7 @@ void EventFeed::serve(const ExchangePtr& exchange) {
   if (!last_id.empty()) go_on_behind(last_id, client);
   clients_.push_back(client);
   if (exchange->flag("output") || client.types.contains("output"))
-    outputs_.add(client.stream, client.job_name);
+    outputs_.add(client.stream, client.job_name, client.grant);
   if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
   answer_events(exchange, client.stream);
 }

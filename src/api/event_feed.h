@@ -59,6 +59,7 @@ class EventFeed {
     std::shared_ptr<net::BodyStream> stream;
     std::set<std::string, std::less<>> types;  // Empty: all.
     std::string job_name;                      // "": all.
+    auth::Grant grant;
   };
 
   void tell(std::uint64_t index, std::string_view type, const std::string& job_name,
@@ -88,6 +89,8 @@ class EventFeed {
   void tell(std::uint64_t, const state::SchedulerChanged&) {}
   void tell(std::uint64_t, const state::DrainChanged&) {}
   void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
+  void tell(std::uint64_t, const state::TokenChanged&) {}
+  void tell(std::uint64_t, const state::PolicyChanged&) {}
   void tell(std::uint64_t index, const state::StateReplaced& change);
 
   std::deque<Event> events_;

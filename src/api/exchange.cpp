@@ -22,6 +22,9 @@ int http_status(ErrorCode code) {
     case ErrorCode::Corrupt:
     case ErrorCode::Internal: return 500;
     case ErrorCode::Unsupported: return 501;
+    case ErrorCode::Unauthenticated: return 401;
+    case ErrorCode::Forbidden: return 403;
+    case ErrorCode::RateLimited: return 429;
   }
   return 500;
 }
@@ -63,6 +66,8 @@ void Exchange::text(int status, std::string body) {
 
 void Exchange::error(int status, std::string_view message) {
   if (message.empty()) message = net::reason_phrase(status);
+  // Other errors may quote the request's body.
+  if (status == 401 || status == 403 || status == 429) audit_.detail = message;
   const std::string_view accept = net::find_header(request_.headers, "Accept");
   const bool wants_json = accept.find("application/json") != accept.npos &&
                           accept.find("*/*") == accept.npos &&
@@ -87,13 +92,14 @@ void Exchange::error(const Error& error) {
                        "precondition failed: the job's current state does not satisfy If-Match or "
                        "If-None-Match. Read the job again and retry");
   }
+  audit_.outcome = auth::outcome_of(error.code);
   this->error(http_status(error.code), error.message);
 }
 
 void Exchange::send(net::Response response) {
   for (auto& header : headers_) response.headers.push_back(std::move(header));
   headers_.clear();
-  if (const auto on_answer = std::exchange(on_answer_, nullptr)) on_answer(response.status);
+  if (const auto on_answer = std::exchange(on_answer_, nullptr)) on_answer(response);
   responder_(std::move(response));
 }
 

@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "auth/audit_record.h"
+#include "auth/authorize.h"
 #include "base/error.h"
 #include "net/http.h"
 
@@ -25,6 +27,7 @@ class Exchange {
   const net::Request& request() const { return request_; }
   // The decoded path parameter with that number (0 = first).
   const std::string& parameter(std::size_t i) const { return parameters_.at(i); }
+  const std::vector<std::string>& parameters() const { return parameters_; }
   void set_parameters(std::vector<std::string> parameters) { parameters_ = std::move(parameters); }
 
   // Present without value, `true`, `1` = on; `false`, `0` and absent = off.
@@ -32,10 +35,16 @@ class Exchange {
   std::string_view query(std::string_view name) const;  // "" when absent.
   bool has_query(std::string_view name) const { return request_.find_query(name) != nullptr; }
 
-  // Called with the status right before the answer goes out, on the thread that sends it.
-  void set_on_answer(std::function<void(int status)> on_answer) {
+  // Called right before the answer goes out, on the thread that sends it.
+  void set_on_answer(std::function<void(net::Response&)> on_answer) {
     on_answer_ = std::move(on_answer);
   }
+
+  // What the caller may do. It allows nothing until the Guard has admitted the request.
+  const auth::Grant& grant() const { return grant_; }
+  void set_grant(auth::Grant grant) { grant_ = std::move(grant); }
+  // What a handler sets here before it responds goes into the request's audit record.
+  auth::AuditEvent& audit() { return audit_; }
 
   // Whether this server holds all that was acknowledged before the request came.
   bool is_caught_up() const { return is_caught_up_; }
@@ -53,7 +62,9 @@ class Exchange {
   net::Responder responder_;
   net::Headers headers_;
   std::vector<std::string> parameters_;
-  std::function<void(int)> on_answer_;
+  std::function<void(net::Response&)> on_answer_;
+  auth::Grant grant_;
+  auth::AuditEvent audit_{.kind = auth::AuditKind::Read};
   bool is_caught_up_ = false;
 };
 

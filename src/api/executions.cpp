@@ -62,6 +62,9 @@ Result<std::string> list_page(const store::Reader& reader, const model::Job& job
 }
 
 void answer_busy(const ExchangePtr& exchange, Busy busy) {
+  std::erase_if(busy.executions, [&exchange](const Execution& run) {
+    return !exchange->grant().allows(auth::Capability::Read, run.job_name);
+  });
   std::sort(busy.executions.begin(), busy.executions.end(),
             [](const Execution& a, const Execution& b) { return a.started_at < b.started_at; });
   std::string body = "[";
@@ -79,46 +82,49 @@ void answer_busy(const ExchangePtr& exchange, Busy busy) {
 }  // namespace
 
 void Api::add_execution_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/executions", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const Less less = order_by(e->query("_sort"));
-      if (less == nullptr) {
-        e->error(400, "cannot sort executions by " + std::string(e->query("_sort")));
-        return;
-      }
-      const auto job = read_job(e, e->parameter(0));
-      if (!job) return;
-      const std::uint32_t keep =
-          job->keep_executions == 0 ? state::kDefaultKeepExecutions : job->keep_executions;
-      auto executions = state::list_executions(services_.store.reader(), *job, keep);
-      if (!executions) {
-        e->error(executions.error());
-        return;
-      }
-      const bool descending = !e->has_query("_order") || e->query("_order") == "DESC";
-      std::stable_sort(executions->begin(), executions->end(),
-                       [&](const Execution& a, const Execution& b) {
-                         return descending ? less(b, a) : less(a, b);
-                       });
-      const std::uint64_t total = executions->size();
-      const Page wanted = read_page(*e);
-      std::vector<Execution> page;
-      for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
-        page.push_back(std::move((*executions)[i]));
-      }
-      auto body = list_page(services_.store.reader(), *job, std::move(page),
-                            read_output_limit(e->query("output_size_limit")));
-      if (!body) {
-        e->error(body.error());
-        return;
-      }
-      e->add_header("X-Total-Count", std::to_string(total));
-      e->json(200, std::move(*body));
-    });
-  });
+  router_.add(net::Method::Get, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Logs),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const Less less = order_by(e->query("_sort"));
+                  if (less == nullptr) {
+                    e->error(400, "cannot sort executions by " + std::string(e->query("_sort")));
+                    return;
+                  }
+                  const auto job = read_job(e, e->parameter(0));
+                  if (!job) return;
+                  const std::uint32_t keep = job->keep_executions == 0
+                                                 ? state::kDefaultKeepExecutions
+                                                 : job->keep_executions;
+                  auto executions = state::list_executions(services_.store.reader(), *job, keep);
+                  if (!executions) {
+                    e->error(executions.error());
+                    return;
+                  }
+                  const bool descending = !e->has_query("_order") || e->query("_order") == "DESC";
+                  std::stable_sort(executions->begin(), executions->end(),
+                                   [&](const Execution& a, const Execution& b) {
+                                     return descending ? less(b, a) : less(a, b);
+                                   });
+                  const std::uint64_t total = executions->size();
+                  const Page wanted = read_page(*e);
+                  std::vector<Execution> page;
+                  for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
+                    page.push_back(std::move((*executions)[i]));
+                  }
+                  auto body = list_page(services_.store.reader(), *job, std::move(page),
+                                        read_output_limit(e->query("output_size_limit")));
+                  if (!body) {
+                    e->error(body.error());
+                    return;
+                  }
+                  e->add_header("X-Total-Count", std::to_string(total));
+                  e->json(200, std::move(*body));
+                });
+              });
 
   router_.add(
-      net::Method::Get, "/v1/jobs/:job/executions/:execution", [this](const ExchangePtr& exchange) {
+      net::Method::Get, "/v1/jobs/:job/executions/:execution", auth::on_job(auth::Capability::Logs),
+      [this](const ExchangePtr& exchange) {
         on_worker(exchange, [this](const ExchangePtr& e) {
           const auto job = read_job(e, e->parameter(0));
           if (!job) return;
@@ -135,22 +141,25 @@ void Api::add_execution_routes() {
         });
       });
 
-  router_.add(net::Method::Delete, "/v1/jobs/:job/executions", [this](const ExchangePtr& exchange) {
-    const auto options = read_write_options(exchange->request());
-    if (!options) return exchange->error(options.error());
-    services_.control.delete_executions(exchange->parameter(0), *options,
-                                        [this, exchange](const Result<void>& done) {
-                                          if (!done) {
-                                            exchange->error(done.error());
-                                          } else {
-                                            answer_written_job(exchange);
-                                          }
-                                        });
-  });
+  router_.add(net::Method::Delete, "/v1/jobs/:job/executions",
+              auth::on_job(auth::Capability::Write), [this](const ExchangePtr& exchange) {
+                const auto options = read_write_options(*exchange);
+                if (!options) return exchange->error(options.error());
+                services_.control.delete_executions(exchange->parameter(0), *options,
+                                                    [this, exchange](const Result<void>& done) {
+                                                      if (!done) {
+                                                        exchange->error(done.error());
+                                                      } else {
+                                                        answer_written_job(exchange);
+                                                      }
+                                                    });
+              });
 
-  router_.add(net::Method::Get, "/v1/busy", [this](const ExchangePtr& exchange) {
-    services_.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
-  });
+  router_.add(
+      net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),
+      [this](const ExchangePtr& exchange) {
+        services_.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
+      });
 }
 
 }  // namespace dkron::api

@@ -23,12 +23,13 @@ boost::json::object describe_executor(const executor::Descriptor& descriptor) {
 }  // namespace
 
 void Api::add_executor_routes() {
-  router_.add(net::Method::Get, "/v1/executors", [this](const ExchangePtr& exchange) {
-    boost::json::array all;
-    for (const executor::Descriptor* descriptor : services_.executors.descriptors())
-      all.push_back(describe_executor(*descriptor));
-    exchange->json(200, boost::json::serialize(all));
-  });
+  router_.add(net::Method::Get, "/v1/executors", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                boost::json::array all;
+                for (const executor::Descriptor* descriptor : services_.executors.descriptors())
+                  all.push_back(describe_executor(*descriptor));
+                exchange->json(200, boost::json::serialize(all));
+              });
 }
 
 }  // namespace dkron::api

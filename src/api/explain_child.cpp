@@ -35,8 +35,10 @@ std::string result_clause(const RunRecord& run) {
          format_rfc3339(Instant::from_unix_nanos(run.group).floor_seconds()) + ")";
 }
 
-Result<ParentRun> find_parent_run(const store::Reader& reader, const std::string& name, Instant at,
-                                  int depth) {
+Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Principal& caller,
+                                  const std::string& name, Instant at, int depth) {
+  if (!auth::may(caller, auth::Capability::Read, name))
+    return ParentRun{"a job that you may not read"};
   ParentRun found{name + ", which has no recorded run up to that time"};
   const auto job = state::find_job(reader, name);
   if (!job) return fail(job.error());
@@ -50,7 +52,7 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const std::string
 
   const std::vector<std::string> parents = (*job)->all_parents();
   if (parents.size() != 1 || depth == kAncestorsLimit) return found;
-  auto above = find_parent_run(reader, parents.front(), at, depth + 1);
+  auto above = find_parent_run(reader, caller, parents.front(), at, depth + 1);
   if (!above) return above;
   if (!above->run || (found.run && found.run->root_group >= above->run->root_group)) return found;
   // The chain stopped before it reached this parent.
@@ -59,11 +61,12 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const std::string
 
 }  // namespace
 
-Result<std::string> explain_child(const store::Reader& reader, const model::Job& job, Instant at) {
+Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
+                                  const model::Job& job, Instant at) {
   std::string text;
   std::int64_t root_group = 0;
   for (const std::string& name : job.all_parents()) {
-    const auto parent = find_parent_run(reader, name, at, 0);
+    const auto parent = find_parent_run(reader, caller, name, at, 0);
     if (!parent) return fail(parent.error());
     text += (text.empty() ? "Runs after " : ", and after ") + parent->clause;
     if (parent->run) root_group = std::max(root_group, parent->run->root_group);

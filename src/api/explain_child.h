@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "auth/authorize.h"
 #include "model/job.h"
 #include "store/store.h"
 
@@ -10,6 +11,7 @@ namespace dkron::api {
 
 // Names each parent's last run as of `at` with its result, and the job's run that followed, if any:
 // "Runs after db-backup, whose last run failed (run 17 at 2026-01-05T02:00:00Z)."
-Result<std::string> explain_child(const store::Reader& reader, const model::Job& job, Instant at);
+Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
+                                  const model::Job& job, Instant at);
 
 }  // namespace dkron::api

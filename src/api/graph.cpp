@@ -37,13 +37,20 @@ void append_node(std::string* out, const model::Job& job) {
 using Jobs = std::map<std::string, model::Job>;
 
 // Reads the jobs of those names and all that `relatives` leads to, as many as fit into `jobs`.
-Result<void> collect(const store::Reader& reader, std::deque<std::string> names,
+// A job that the caller cannot read is left out, and nothing is reached through it.
+Result<void> collect(const store::Reader& reader, const auth::Grant& grant,
+                     std::deque<std::string> names,
                      std::vector<std::string> (*relatives)(const model::Job&), Jobs* jobs) {
   for (; !names.empty() && jobs->size() < kJobLimit; names.pop_front()) {
-    if (jobs->count(names.front()) != 0) continue;
+    const auto is_hidden = [&grant](const std::string& name) {
+      return !grant.allows(auth::Capability::Read, name);
+    };
+    if (jobs->count(names.front()) != 0 || is_hidden(names.front())) continue;
     auto job = state::find_job(reader, names.front());
     if (!job) return fail(job.error());
     if (!*job) continue;
+    if (is_hidden((*job)->parent_job)) (*job)->parent_job.clear();
+    std::erase_if((*job)->parents, is_hidden);
     const auto next = relatives(**job);
     names.insert(names.end(), next.begin(), next.end());
     jobs->emplace(names.front(), std::move(**job));
@@ -81,31 +88,36 @@ void append_ordered(std::string* out, const Jobs& jobs) {
 }  // namespace
 
 void Api::add_graph_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/graph", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto job = read_job(e, e->parameter(0));
-      if (!job) return;
-      const store::Reader& reader = services_.store.reader();
-      Jobs ancestors;
-      auto read = collect(
-          reader, {job->name}, [](const model::Job& j) { return j.all_parents(); }, &ancestors);
-      std::deque<std::string> roots;
-      for (const auto& [name, ancestor] : ancestors) {
-        if (parents_in(ancestors, ancestor).empty()) roots.push_back(name);
-      }
-      Jobs family;
-      if (read) {
-        read = collect(
-            reader, std::move(roots), [](const model::Job& j) { return j.dependent_jobs; },
-            &family);
-      }
-      if (!read) return e->error(read.error());
-      std::string body = "{\"jobs\":[";
-      append_ordered(&body, family);
-      const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
-      e->json(200, body + (is_cut ? "],\"is_cut\":true}" : "],\"is_cut\":false}"));
-    });
-  });
+  router_.add(net::Method::Get, "/v1/jobs/:job/graph", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto job = read_job(e, e->parameter(0));
+                  if (!job) return;
+                  const store::Reader& reader = services_.store.reader();
+                  const auth::Grant grant(e->grant().shared_principal());
+                  Jobs ancestors;
+                  auto read = collect(
+                      reader, grant, {job->name},
+                      [](const model::Job& j) { return j.all_parents(); }, &ancestors);
+                  std::deque<std::string> roots;
+                  for (const auto& [name, ancestor] : ancestors) {
+                    if (parents_in(ancestors, ancestor).empty()) roots.push_back(name);
+                  }
+                  Jobs family;
+                  if (read) {
+                    read = collect(
+                        reader, grant, std::move(roots),
+                        [](const model::Job& j) { return j.dependent_jobs; }, &family);
+                  }
+                  if (!read) return e->error(read.error());
+                  if (family.empty())
+                    family.emplace(job->name, *job);  // A path rule granted only this route.
+                  std::string body = "{\"jobs\":[";
+                  append_ordered(&body, family);
+                  const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
+                  e->json(200, body + (is_cut ? "],\"is_cut\":true}" : "],\"is_cut\":false}"));
+                });
+              });
 }
 
 }  // namespace dkron::api

@@ -52,8 +52,9 @@ std::string keep_families(std::string text, const std::vector<std::string>& name
 void Api::add_health_routes() {
   RouteOptions bare;
   bare.has_cors = false;
+  bare.audience = RouteOptions::Audience::Probe;
   router_.add(
-      net::Method::Get, "/health",
+      net::Method::Get, "/health", auth::kOpen,
       [this](const ExchangePtr& exchange) {
         const Health health = services_.status.health();
         std::string body = "{";
@@ -68,11 +69,11 @@ void Api::add_health_routes() {
       bare);
 
   router_.add(
-      net::Method::Get, "/health/live",
+      net::Method::Get, "/health/live", auth::kOpen,
       [](const ExchangePtr& exchange) { exchange->json(200, "{\"status\":\"alive\"}"); }, bare);
 
   router_.add(
-      net::Method::Get, "/health/ready",
+      net::Method::Get, "/health/ready", auth::kOpen,
       [this](const ExchangePtr& exchange) {
         const Health health = services_.status.health();
         std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
@@ -87,14 +88,14 @@ void Api::add_health_routes() {
       },
       bare);
 
-  router_.add(net::Method::Get, "/debug/vars", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Get, "/debug/vars", auth::kByPath, [this](const ExchangePtr& exchange) {
     on_worker(exchange, [variables = services_.status.variables()](const ExchangePtr& e) {
       e->json(200, variables());
     });
   });
 
   if (services_.metrics != nullptr) {
-    router_.add(net::Method::Get, "/metrics", [this](const ExchangePtr& exchange) {
+    router_.add(net::Method::Get, "/metrics", auth::kByPath, [this](const ExchangePtr& exchange) {
       services_.metrics->refresh();
       std::vector<std::string> names;
       for (const net::QueryParameter& parameter : exchange->request().query) {
@@ -113,17 +114,20 @@ void Api::add_health_routes() {
     });
   }
   if (services_.ui_enabled) {
-    router_.add(net::Method::Get, "/", [](const ExchangePtr& exchange) {
-      if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {
-        exchange->error(404, "this path serves only the web UI; the API is at /v1");
-        return;
-      }
-      net::Response response;
-      response.status = 303;
-      response.headers = {{"Location", "ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
-      response.body = "<a href=\"ui/\">See Other</a>.\n\n";
-      exchange->send(std::move(response));
-    });
+    router_.add(
+        net::Method::Get, "/", auth::kOpen,
+        [](const ExchangePtr& exchange) {
+          if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {
+            exchange->error(404, "this path serves only the web UI; the API is at /v1");
+            return;
+          }
+          net::Response response;
+          response.status = 303;
+          response.headers = {{"Location", "ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
+          response.body = "<a href=\"ui/\">See Other</a>.\n\n";
+          exchange->send(std::move(response));
+        },
+        {.audience = RouteOptions::Audience::Page});
   }
 }
 

@@ -2,6 +2,9 @@
 #include "api/api.h"
 #include "api/job_query.h"
 #include "api/warnings.h"
+#include "model/job_json.h"
+#include "state/job_access.h"
+#include "state/views.h"
 
 namespace dkron::api {
 namespace {
@@ -19,10 +22,34 @@ std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   return body += ']';
 }
 
+// The cache holds what an administrator sees, so a job with dependents may have to be redacted.
+Result<std::vector<JobCache::Rendered>> render_for(const auth::Grant& grant, JobCache& cache,
+                                                   const store::Reader& reader,
+                                                   const std::vector<state::JobRef>& jobs) {
+  if (grant.allows_all(auth::Capability::Read)) return cache.get(reader, jobs);
+  std::vector<JobCache::Rendered> all;
+  for (const state::JobRef& ref : jobs) {
+    auto cached = cache.get(reader, {ref});
+    if (!cached) return cached;
+    if (cached->empty()) continue;
+    if (cached->front()->find("\"dependent_jobs\":[") == std::string::npos) {
+      all.push_back(cached->front());
+      continue;
+    }
+    const auto job = state::find_job(reader, ref.uid);
+    if (!job) return fail(job.error());
+    if (!*job) continue;
+    std::string json;
+    model::append_job(&json, state::redacted(grant, **job).value_or(**job));
+    all.push_back(std::make_shared<const std::string>(std::move(json)));
+  }
+  return all;
+}
+
 }  // namespace
 
 void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page) {
-  auto rendered = cache_.get(services_.store.reader(), page.jobs);
+  auto rendered = render_for(exchange->grant(), cache_, services_.store.reader(), page.jobs);
   if (!rendered) return exchange->error(rendered.error());
   exchange->add_header("X-Total-Count", std::to_string(page.total));
   std::string body = concatenate(*rendered);
@@ -35,24 +62,29 @@ void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page)
 
 void Api::add_job_list_route() {
   // What POST /v1/restore takes.
-  router_.add(net::Method::Get, "/v1/backup", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
-      answer_jobs(e, services_.index.list({}));
-    });
-  });
+  router_.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
+                  state::IndexQuery query;
+                  state::confine(e->grant(), auth::Capability::Read, &query);
+                  answer_jobs(e, services_.index.list(query));
+                });
+              },
+              {.audit_kind = auth::AuditKind::Export});
 
-  router_.add(net::Method::Get, "/v1/jobs", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto page =
-          find_jobs(*e, services_.index, services_.store.reader(), services_.clock.wall());
-      if (!page) {
-        e->error(page.error());
-        return;
-      }
-      answer_jobs(e, *page);
-    });
-  });
+  router_.add(net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto page = find_jobs(*e, services_.index, services_.store.reader(),
+                                              services_.clock.wall(), auth::Capability::Read);
+                  if (!page) {
+                    e->error(page.error());
+                    return;
+                  }
+                  answer_jobs(e, *page);
+                });
+              });
 }
 
 }  // namespace dkron::api

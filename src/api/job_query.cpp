@@ -9,6 +9,7 @@
 
 #include "api/paging.h"
 #include "base/ascii.h"
+#include "state/job_access.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -200,9 +201,11 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
 }  // namespace
 
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
-                                   const store::Reader& reader, Instant now) {
-  const auto query = parse_query(exchange, now);
+                                   const store::Reader& reader, Instant now,
+                                   auth::Capability capability) {
+  auto query = parse_query(exchange, now);
   if (!query) return fail(query.error());
+  state::confine(exchange.grant(), capability, &query->index);
   if (query->needs_definitions) return list_by_definitions(*query, index, reader);
   return index.list(query->index);
 }

@@ -12,7 +12,9 @@
 namespace dkron::api {
 
 // Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.
+// It finds only jobs on which the caller has the capability.
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
-                                   const store::Reader& reader, Instant now);
+                                   const store::Reader& reader, Instant now,
+                                   auth::Capability capability);
 
 }  // namespace dkron::api

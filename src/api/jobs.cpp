@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "model/job_file.h"
 #include "model/job_json.h"
+#include "state/job_access.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -22,12 +23,22 @@ void answer_refusal(const ExchangePtr& exchange, const Error& error) {
   }
 }
 
+// A path rule that has only `update` lets POST replace a job, but not add one.
+Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& index,
+                              const std::string& name) {
+  state::JobRef existing;
+  if (exchange.request().method != net::Method::Post || index.find(name, &existing)) return {};
+  const auth::Action create{auth::on_job(auth::Capability::Write), bit(auth::Verb::Create),
+                            "/v1/jobs", name};
+  return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
+}
+
 }  // namespace
 
 void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
-  const bool is_leader = services_.control.is_leader();
-  if (is_leader && services_.jobs.is_paused()) return exchange->error(503, kPausedText);
+  if (services_.control.is_leader() && services_.jobs.is_paused())
+    return exchange->error(503, kPausedText);
   std::vector<std::string> warnings;
   auto job = model::parse_job(exchange->request().body, true, &warnings);
   if (!job) {
@@ -37,22 +48,42 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
   if (!name_in_path.empty() && job->name != name_in_path) {
     return exchange->error(400, "name in path and body differ");
   }
+  exchange->audit().target = job->name;
+  const auth::Grant& grant = exchange->grant();
+  state::set_default_owner(grant.principal(), &*job);
+  if (grant.principal().is_admin) return save_job(exchange, std::move(*job), std::move(warnings));
+  if (auto allowed = check_may_create(*exchange, services_.index, job->name); !allowed)
+    return exchange->error(allowed.error());
+  if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
+    return exchange->error(auth::deny(grant.principal(), auth::Capability::Run, job->name).value());
+  const auto wanted = std::make_shared<model::Job>(std::move(*job));
+  after_check(
+      exchange, state::needs_store(grant, *wanted),
+      [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
+      [this, exchange, wanted, warnings] { save_job(exchange, std::move(*wanted), warnings); });
+}
+
+void Api::save_job(const ExchangePtr& exchange, model::Job job, std::vector<std::string> warnings) {
   // A bad definition is told as such also while there is no leader.
-  if (const auto valid = is_leader ? Result<void>() : services_.jobs.validate(*job); !valid) {
+  const bool is_leader = services_.control.is_leader();
+  if (const auto valid = is_leader ? Result<void>() : services_.jobs.validate(job); !valid) {
     return answer_refusal(exchange, valid.error());
   }
-  const auto options = read_write_options(exchange->request());
+  const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   services_.control.set_job(
-      std::move(*job), {false, *options},
-      [this, exchange, warnings,
+      std::move(job), {false, *options},
+      [this, exchange, warnings = std::move(warnings),
        repeatable = options->repeatable](const Result<model::Job>& stored) {
         if (!stored) return answer_refusal(exchange, stored.error());
         if (!exchange->flag("runoncreate") || stored->disabled)
           return answer_created(exchange, *stored, warnings);
+        state::WriteOptions run_options = caller_options(*exchange);
+        run_options.repeatable = continued(repeatable, 1);
+        exchange->audit().detail = "with runoncreate";
         // The answer waits for the launch, which a crash behind it would lose without a word.
         services_.control.run_job(
-            stored->name, {false, false, {{}, continued(repeatable, 1)}},
+            stored->name, {false, false, run_options},
             [this, exchange, warnings = warnings,
              job = *stored](const Result<state::StartedRun>& run) mutable {
               if (!run) {
@@ -76,7 +107,7 @@ void Api::answer_created(const ExchangePtr& exchange, const model::Job& job,
 }
 
 void Api::delete_job(const ExchangePtr& exchange) {
-  const auto options = read_write_options(exchange->request());
+  const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   on_worker(exchange, [this, options = *options](const ExchangePtr& e) {
     auto job = read_job(e, e->parameter(0), [this](const ExchangePtr& late) { delete_job(late); });
@@ -94,21 +125,30 @@ void Api::delete_job(const ExchangePtr& exchange) {
 }
 
 void Api::run_job(const ExchangePtr& exchange) {
-  const auto write = read_write_options(exchange->request());
+  const auto write = read_write_options(*exchange);
   if (!write) return exchange->error(write.error());
   auto inputs = model::parse_run_inputs(exchange->request().body);
   if (!inputs) return exchange->error(inputs.error());
   if (const auto more =
           *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
     add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
-  start_run(
-      exchange, exchange->parameter(0),
-      {exchange->flag("respect_concurrency"), exchange->flag("wait"), *write, std::move(*inputs)});
+  const state::RunOptions options{exchange->flag("respect_concurrency"), exchange->flag("wait"),
+                                  *write, std::move(*inputs)};
+  after_check(
+      exchange, state::needs_store(exchange->grant(), options.inputs),
+      [exchange, inputs = options.inputs](const store::Reader& reader) {
+        return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
+      },
+      [this, exchange, options] { start_run(exchange, exchange->parameter(0), options); });
 }
 
 void Api::repeat_run(const ExchangePtr& exchange) {
-  const auto write = read_write_options(exchange->request());
+  const auto write = read_write_options(*exchange);
   if (!write) return exchange->error(write.error());
+  // A replay passes the inputs of somebody else's run.
+  const auth::Grant& grant = exchange->grant();
+  if (const std::string& name = exchange->parameter(0); !grant.allows(auth::Capability::Logs, name))
+    return exchange->error(auth::deny(grant.principal(), auth::Capability::Logs, name).value());
   find_run(exchange, [this, write = *write](const ExchangePtr& e, const model::Job& job,
                                             const model::Execution& run) {
     start_run(e, job.name,
@@ -135,7 +175,7 @@ void Api::start_run(const ExchangePtr& exchange, const std::string& name,
 }
 
 void Api::toggle_job(const ExchangePtr& exchange) {
-  const auto options = read_write_options(exchange->request());
+  const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   auto wish = state::ToggleWish::Flip;
   if (exchange->has_query("disabled")) {
@@ -151,18 +191,25 @@ void Api::toggle_job(const ExchangePtr& exchange) {
 
 void Api::add_job_routes() {
   using net::Method;
-  router_.add(Method::Post, "/v1/jobs", [this](const ExchangePtr& e) { set_job(e, ""); });
-  router_.add(Method::Patch, "/v1/jobs", [this](const ExchangePtr& e) { set_job(e, ""); });
-  router_.add(Method::Put, "/v1/jobs/:job",
+  router_.add(Method::Post, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+              [this](const ExchangePtr& e) { set_job(e, ""); },
+              {.other_verbs = bit(auth::Verb::Update)});
+  router_.add(Method::Patch, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+              [this](const ExchangePtr& e) { set_job(e, ""); });
+  router_.add(Method::Put, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
               [this](const ExchangePtr& e) { set_job(e, e->parameter(0)); });
-  router_.add(Method::Get, "/v1/jobs/:job",
+  router_.add(Method::Get, "/v1/jobs/:job", auth::on_job(auth::Capability::Read),
               [this](const ExchangePtr& e) { answer_job(e, 200, e->parameter(0)); });
-  router_.add(Method::Delete, "/v1/jobs/:job", [this](const ExchangePtr& e) { delete_job(e); });
-  router_.add(Method::Post, "/v1/jobs/:job", [this](const ExchangePtr& e) { run_job(e); });
-  router_.add(Method::Post, "/v1/jobs/:job/run", [this](const ExchangePtr& e) { run_job(e); });
+  router_.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
+              [this](const ExchangePtr& e) { delete_job(e); });
+  router_.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Run),
+              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
+  router_.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Run),
+              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
   router_.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
-              [this](const ExchangePtr& e) { repeat_run(e); });
-  router_.add(Method::Post, "/v1/jobs/:job/toggle",
+              auth::on_job(auth::Capability::Run), [this](const ExchangePtr& e) { repeat_run(e); },
+              {.audit_kind = auth::AuditKind::Run});
+  router_.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
               [this](const ExchangePtr& e) { toggle_job(e); });
 }
 

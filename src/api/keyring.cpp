@@ -49,27 +49,30 @@ std::string key_report_json(const gossip::KeyReport& report, bool as_fingerprint
 
 void Api::add_keyring_routes() {
   const auto add = [this](net::Method method, KeyAction action) {
-    router_.add(method, "/v1/agent/keyring", [this, action](const ExchangePtr& exchange) {
-      const bool as_fingerprints = action == KeyAction::List && exchange->flag("fingerprints");
-      if (!as_fingerprints && !is_this_machine(exchange->request().remote)) {
-        return exchange->error(
-            403,
-            "gossip keys can be listed and changed only from the machine that the node runs on");
-      }
-      std::string key;
-      if (action != KeyAction::List) {
-        auto read = read_gossip_key(exchange->request().body);
-        if (!read) return exchange->error(read.error());
-        key = std::move(*read);
-      }
-      services_.cluster.manage_keys(
-          action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {
-            if (!report) return exchange->error(report.error());
-            // Some members did not follow: the report says which and why.
-            const bool is_whole = report->errors == 0 && report->responses >= report->members;
-            exchange->json(is_whole ? 200 : 500, key_report_json(*report, as_fingerprints));
-          });
-    });
+    router_.add(
+        method, "/v1/agent/keyring", auth::kAdmin, [this, action](const ExchangePtr& exchange) {
+          const bool as_fingerprints = action == KeyAction::List && exchange->flag("fingerprints");
+          if (action == KeyAction::List && !as_fingerprints)
+            exchange->audit().kind = auth::AuditKind::Export;
+          if (!as_fingerprints && !is_this_machine(exchange->request().remote)) {
+            return exchange->error(403,
+                                   "gossip keys can be listed and changed only from the machine "
+                                   "that the node runs on");
+          }
+          std::string key;
+          if (action != KeyAction::List) {
+            auto read = read_gossip_key(exchange->request().body);
+            if (!read) return exchange->error(read.error());
+            key = std::move(*read);
+          }
+          services_.cluster.manage_keys(
+              action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {
+                if (!report) return exchange->error(report.error());
+                // Some members did not follow: the report says which and why.
+                const bool is_whole = report->errors == 0 && report->responses >= report->members;
+                exchange->json(is_whole ? 200 : 500, key_report_json(*report, as_fingerprints));
+              });
+        });
   };
   add(net::Method::Get, KeyAction::List);
   add(net::Method::Post, KeyAction::Install);

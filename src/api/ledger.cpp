@@ -206,6 +206,12 @@ Result<std::string> no_target_cause(const store::Reader& reader, const model::Jo
   return std::string();
 }
 
+void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
+  if (!row->blocked_by_job().empty() &&
+      !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
+    row->set_blocked_by_job("(hidden)");
+}
+
 Result<model::Job> read_ledger_job(const store::Reader& reader, const std::string& name) {
   auto job = state::find_job(reader, name);
   if (!job) return fail(job.error());
@@ -213,8 +219,8 @@ Result<model::Job> read_ledger_job(const store::Reader& reader, const std::strin
   return std::move(**job);
 }
 
-Result<std::string> explanation_json(const store::Reader& reader, const model::Job& job, Instant at,
-                                     Instant now) {
+Result<std::string> explanation_json(const store::Reader& reader, const auth::Principal& caller,
+                                     const model::Job& job, Instant at, Instant now) {
   auto found = find_ledger_entry(reader, job, at, now);
   if (!found) return fail(found.error());
   const auto scheduler = state::read_scheduler(reader);
@@ -223,13 +229,14 @@ Result<std::string> explanation_json(const store::Reader& reader, const model::J
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
   Result<std::string> text;
   if (entry) {
+    hide_blocker(caller, &entry->row);
     const auto recoveries = state::read_recoveries(reader);
     if (!recoveries) return fail(recoveries.error());
     const auto cause = no_target_cause(reader, job, entry->row, at);
     if (!cause) return cause;
     text = explain(*entry, at, *scheduler) + *cause + recovery_caveat(*entry, at, *recoveries);
   } else if (job.is_child() && at <= now) {
-    text = explain_child(reader, job, at);
+    text = explain_child(reader, caller, job, at);
   } else {
     text = explain_unrecorded(at, job, now);
   }
@@ -249,39 +256,44 @@ Result<std::string> explanation_json(const store::Reader& reader, const model::J
 
 // Both routes combine several rows, so they read one snapshot of the store.
 void Api::add_ledger_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/ledger", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto reader = services_.store.snapshot();
-      const auto job = read_ledger_job(*reader, e->parameter(0));
-      if (!job) return e->error(job.error());
-      const auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
-      if (!entries) return e->error(entries.error());
-      const Page page = read_page(*e, kLedgerPageLength);
-      std::string body = "[";
-      for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
-        if (body.size() > 1) body += ',';
-        append_row(&body, (*entries)[i]);
-      }
-      e->add_header("X-Total-Count", std::to_string(entries->size()));
-      e->json(200, body + "]");
-    });
-  });
+  router_.add(net::Method::Get, "/v1/jobs/:job/ledger", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto reader = services_.store.snapshot();
+                  const auto job = read_ledger_job(*reader, e->parameter(0));
+                  if (!job) return e->error(job.error());
+                  auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
+                  if (!entries) return e->error(entries.error());
+                  const Page page = read_page(*e, kLedgerPageLength);
+                  std::string body = "[";
+                  for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
+                    if (body.size() > 1) body += ',';
+                    hide_blocker(e->grant().principal(), &(*entries)[i].row);
+                    append_row(&body, (*entries)[i]);
+                  }
+                  e->add_header("X-Total-Count", std::to_string(entries->size()));
+                  e->json(200, body + "]");
+                });
+              });
 
-  router_.add(net::Method::Get, "/v1/jobs/:job/explain", [this](const ExchangePtr& exchange) {
-    const auto at = parse_rfc3339(exchange->query("at"));
-    if (!at) {
-      exchange->error(400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
-      return;
-    }
-    on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
-      const auto reader = services_.store.snapshot();
-      const auto job = read_ledger_job(*reader, e->parameter(0));
-      if (!job) return e->error(job.error());
-      auto body = explanation_json(*reader, *job, at, services_.clock.wall());
-      if (!body) return e->error(body.error());
-      e->json(200, std::move(*body));
-    });
-  });
+  router_.add(net::Method::Get, "/v1/jobs/:job/explain", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                const auto at = parse_rfc3339(exchange->query("at"));
+                if (!at) {
+                  exchange->error(
+                      400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
+                  return;
+                }
+                on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
+                  const auto reader = services_.store.snapshot();
+                  const auto job = read_ledger_job(*reader, e->parameter(0));
+                  if (!job) return e->error(job.error());
+                  auto body = explanation_json(*reader, e->grant().principal(), *job, at,
+                                               services_.clock.wall());
+                  if (!body) return e->error(body.error());
+                  e->json(200, std::move(*body));
+                });
+              });
 }
 
 }  // namespace dkron::api

@@ -191,7 +191,8 @@ void Api::find_run(const ExchangePtr& exchange, OnRun found) {
 
 void Api::cancel_runs(const ExchangePtr& exchange, state::CancelWish wish) {
   wish.job_name = exchange->parameter(0);
-  wish.by = caller_of(exchange->request());
+  wish.by = caller_of(*exchange);
+  wish.proof = exchange->grant().principal().proof;
   const auto answer = [exchange](std::uint32_t count) {
     exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
   };
@@ -238,10 +239,10 @@ void Api::follow(const ExchangePtr& exchange, model::Job job, const model::Execu
 }
 
 void Api::add_live_run_routes() {
-  router_.add(net::Method::Post, "/v1/jobs/:job/cancel",
+  router_.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
               [this](const ExchangePtr& exchange) { cancel_runs(exchange, {}); });
   router_.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
-              [this](const ExchangePtr& exchange) {
+              auth::on_job(auth::Capability::Cancel), [this](const ExchangePtr& exchange) {
                 find_run(exchange, [this](const ExchangePtr& e, const model::Job&,
                                           const model::Execution& run) {
                   if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
@@ -252,7 +253,7 @@ void Api::add_live_run_routes() {
                 });
               });
   router_.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",
-              [this](const ExchangePtr& exchange) {
+              auth::on_job(auth::Capability::Logs), [this](const ExchangePtr& exchange) {
                 find_run(exchange,
                          [this](const ExchangePtr& e, model::Job job, const model::Execution& run) {
                            if (e->flag("follow")) return follow(e, std::move(job), run);
@@ -262,7 +263,7 @@ void Api::add_live_run_routes() {
                            std::make_shared<OutputSender>(services_, e, key, run)->next();
                          });
               });
-  router_.add(net::Method::Get, "/v1/events",
+  router_.add(net::Method::Get, "/v1/events", auth::on_some_jobs(auth::Capability::Read),
               [this](const ExchangePtr& exchange) { events_.serve(exchange); });
 }
 

@@ -51,9 +51,9 @@ void set_drained(const Services& services, const ExchangePtr& exchange, bool dra
 }  // namespace
 
 void Api::add_node_routes() {
-  router_.add(net::Method::Post, "/v1/nodes/:name/drain",
+  router_.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
               [this](const ExchangePtr& exchange) { set_drained(services_, exchange, true); });
-  router_.add(net::Method::Post, "/v1/nodes/:name/undrain",
+  router_.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
               [this](const ExchangePtr& exchange) { set_drained(services_, exchange, false); });
 }
 

@@ -48,7 +48,7 @@ Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
   const boost::json::value* paused = fields->if_contains("paused");
   if (paused != nullptr && !paused->is_bool()) return invalid("paused must be true or false");
   return Coordinator::Confirmation{std::move(*id), paused != nullptr && paused->get_bool(),
-                                   state::caller_text(caller_of(exchange.request()))};
+                                   state::caller_text(caller_of(exchange))};
 }
 
 Result<std::vector<std::string>> read_job_names(const boost::json::object& fields) {
@@ -142,7 +142,7 @@ void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) 
   store::SetFencedServerCommand command;
   command.mutable_server()->set_name(exchange->parameter(0));
   command.set_forget(true);
-  control.submit(state::make_write(state::Kind::SetFencedServer, command),
+  control.submit(write_of(*exchange, state::Kind::SetFencedServer, command),
                  [exchange](const Result<std::string>& written) {
                    if (!written) return exchange->error(written.error());
                    exchange->json(200, "{}");
@@ -153,10 +153,13 @@ void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) 
 
 void Api::add_online_recovery_routes() {
   const auto add = [this](net::Method method, const std::string& path, auto handler) {
-    router_.add(method, path, [this, handler](const ExchangePtr& exchange) {
+    const auto serve = [this, handler](const ExchangePtr& exchange) {
       if (services_.recovery != nullptr) return handler(*services_.recovery, exchange);
       exchange->error(409, "this server is recovering from a raft/peers.json file");
-    });
+    };
+    const auto kind =
+        method == net::Method::Get ? auth::AuditKind::Read : auth::AuditKind::Recovery;
+    router_.add(method, path, auth::kAdmin, serve, {.audit_kind = kind});
   };
   add(net::Method::Get, "/v1/recovery", get_recovery);
   add(net::Method::Post, "/v1/recovery/plan", post_plan);
@@ -164,8 +167,9 @@ void Api::add_online_recovery_routes() {
   add(net::Method::Get, "/v1/recovery/diff", get_diff);
   add(net::Method::Post, "/v1/recovery/merge", post_merge);
   add(net::Method::Post, "/v1/recovery/rejoin", post_rejoin);
-  router_.add(net::Method::Delete, "/v1/recovery/fenced/:name",
-              [this](const ExchangePtr& e) { forget_fenced_server(services_.control, e); });
+  router_.add(net::Method::Delete, "/v1/recovery/fenced/:name", auth::kAdmin,
+              [this](const ExchangePtr& e) { forget_fenced_server(services_.control, e); },
+              {.audit_kind = auth::AuditKind::Recovery});
 }
 
 }  // namespace dkron::api

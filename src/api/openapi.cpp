@@ -8,9 +8,10 @@ extern const char dkron_openapi_json[], dkron_openapi_json_end[];
 namespace dkron::api {
 
 void Api::add_openapi_route() {
-  router_.add(net::Method::Get, "/v1/openapi.json", [](const ExchangePtr& exchange) {
-    exchange->json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
-  });
+  router_.add(net::Method::Get, "/v1/openapi.json", auth::kAuthenticated,
+              [](const ExchangePtr& exchange) {
+                exchange->json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
+              });
 }
 
 }  // namespace dkron::api

@@ -12,8 +12,10 @@ namespace dkron::api {
 OutputFeed::OutputFeed(Sources sources)
     : sources_(std::move(sources)), timer_(sources_.loop.make_timer()) {}
 
-void OutputFeed::add(std::shared_ptr<net::BodyStream> client, std::string job_name) {
-  clients_.push_back({std::move(client), std::move(job_name), std::make_shared<std::size_t>(0)});
+void OutputFeed::add(std::shared_ptr<net::BodyStream> client, std::string job_name,
+                     auth::Grant grant) {
+  clients_.push_back(
+      {std::move(client), std::move(job_name), std::move(grant), std::make_shared<std::size_t>(0)});
   if (clients_.size() > 1) return;
   list_anew();
   timer_->start(kTurn, [this] { turn(); });
@@ -106,6 +108,7 @@ void OutputFeed::tell(const Key& key, const Run& run, std::uint64_t offset, std:
                                .take());
   for (const Client& client : clients_) {
     if (!client.job_name.empty() && client.job_name != run.job_name) continue;
+    if (!client.grant.allows(auth::Capability::Logs, run.job_name)) continue;
     if (*client.waiting_bytes + event.size() > kWaitingLimitBytes) continue;
     *client.waiting_bytes += event.size();
     client.stream->when_taken([waiting = client.waiting_bytes] { *waiting = 0; });

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "auth/authorize.h"
 #include "base/error.h"
 #include "base/task_loop.h"
 #include "model/execution.h"
@@ -47,7 +48,8 @@ class OutputFeed {
   explicit OutputFeed(Sources sources);
 
   // Pieces of all runs, or of those of one job, are written to the client's stream from now on.
-  void add(std::shared_ptr<net::BodyStream> client, std::string job_name);
+  // It gets only those of jobs on which it has the capability `logs`.
+  void add(std::shared_ptr<net::BodyStream> client, std::string job_name, auth::Grant grant);
 
   void on_started(std::uint64_t uid, const model::Execution& execution);
   void on_finished(std::uint64_t uid, const model::Execution& execution);
@@ -58,6 +60,7 @@ class OutputFeed {
   struct Client {
     std::shared_ptr<net::BodyStream> stream;
     std::string job_name;                          // "": all.
+    auth::Grant grant;
     std::shared_ptr<std::size_t> waiting_bytes{};  // Of pieces that the client has not taken.
   };
   using Key = std::pair<std::string, model::RunKey>;  // With the node's name.

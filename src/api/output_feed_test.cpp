@@ -55,7 +55,7 @@ class OutputFeedTest : public testing::Test {
 
   std::shared_ptr<net::BodyStream> listen(const std::string& job = "") {
     auto stream = std::make_shared<net::BodyStream>();
-    feed_.add(stream, job);
+    feed_.add(stream, job, auth::Grant(auth::unrestricted_principal()));
     return stream;
   }
   // Answers the only look that waits.

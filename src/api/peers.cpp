@@ -50,32 +50,35 @@ ClusterBackend::OnDone respond_when_done(const ExchangePtr& exchange) {
 }  // namespace
 
 void Api::add_peer_routes() {
-  router_.add(net::Method::Get, "/v1/peers", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Get, "/v1/peers", auth::kByPath, [this](const ExchangePtr& exchange) {
     services_.cluster.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
   });
 
-  router_.add(net::Method::Delete, "/v1/peers/:id", [this](const ExchangePtr& exchange) {
-    const auto force = read_only_force(*exchange);
-    if (!force) return exchange->error(force.error());
-    services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
-  });
+  router_.add(
+      net::Method::Delete, "/v1/peers/:id", auth::kByPath, [this](const ExchangePtr& exchange) {
+        const auto force = read_only_force(*exchange);
+        if (!force) return exchange->error(force.error());
+        services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
+      });
 
-  router_.add(net::Method::Delete, "/v1/members/:name", [this](const ExchangePtr& exchange) {
-    const auto force = read_only_force(*exchange);
-    if (!force) return exchange->error(force.error());
-    services_.cluster.remove_failed_node(exchange->parameter(0), *force,
-                                         respond_when_done(exchange));
-  });
+  router_.add(net::Method::Delete, "/v1/members/:name", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                const auto force = read_only_force(*exchange);
+                if (!force) return exchange->error(force.error());
+                services_.cluster.remove_failed_node(exchange->parameter(0), *force,
+                                                     respond_when_done(exchange));
+              });
 
-  router_.add(net::Method::Post, "/v1/leader/transfer", [this](const ExchangePtr& exchange) {
-    if (auto checked = check_only_parameter(*exchange, "to"); !checked)
-      return exchange->error(checked.error());
-    services_.cluster.transfer_leadership(std::string(exchange->query("to")),
-                                          respond_when_done(exchange));
-  });
+  router_.add(net::Method::Post, "/v1/leader/transfer", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                if (auto checked = check_only_parameter(*exchange, "to"); !checked)
+                  return exchange->error(checked.error());
+                services_.cluster.transfer_leadership(std::string(exchange->query("to")),
+                                                      respond_when_done(exchange));
+              });
 
   // Existing clients may send any parameter, so only one that names another node is refused.
-  router_.add(net::Method::Post, "/v1/leave", [this](const ExchangePtr& exchange) {
+  router_.add(net::Method::Post, "/v1/leave", auth::kByPath, [this](const ExchangePtr& exchange) {
     if (exchange->has_query("node") || exchange->has_query("name")) {
       return exchange->error(400,
                              "this request removes the server that receives it and takes no node "

@@ -157,9 +157,10 @@ void Api::preview(const ExchangePtr& exchange) {
 }
 
 void Api::add_preview_routes() {
-  router_.add(net::Method::Get, "/v1/schedule/preview", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) { preview(e); });
-  });
+  router_.add(net::Method::Get, "/v1/schedule/preview", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) { preview(e); });
+              });
 }
 
 }  // namespace dkron::api

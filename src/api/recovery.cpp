@@ -45,29 +45,31 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
 }  // namespace
 
 void Api::add_recovery_routes() {
-  router_.add(net::Method::Get, "/v1/recovery/report", [this](const ExchangePtr& exchange) {
-    on_worker(exchange,
-              [this, has_leader = !services_.status.health().leader.empty()](const ExchangePtr& e) {
-                auto found = recover::report_on_server(services_.store, services_.data_directory,
-                                                       services_.clock.wall());
-                if (!found) return e->error(found.error());
-                found->has_leader = has_leader;
-                e->json(200, recover::to_json(*found));
+  router_.add(net::Method::Get, "/v1/recovery/report", auth::kAdmin,
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this, has_leader = !services_.status.health().leader.empty()](
+                                        const ExchangePtr& e) {
+                  auto found = recover::report_on_server(services_.store, services_.data_directory,
+                                                         services_.clock.wall());
+                  if (!found) return e->error(found.error());
+                  found->has_leader = has_leader;
+                  e->json(200, recover::to_json(*found));
+                });
               });
-  });
 
-  router_.add(net::Method::Get, "/v1/recoveries", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto recoveries = state::read_recoveries(services_.store.reader());
-      if (!recoveries) return e->error(recoveries.error());
-      std::string body = "[";
-      for (const store::Recovery& recovery : recoveries->list()) {
-        if (body.back() != '[') body += ',';
-        append_recovery(&body, recovery);
-      }
-      e->json(200, body + "]");
-    });
-  });
+  router_.add(net::Method::Get, "/v1/recoveries", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto recoveries = state::read_recoveries(services_.store.reader());
+                  if (!recoveries) return e->error(recoveries.error());
+                  std::string body = "[";
+                  for (const store::Recovery& recovery : recoveries->list()) {
+                    if (body.back() != '[') body += ',';
+                    append_recovery(&body, recovery);
+                  }
+                  e->json(200, body + "]");
+                });
+              });
 }
 
 }  // namespace dkron::api

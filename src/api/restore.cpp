@@ -14,6 +14,7 @@
 #include "api/write_options.h"
 #include "base/log.h"
 #include "model/rows.h"
+#include "state/job_access.h"
 
 namespace dkron::api {
 namespace {
@@ -25,10 +26,11 @@ constexpr std::size_t kWritesAtOnce = 64;
 // One request: its writes in progress, and the report of the finished ones.
 class Restore : public std::enable_shared_from_this<Restore> {
  public:
-  Restore(const ExchangePtr& exchange, const Services& services, state::Repeatable repeatable,
+  Restore(const ExchangePtr& exchange, const Services& services, state::WriteOptions options,
           RestoreFile file)
       : services_(services),
-        repeatable_(repeatable),
+        options_(std::move(options)),
+        caller_(exchange->grant().shared_principal()),
         file_(std::move(file)),
         report_(exchange, file_.size()),
         is_malformed_(file_.source().find_malformed_character().has_value()) {}
@@ -92,7 +94,13 @@ class Restore : public std::enable_shared_from_this<Restore> {
     };
     if (jobs.empty()) return done(invalid("the job is larger than 256 KiB"));
     if (unavailable_) return done(fail(*unavailable_));
-    services_.control.restore_jobs(std::move(jobs), continued(repeatable_, ++writes_sent_),
+    // Without authentication the history says only that the job was restored.
+    const bool is_known = caller_->kind != auth::Principal::Kind::Anonymous;
+    services_.control.restore_jobs(std::move(jobs),
+                                   {{},
+                                    continued(options_.repeatable, ++writes_sent_),
+                                    is_known ? options_.by : "",
+                                    options_.proof},
                                    std::move(done));
   }
 
@@ -125,7 +133,8 @@ class Restore : public std::enable_shared_from_this<Restore> {
   }
 
   const Services& services_;
-  const state::Repeatable repeatable_;
+  const state::WriteOptions options_;
+  const auth::PrincipalPtr caller_;
   const RestoreFile file_;  // Refers to the request, which report_ keeps alive.
   RestoreReport report_;
   const bool is_malformed_;
@@ -141,24 +150,33 @@ class Restore : public std::enable_shared_from_this<Restore> {
 void Api::add_restore_route() {
   RouteOptions large;
   large.body_limit_bytes = kFileLimitBytes;
-  const RestoreFile::Checks checks{
-      [this](const model::Job& job) { return services_.jobs.validate(job); },
-      [this](const std::string& name) {
-        state::JobRef ignored;
-        return services_.index.find(name, &ignored);
-      }};
-  const auto restore = [this, checks](const ExchangePtr& exchange) {
+  const auto checks_for = [this](const auth::Grant& grant) {
+    return RestoreFile::Checks{
+        [this, grant](const model::Job& job) {
+          return state::authorize_save(services_.store.reader(), grant, job).and_then([&] {
+            return services_.jobs.validate(job);
+          });
+        },
+        [this](const std::string& name) {
+          state::JobRef ignored;
+          return services_.index.find(name, &ignored);
+        }};
+  };
+  const auto restore = [this, checks_for](const ExchangePtr& exchange) {
     if (services_.jobs.is_paused()) return exchange->error(503, kPausedText);
-    const auto options = read_write_options(exchange->request());
+    const auto options = read_write_options(*exchange);
     if (!options) return exchange->error(options.error());
-    on_worker(exchange, [this, checks, repeatable = options->repeatable](const ExchangePtr& e) {
-      auto file = RestoreFile::read(e->request(), checks);
+    on_worker(exchange, [this, checks_for, write = *options](const ExchangePtr& e) {
+      auto file = RestoreFile::read(e->request(), checks_for(e->grant()));
       if (!file) return e->error(file.error());
-      services_.loop.post([task = std::make_shared<Restore>(e, services_, repeatable,
+      e->audit().target =
+          file->size() == 1 ? std::string(file->name(0)) : std::to_string(file->size()) + " jobs";
+      services_.loop.post([task = std::make_shared<Restore>(e, services_, write,
                                                             std::move(*file))] { task->start(); });
     });
   };
-  router_.add(net::Method::Post, "/v1/restore", restore, large);
+  router_.add(net::Method::Post, "/v1/restore", auth::on_some_jobs(auth::Capability::Write),
+              restore, large);
 }
 
 }  // namespace dkron::api

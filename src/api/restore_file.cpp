@@ -67,6 +67,7 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
     order_.add(name_of_oversized_job(value), {});
     return {};
   }
+  if (!valid && valid.error().code == ErrorCode::Forbidden) return valid;
   if (!valid) {
     const std::string name = job && !job->name.empty()
                                  ? shown_job_name(job->name)

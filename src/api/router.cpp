@@ -86,17 +86,26 @@ net::Response redirect(const net::Request& request, const std::string& path) {
   return response;
 }
 
+unsigned verbs_of(net::Method method, bool ends_with_parameter) {
+  using auth::Verb;
+  if (method == net::Method::Post) return bit(Verb::Create);
+  if (method == net::Method::Delete) return bit(Verb::Delete);
+  if (method != net::Method::Get) return bit(Verb::Update);
+  return bit(Verb::Read) | (ends_with_parameter ? 0 : bit(Verb::List));
+}
+
 }  // namespace
 
-void Router::add(net::Method method, const std::string& pattern, RouteHandler handler,
-                 RouteOptions options) {
-  Route route{method, pattern, {}, false, std::move(handler), options};
+void Router::add(net::Method method, const std::string& pattern, auth::Rule rule,
+                 RouteHandler handler, RouteOptions options) {
+  Route route{method, pattern, {}, false, rule, std::move(handler), options};
   for (const std::string_view segment : split(pattern)) route.segments.emplace_back(segment);
   routes_.push_back(std::move(route));
 }
 
-void Router::add_tree(std::string prefix, RouteHandler handler, RouteOptions options) {
-  Route route{net::Method::Get, prefix + ":path", {}, true, std::move(handler), options};
+void Router::add_tree(std::string prefix, auth::Rule rule, RouteHandler handler,
+                      RouteOptions options) {
+  Route route{net::Method::Get, prefix + ":path", {}, true, rule, std::move(handler), options};
   route.segments.push_back(std::move(prefix));
   routes_.push_back(std::move(route));
 }
@@ -160,6 +169,34 @@ std::vector<std::pair<net::Method, std::string>> Router::routes() const {
   return all;
 }
 
+// Policies see the path that the route has matched, however the client spelled it.
+auth::Action Router::action_of(const Route& route, const std::vector<std::string>& parameters) {
+  auth::Action action{route.rule, route.options.other_verbs};
+  action.verbs |= verbs_of(route.method, route.segments.back().starts_with(':'));
+  std::size_t next = 0;
+  for (const std::string& segment : route.segments) {
+    if (segment.empty()) continue;
+    action.path += '/';
+    if (segment == ":job") action.job = parameters.at(next);
+    for (const char c : segment.starts_with(':') ? parameters.at(next++) : segment) {
+      const bool is_separator = c == '/' && segment != ":secret";  // Secrets are named like paths.
+      action.path += is_separator ? "%2F" : std::string(1, c);
+    }
+  }
+  return action;
+}
+
+std::vector<std::string> Router::routes_allowed_to(const auth::PrincipalPtr& principal) const {
+  std::vector<std::string> allowed_routes;
+  for (const Route& route : routes_) {
+    auth::Action action = action_of(route, std::vector<std::string>(route.segments.size(), "*"));
+    if (action.rule.kind == auth::Rule::Kind::Job) action.rule.kind = auth::Rule::Kind::SomeJobs;
+    if (auth::authorize(principal, action))
+      allowed_routes.push_back(std::string(net::to_string(route.method)) + " " + route.pattern);
+  }
+  return allowed_routes;
+}
+
 std::size_t Router::body_limit(net::Method method, std::string_view path) const {
   const Match found = match(method, path);
   return found.route == nullptr ? RouteOptions().body_limit_bytes
@@ -174,7 +211,9 @@ net::Headers Router::common_headers(const net::Request& request,
   const std::string host(net::find_header(request.headers, "Host"));
   const bool other = !origin.empty() && origin != "http://" + host && origin != "https://" + host;
   if (options.has_cors && other) {
-    headers.emplace_back("Access-Control-Allow-Origin", "*");
+    const std::string allowed_origin = guard_.access().browsers.cors_origin(request);
+    headers.emplace_back("Access-Control-Allow-Origin", allowed_origin);
+    if (allowed_origin != "*") headers.emplace_back("Vary", "Origin");
     headers.emplace_back("Access-Control-Expose-Headers",
                          "*, X-Total-Count, X-Whom, Location, ETag");
   }
@@ -193,32 +232,61 @@ void Router::handle(net::Request request, net::Responder responder) const {
   for (net::QueryParameter& parameter : request.query)
     parameter.value = model::to_valid_utf8(parameter.value);
   Match found = match(request.method, request.path);
-  if (found.route == nullptr) {
-    answer_unmatched(std::move(request), responder, found);
-    return;
+  const Route* route = found.route;
+  using Audience = RouteOptions::Audience;
+  const Audience audience = route == nullptr ? Audience::Api : route->options.audience;
+  if (audience != Audience::Probe) {
+    // Without a route, a link can get no more than a redirect.
+    const bool is_page = audience == Audience::Page || route == nullptr;
+    if (const auto passed = guard_.access().browsers.check(request, is_page); !passed)
+      return start_exchange(std::move(request), std::move(responder), route, {})
+          ->error(passed.error());
   }
-  net::Headers headers = common_headers(request, found.route->options);
+  if (route == nullptr) return answer_unmatched(std::move(request), responder, found);
+  net::Headers headers = common_headers(request, route->options);
+  ExchangePtr exchange =
+      start_exchange(std::move(request), std::move(responder), route, std::move(headers));
+  exchange->set_parameters(std::move(found.parameters));
+  if (route->rule.kind == auth::Rule::Kind::Job) exchange->audit().target = exchange->parameter(0);
+  // The parameter could be a token's secret in place of its accessor.
+  if (route->pattern.ends_with(":accessor"))
+    exchange->audit().action = exchange->request().method_text + " " + route->pattern;
+  const auto action = [route, e = exchange.get()] { return action_of(*route, e->parameters()); };
+  guard_.admit(std::move(exchange), route->rule, action,
+               [this, route](ExchangePtr admitted) { dispatch(*route, std::move(admitted)); });
+}
+
+ExchangePtr Router::start_exchange(net::Request request, net::Responder responder,
+                                   const Route* route, net::Headers headers) const {
   auto exchange =
       std::make_shared<Exchange>(std::move(request), std::move(responder), std::move(headers));
-  exchange->set_parameters(std::move(found.parameters));
-  if (on_answered_) {
-    exchange->set_on_answer([this, request = &exchange->request(), route = found.route,
-                             since = system_clock().steady()](int status) {
-      on_answered_({*request, route->pattern, status, system_clock().steady() - since});
-    });
+  if (route != nullptr) {
+    exchange->audit().kind = route->options.audit_kind.value_or(
+        route->method == net::Method::Get ? auth::AuditKind::Read : auth::AuditKind::Write);
   }
-  const bool is_read = found.route->method == net::Method::Get;
-  if (!is_read || !catch_up_ || !exchange->flag("consistent")) {
+  exchange->set_on_answer([this, e = exchange.get(), route,
+                           since = system_clock().steady()](net::Response& response) {
+    guard_.on_response(*e, response);
+    if (!on_answered_ || route == nullptr) return;
+    on_answered_({e->request(), route->pattern, response.status, system_clock().steady() - since});
+  });
+  return exchange;
+}
+
+void Router::dispatch(const Route& route, ExchangePtr exchange) const {
+  const bool is_read = route.method == net::Method::Get;
+  if (!is_read || !catch_up_ || !exchange->flag("consistent") ||
+      (route.rule.kind == auth::Rule::Kind::Open && !exchange->grant().principal().is_admin)) {
     if (is_read && read_check_) {
-      if (const auto allowed_now = read_check_(found.route->pattern); !allowed_now)
+      if (const auto allowed_now = read_check_(route.pattern); !allowed_now)
         return exchange->error(allowed_now.error());
     }
-    found.route->handler(std::move(exchange));
+    route.handler(std::move(exchange));
     return;
   }
-  catch_up_([exchange, route = found.route](const Result<void>& caught_up) {
+  catch_up_([exchange, &route](const Result<void>& caught_up) {
     if (caught_up) {
-      route->handler(exchange);
+      route.handler(exchange);
     } else {
       exchange->error(caught_up.error());
     }
@@ -250,7 +318,7 @@ void Router::answer_unmatched(net::Request request, const net::Responder& respon
     response.status = 204;
     response.headers = {
         {"Allow", allowed(match.other_methods)},
-        {"Access-Control-Allow-Origin", "*"},
+        {"Access-Control-Allow-Origin", guard_.access().browsers.cors_origin(request)},
         {"Access-Control-Allow-Methods", "*"},
         {"Access-Control-Allow-Headers",
          "*, Authorization, Content-Type, Idempotency-Key, If-Match, X-Dkron-Token"},

@@ -1,6 +1,7 @@
 #include "api/router.h"
 
 #include "api/test_support.h"
+#include "net/loop.h"
 
 namespace dkron::api {
 namespace {
@@ -12,18 +13,20 @@ using testing_support::request_of;
 
 class RouterTest : public testing::Test {
  protected:
-  RouterTest() : router_("node1") {
-    router_.add(Method::Get, "/v1/jobs", [](const ExchangePtr& e) { e->text(200, "list"); });
-    router_.add(Method::Post, "/v1/jobs", [](const ExchangePtr& e) { e->text(201, "new"); },
-                {true, true, 77});
-    router_.add(Method::Get, "/v1/jobs/:job",
+  RouterTest() : router_("node1", guard_) {
+    router_.add(Method::Get, "/v1/jobs", auth::kOpen,
+                [](const ExchangePtr& e) { e->text(200, "list"); });
+    router_.add(Method::Post, "/v1/jobs", auth::kOpen,
+                [](const ExchangePtr& e) { e->text(201, "new"); }, {true, true, 77});
+    router_.add(Method::Get, "/v1/jobs/:job", auth::kOpen,
                 [](const ExchangePtr& e) { e->text(200, "job " + e->parameter(0)); });
-    router_.add(Method::Get, "/v1/jobs/:job/runs/:run", [](const ExchangePtr& e) {
+    router_.add(Method::Get, "/v1/jobs/:job/runs/:run", auth::kOpen, [](const ExchangePtr& e) {
       e->text(200, e->parameter(0) + "|" + e->parameter(1));
     });
-    router_.add(Method::Get, "/health", [](const ExchangePtr& e) { e->text(200, "ok"); },
-                {false, false, 1024});
-    router_.add_tree("/ui/", [](const ExchangePtr& e) { e->text(200, "file " + e->parameter(0)); });
+    router_.add(Method::Get, "/health", auth::kOpen,
+                [](const ExchangePtr& e) { e->text(200, "ok"); }, {false, false, 1024});
+    router_.add_tree("/ui/", auth::kOpen,
+                     [](const ExchangePtr& e) { e->text(200, "file " + e->parameter(0)); });
   }
   net::Response ask(Method method, const std::string& target, const net::Headers& more = {}) {
     Answer answer;
@@ -32,6 +35,10 @@ class RouterTest : public testing::Test {
     router_.handle(std::move(request), answer.responder());
     return answer.get();
   }
+  net::Loop loop_;
+  auth::Authenticator authenticator_{system_clock(), {}};
+  auth::AuditLog audit_{loop_, system_clock(), {}};
+  Guard guard_{loop_, {authenticator_, audit_}};
   Router router_;
 };
 

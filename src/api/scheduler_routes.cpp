@@ -78,13 +78,16 @@ struct SchedulerStatus {
   std::vector<runner::DueJob> due_jobs{};  // Only while it is paused.
 };
 
-Result<SchedulerStatus> read_scheduler_status(const Services& services) {
+Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
   const auto reader = services.store.snapshot();
   auto pause = state::read_scheduler_pause(*reader);
   if (!pause) return fail(pause.error());
   if (!*pause) return SchedulerStatus{};
   auto due_jobs = runner::list_due_jobs(*reader, services.clock.wall(), TimeZone::local());
   if (!due_jobs) return fail(due_jobs.error());
+  std::erase_if(*due_jobs, [&grant](const runner::DueJob& job) {
+    return !grant.allows(auth::Capability::Read, job.name);
+  });
   return SchedulerStatus{std::move(*pause), std::move(*due_jobs)};
 }
 
@@ -104,28 +107,30 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
 }  // namespace
 
 void Api::add_scheduler_routes() {
-  router_.add(net::Method::Get, "/v1/scheduler", [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      const auto status = read_scheduler_status(services_);
-      if (!status) return e->error(status.error());
-      if (!status->pause) return e->json(200, "{\"paused\":false}");
-      e->json(200, pause_json_head(*status->pause) +
-                       ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
-    });
-  });
-
-  router_.add(net::Method::Post, "/v1/scheduler/pause", [this](const ExchangePtr& exchange) {
-    submit_and_respond<store::SchedulerAnswer>(
-        services_, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
-        [exchange](const auto& answer) {
-          exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
+  router_.add(
+      net::Method::Get, "/v1/scheduler", auth::kByPath, [this](const ExchangePtr& exchange) {
+        on_worker(exchange, [this](const ExchangePtr& e) {
+          const auto status = read_scheduler_status(services_, e->grant());
+          if (!status) return e->error(status.error());
+          if (!status->pause) return e->json(200, "{\"paused\":false}");
+          e->json(200, pause_json_head(*status->pause) +
+                           ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
         });
-  });
+      });
+
+  router_.add(
+      net::Method::Post, "/v1/scheduler/pause", auth::kByPath, [this](const ExchangePtr& exchange) {
+        submit_and_respond<store::SchedulerAnswer>(
+            services_, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
+            [exchange](const auto& answer) {
+              exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
+            });
+      });
 
   // The due jobs are listed first, because they are launched as soon as the resume commits.
   const auto list_and_resume = [this](const ExchangePtr& exchange, bool skips_missed) {
     on_worker(exchange, [this, skips_missed](const ExchangePtr& e) {
-      auto status = read_scheduler_status(services_);
+      auto status = read_scheduler_status(services_, e->grant());
       if (!status) return e->error(status.error());
       if (skips_missed) {
         for (runner::DueJob& job : status->due_jobs) job.runs = 0;
@@ -135,7 +140,7 @@ void Api::add_scheduler_routes() {
       });
     });
   };
-  router_.add(net::Method::Post, "/v1/scheduler/resume",
+  router_.add(net::Method::Post, "/v1/scheduler/resume", auth::kByPath,
               [this, list_and_resume](const ExchangePtr& exchange) {
                 const auto skips = read_skips_missed(exchange->request());
                 if (!skips) return exchange->error(skips.error());

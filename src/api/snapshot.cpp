@@ -104,7 +104,7 @@ void Api::send_snapshot(const ExchangePtr& exchange) {
 void Api::add_restore_routes() {
   using Kind = state::RestoreStep::Kind;
   const auto add = [this](net::Method method, const std::string& pattern, Kind kind) {
-    router_.add(method, pattern, [this, kind](const ExchangePtr& exchange) {
+    router_.add(method, pattern, auth::kAdmin, [this, kind](const ExchangePtr& exchange) {
       state::RestoreStep step;
       step.kind = kind;
       step.id = read_number(exchange->parameter(0));
@@ -137,21 +137,23 @@ void Api::add_snapshot_routes() {
       e->json(200, json::serialize(to_json(verified)));
     });
   };
-  router_.add(net::Method::Post, "/v1/snapshot/verify", verify,
-              {.body_limit_bytes = kFileLimitBytes});
-  router_.add(net::Method::Get, "/v1/snapshot", [this](const ExchangePtr& exchange) {
-    if (exchange->flag("stale")) {
-      send_snapshot(exchange);
-      return;
-    }
-    services_.status.catch_up([this, exchange](const Result<void>& caught_up) {
-      if (caught_up) {
-        send_snapshot(exchange);
-      } else {
-        exchange->error(caught_up.error());
-      }
-    });
-  });
+  router_.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
+              {.body_limit_bytes = kFileLimitBytes, .audit_kind = auth::AuditKind::Read});
+  router_.add(net::Method::Get, "/v1/snapshot", auth::kAdmin,
+              [this](const ExchangePtr& exchange) {
+                if (exchange->flag("stale")) {
+                  send_snapshot(exchange);
+                  return;
+                }
+                services_.status.catch_up([this, exchange](const Result<void>& caught_up) {
+                  if (caught_up) {
+                    send_snapshot(exchange);
+                  } else {
+                    exchange->error(caught_up.error());
+                  }
+                });
+              },
+              {.audit_kind = auth::AuditKind::Export});
 }
 
 }  // namespace dkron::api

@@ -17,7 +17,7 @@ template <class Answer, class Message>
 void submit_and_respond(const Services& services, const ExchangePtr& exchange, state::Kind kind,
                         const Message& command, std::function<void(const Answer&)> respond) {
   services.control.submit(
-      state::make_write(kind, command, caller_of(exchange->request())),
+      write_of(*exchange, kind, command),
       [&services, exchange, respond = std::move(respond)](const Result<std::string>& payload) {
         if (!payload) return exchange->error(payload.error());
         Answer answer;

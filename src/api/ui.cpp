@@ -79,7 +79,10 @@ net::Response answer(const File& file, bool may_change, bool takes_gzip) {
 void Api::add_ui_routes() {
   static const Files kFiles =
       read_pack({dkron_ui_pack, static_cast<std::size_t>(dkron_ui_pack_end - dkron_ui_pack)});
-  router_.add_tree("/ui/", [](const ExchangePtr& exchange) {
+  // With tokens the UI has a login page. With only a password, the browser asks for it.
+  const auth::Authenticator& authenticator = guard_.access().authenticator;
+  const auth::Rule rule = authenticator.is_acl_enabled() ? auth::kOpen : auth::kAuthenticated;
+  const auto serve = [](const ExchangePtr& exchange) {
     const std::string& path = exchange->parameter(0);
     // The page for every path that is no file, since the routes of the page are its own.
     const auto found = kFiles.find(path);
@@ -87,7 +90,8 @@ void Api::add_ui_routes() {
     // Names below assets/ change with the content.
     const bool may_change = found == kFiles.end() || !path.starts_with("assets/");
     exchange->send(answer(file, may_change, net::accepts_gzip(exchange->request().headers)));
-  });
+  };
+  router_.add_tree("/ui/", rule, serve, {.audience = RouteOptions::Audience::Page});
 }
 
 }  // namespace dkron::api

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "auth/rate_limit.h"
 #include "base/checksum.h"
 
 namespace dkron::api {
@@ -50,15 +51,23 @@ std::string make_etag(std::uint64_t revision) {
   return '"' + std::to_string(revision) + '"';
 }
 
-std::string caller_of(const net::Request& request) {
-  const net::QueryParameter* name = request.find_query("by");
-  std::string address = request.remote.substr(0, request.remote.rfind(':'));
-  return name == nullptr || name->value.empty() ? address : name->value + " from " + address;
+std::string caller_of(const Exchange& exchange) {
+  const auth::Principal& principal = exchange.grant().principal();
+  const std::string name(exchange.query("by"));
+  std::string address(auth::host_of(exchange.request().remote));
+  if (principal.kind == auth::Principal::Kind::Anonymous)
+    return name.empty() ? address : name + " from " + address;
+  // The client chooses the name, so it comes last, where it cannot displace the rest.
+  return principal.describe() + " from " + address + (name.empty() ? "" : " (for " + name + ")");
 }
 
-Result<state::WriteOptions> read_write_options(const net::Request& request) {
-  state::WriteOptions options;
-  options.by = caller_of(request);
+state::WriteOptions caller_options(const Exchange& exchange) {
+  return {.by = caller_of(exchange), .proof = exchange.grant().principal().proof};
+}
+
+Result<state::WriteOptions> read_write_options(const Exchange& exchange) {
+  const net::Request& request = exchange.request();
+  state::WriteOptions options = caller_options(exchange);
   const std::string_view none_match = net::find_header(request.headers, "If-None-Match");
   const std::string_view match = net::find_header(request.headers, "If-Match");
   if (!none_match.empty()) {
@@ -75,7 +84,11 @@ Result<state::WriteOptions> read_write_options(const net::Request& request) {
   if (key.size() > kKeyLimitBytes) {
     return fail(ErrorCode::InvalidArgument, "Idempotency-Key is longer than 255 bytes");
   }
-  options.repeatable.request_id = nonzero(checksum64(request.path + '\n' + std::string(key)));
+  // Each caller has its own keys, so that none can get the result of another's request.
+  const auth::Principal& principal = exchange.grant().principal();
+  const std::string owner = principal.accessor.empty() ? principal.name : principal.accessor;
+  options.repeatable.request_id =
+      nonzero(checksum64(owner + request.path + '\n' + std::string(key)));
   options.repeatable.fingerprint = nonzero(checksum64(request.target + '\n' + request.body));
   return options;
 }

@@ -16,11 +16,18 @@ namespace dkron::api {
 
 std::string make_etag(std::uint64_t revision);
 
-// Who asks, as far as anybody can tell: an address, and the name that `?by=` gives.
-std::string caller_of(const net::Request& request);
+// The authenticated caller, the name that `?by=` gives, and the client's address.
+std::string caller_of(const Exchange& exchange);
+// The options of a write that takes no conditions.
+state::WriteOptions caller_options(const Exchange& exchange);
+
+template <class Message>
+state::Write write_of(const Exchange& exchange, state::Kind kind, const Message& command) {
+  return {kind, command.SerializeAsString(), caller_options(exchange)};
+}
 
 // InvalidArgument for headers that cannot be understood.
-Result<state::WriteOptions> read_write_options(const net::Request& request);
+Result<state::WriteOptions> read_write_options(const Exchange& exchange);
 
 // For the `step`-th further write of the same request.
 state::Repeatable continued(state::Repeatable repeatable, std::uint64_t step);

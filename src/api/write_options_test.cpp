@@ -13,7 +13,7 @@ Result<state::WriteOptions> read(net::Headers headers, Method method = Method::P
   net::Request request = testing_support::request_of(method, "/v1/jobs/a/run?wait");
   request.headers = std::move(headers);
   request.body = body;
-  return read_write_options(request);
+  return read_write_options(Exchange(request, net::Responder(nullptr), {}));
 }
 
 TEST(WriteOptions, the_tag_of_a_job_is_its_condition) {

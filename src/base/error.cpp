@@ -21,6 +21,9 @@ std::string_view to_string(ErrorCode code) {
     case ErrorCode::Corrupt: return "corrupt";
     case ErrorCode::Internal: return "internal";
     case ErrorCode::Unsupported: return "unsupported";
+    case ErrorCode::Unauthenticated: return "unauthenticated";
+    case ErrorCode::Forbidden: return "forbidden";
+    case ErrorCode::RateLimited: return "rate limited";
   }
   return "internal";
 }

@@ -27,6 +27,9 @@ enum class ErrorCode {
   Corrupt,          // Bytes from disk or network are not what they must be (500).
   Internal,         // Everything else (500).
   Unsupported,      // The one who was asked does not know how (501).
+  Unauthenticated,  // The caller's credentials are missing or invalid (401).
+  Forbidden,        // The caller lacks the permission (403).
+  RateLimited,      // The caller has failed to log in too often (429).
 };
 
 // Lower-case words, for logs and JSON ("invalid argument", "not found" ...).

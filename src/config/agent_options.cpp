@@ -11,11 +11,12 @@ namespace {
 
 constexpr bool kFlag = true;
 constexpr bool kFileOnly = false;
-constexpr bool kAvailable = true;
-constexpr bool kLater = false;  // is_available: accepted when empty, refused when set.
 constexpr std::string_view kSynced = "the log is synced on every change";
 
 constexpr std::array kOptions = {
+    Option{"acl-enabled", Type::Bool, "",
+           "Require a token for the API, the web UI and RPC clients.\n"
+           "Create the first one with `dkron acl bootstrap`."},
     Option{"advertise-addr", Type::String, "",
            "Address to advertise to other nodes. Defaults to the bind address.\n"
            "Accepts address templates such as {{ GetPrivateIP }}."},
@@ -28,6 +29,10 @@ constexpr std::array kOptions = {
            "Backoff before the first dispatch retry. It doubles after each retry."},
     Option{"agent-run-retry-max-interval", Type::Duration, "10s",
            "Maximum backoff between dispatch retries"},
+    Option{"audit-enabled", Type::Bool, "true",
+           "Record writes, manual runs, logins and denials in the audit log"},
+    Option{"audit-file", Type::String, "",
+           "File to which this server also appends its audit records, as JSON lines"},
     Option{"auto-tls", Type::Bool, "", "Not supported. The node refuses to start if this is set."},
     Option{"bind-addr", Type::String, "{{ GetPrivateIP }}:8946",
            "Address to listen on for gossip.\n"
@@ -45,6 +50,9 @@ constexpr std::array kOptions = {
     Option{"client-crl-file", Type::String, "",
            "Revocation list for client certificates. Requires client-cert-auth."},
     Option{"config", Type::String, "", "Configuration file (.yaml, .yml, .toml, .json, .env)"},
+    Option{"cors-allowed-origins", Type::Strings, "",
+           "Origin of web pages that may call the API, such as https://app.example.com.\n"
+           "Use \"self\" to allow only the web UI, or \"*\" to allow all. Can be repeated."},
     Option{"cronitor-endpoint", Type::String, "", "Cronitor telemetry URL to report runs to"},
     Option{"data-dir", Type::String, "dkron.data", "Directory in which the node stores its data"},
     Option{"datacenter", Type::String, "dc1", "Datacenter of this node, published as the tag dc"},
@@ -67,13 +75,15 @@ constexpr std::array kOptions = {
            "Gossip encryption key: 16, 24 or 32 bytes, encoded in Base64.\n"
            "Generate one with dkron keygen."},
     Option{"fast", Type::Bool, "",
-           "Has no effect, because every change to the Raft log is synced to disk", kFlag,
-           kAvailable, kSynced},
+           "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
            "Federation mode. Only \"active\" is supported."},
     Option{"http-addr", Type::String, ":8080",
            "Address on which a server serves the HTTP API and the web UI.\n"
            "Accepts address templates."},
+    Option{"http-allowed-hosts", Type::Strings, "",
+           "Host name by which clients may reach the API, against DNS rebinding.\n"
+           "IP addresses and localhost are always allowed. Can be repeated."},
     Option{"join", Type::Strings, "",
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
@@ -109,8 +119,7 @@ constexpr std::array kOptions = {
     Option{"output-keep-size", Type::Int, "1024",
            "Disk space for the output kept by output-keep, in megabytes.\n"
            "The oldest output is deleted first."},
-    Option{"password", Type::String, "", "Not supported. The node refuses to start if this is set.",
-           kFlag, kLater},
+    Option{"password", Type::String, "", "Password for HTTP basic authentication"},
     Option{"pre-webhook-endpoint", Type::String, "",
            "URL of the webhook to call when an attempt starts"},
     Option{"pre-webhook-headers", Type::Strings, "",
@@ -119,8 +128,7 @@ constexpr std::array kOptions = {
            "Template for the body of pre-webhook requests"},
     Option{"profile", Type::String, "lan", "Gossip timing profile: lan, wan or local"},
     Option{"raft-duration", Type::Int, "1",
-           "Has no effect, because every change to the Raft log is synced to disk", kFlag,
-           kAvailable, kSynced},
+           "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"raft-multiplier", Type::Int, "1",
            "Factor from 1 to 10 that scales the Raft timing.\n"
            "At 1, the election timeout is 500 ms and the heartbeat interval is 100 ms.\n"
@@ -164,8 +172,8 @@ constexpr std::array kOptions = {
     Option{"trusted-ca-file", Type::String, "",
            "CA certificates (PEM) used to verify other nodes and clients"},
     Option{"ui", Type::Bool, "true", "Serve the web UI"},
-    Option{"username", Type::String, "", "Not supported. The node refuses to start if this is set.",
-           kFlag, kLater},
+    Option{"username", Type::String, "",
+           "Require HTTP basic authentication with this user name, for the API and the web UI"},
     Option{"webhook-endpoint", Type::String, "",
            "URL of the webhook to call for job events, such as a finished run"},
     Option{"webhook-headers", Type::Strings, "",
@@ -174,14 +182,13 @@ constexpr std::array kOptions = {
     Option{"webhook-secret", Type::String, "",
            "Secret used to sign webhook requests in the X-Hub-Signature-256 header"},
     Option{"webhook-url", Type::String, "", "Deprecated name of webhook-endpoint"},
-    Option{"acl.enabled", Type::Bool, "",
-           "Not supported. The node refuses to start if this is set.", kFileOnly, kLater},
+    Option{"acl.enabled", Type::Bool, "", "The same as acl-enabled", kFileOnly},
     Option{"bootstrap", Type::Bool, "",
            "Bootstrap a single-server cluster if the data directory is empty", kFileOnly},
     Option{"devmode", Type::Bool, "", "Allow advertising a loopback address", kFileOnly},
     Option{"reconcileinterval", Type::Duration, "60s",
            "Has no effect, because the Raft configuration is reconciled on every change", kFileOnly,
-           kAvailable, "the Raft configuration is reconciled on every change"},
+           "the Raft configuration is reconciled on every change"},
 };
 
 using Options = std::array<Option, kOptions.size()>;

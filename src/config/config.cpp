@@ -10,6 +10,7 @@
 #include "config/file.h"
 #include "config/merge.h"
 #include "config/mistakes.h"
+#include "config/read_security.h"
 #include "config/readings.h"
 
 namespace dkron::config {
@@ -375,6 +376,9 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)
     return fail(read.error());
   if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
+  auto security = read_security(sources, file, *settings);
+  if (!security) return fail(security.error());
+  config.security = std::move(*security);
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());

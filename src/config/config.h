@@ -20,6 +20,7 @@
 #include "base/time.h"
 #include "config/flags.h"
 #include "config/option.h"
+#include "config/security_settings.h"
 
 namespace dkron::config {
 
@@ -109,6 +110,7 @@ struct Config {
   std::string profile;
   std::string encrypt;
   Tls tls;
+  Security security;
   std::vector<std::string> join;        // Tried once, when `retry_join` is empty.
   std::vector<std::string> retry_join;  // Tried until one answers.
   int retry_max = 0;                    // Attempts; 0: without end.

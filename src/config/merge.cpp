@@ -208,11 +208,6 @@ Result<Settings> merge(const Sources& sources, const FileValues& file,
     }
     const bool is_set =
         *value && !(*value)->empty() && !((*value)->size() == 1 && (*value)->front().empty());
-    const bool asks_for_nothing = is_set && option.type == Type::Bool && !read_bool((**value)[0]);
-    if (is_set && !asks_for_nothing && !option.is_available) {
-      return fail(ErrorCode::InvalidArgument, "config: '" + std::string(option.name) +
-                                                  "' is not available yet in this version");
-    }
     settings[option.name] = is_set ? std::move(**value) : default_of(option);
   }
   if (!errors.empty()) return undecodable_lines(errors);

@@ -25,8 +25,6 @@ struct Option {
   std::string_view usage;     // May hold line breaks.
   // False: a key of files only.
   bool is_flag = true;
-  // Set values of these are refused, because what they ask for does not exist in this version.
-  bool is_available = true;
   // Not empty: nothing here depends on it, and this is why; who sets it is told.
   std::string_view idle_because = {};
 };

@@ -11,14 +11,17 @@ namespace {
 
 // Tags are on this list because every member receives them, and GET /v1/members returns them.
 constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise-addr",
+                                                                      "audit-file",
                                                                       "bind-addr",
                                                                       "cert-file",
                                                                       "client-crl-file",
                                                                       "config",
+                                                                      "cors-allowed-origins",
                                                                       "data-dir",
                                                                       "datacenter",
                                                                       "federation-mode",
                                                                       "http-addr",
+                                                                      "http-allowed-hosts",
                                                                       "key-file",
                                                                       "log-format",
                                                                       "log-level",

@@ -55,7 +55,7 @@ class LeaderControl final : public state::Control {
         short_run_timer_(services_.runner.loop.make_timer()) {}
 
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override;
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override;
   void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override;
   void toggle_job(std::string name, state::ToggleWish wish, state::WriteOptions options,

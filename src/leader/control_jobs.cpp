@@ -103,20 +103,22 @@ void LeaderControl::propose_job(model::Job job, const state::SetJobOptions& opti
   make_set_commands(std::move(jobs), options.is_restore, options.write.by, std::move(propose));
 }
 
-void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                                  OnDone done) {
   for (const model::Job& job : jobs) {
     if (auto valid = validate(job); !valid) return done(fail(valid.error()));
   }
-  make_set_commands(std::move(jobs), true, "the restore of a backup",
-                    [this, repeatable, done = std::move(done)](const Result<Commands>& commands) {
+  const std::string by =
+      options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
+  make_set_commands(std::move(jobs), true, by,
+                    [this, options, done = std::move(done)](const Result<Commands>& commands) {
                       if (!commands) return done(fail(commands.error()));
                       store::TransactionCommand all;
                       for (const raft::Command& command : *commands) state::add_step(command, &all);
-                      all.set_fingerprint(repeatable.fingerprint);
-                      propose_void(
-                          state::make_command(state::Kind::Transaction, all, repeatable.request_id),
-                          done);
+                      all.set_fingerprint(options.repeatable.fingerprint);
+                      propose_void(state::make_command(state::Kind::Transaction, all,
+                                                       options.repeatable.request_id),
+                                   done);
                     });
 }
 

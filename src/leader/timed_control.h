@@ -18,9 +18,9 @@ class TimedControl final : public state::Control {
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override {
     control_.set_job(std::move(job), options, telemetry::timed(timings_.set_job, std::move(done)));
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override {
-    control_.restore_jobs(std::move(jobs), repeatable, std::move(done));
+    control_.restore_jobs(std::move(jobs), options, std::move(done));
   }
   void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override {
     control_.delete_job(std::move(name), std::move(options),

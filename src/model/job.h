@@ -38,6 +38,14 @@ struct MissedRuns {
   Duration window = kDefaultWindow;  // Instants older than this are only recorded.
 };
 
+// The secrets that a job refers to. The values of both maps are names of secrets.
+struct JobSecrets {
+  StringMap env;     // By environment variable.
+  StringMap config;  // By key of executor_config.
+  bool empty() const { return env.empty() && config.empty(); }
+  friend bool operator==(const JobSecrets&, const JobSecrets&) = default;
+};
+
 struct Job {
   // Written by users.
   std::string name;
@@ -89,6 +97,7 @@ struct Job {
   std::vector<std::string> not_on;
 
   DeclaredInputs inputs;
+  JobSecrets secrets{};
 
   // Given by the state machine.
   std::uint64_t uid = 0;

@@ -93,11 +93,11 @@ class GrpcClient final : public Client {
   }
 
   void restore_jobs(const std::string& address, std::vector<model::Job> jobs,
-                    state::Repeatable repeatable, OnDone done) override {
+                    state::WriteOptions options, OnDone done) override {
     cluster::RestoreJobsRequest message;
     for (const model::Job& job : jobs) model::to_wire(job, message.add_jobs());
     Metadata metadata;
-    add_repeatable(repeatable, &metadata);
+    add_write_options(options, &metadata);
     call<Empty>(address, {Service::Cluster, "RestoreJobs"}, std::move(message),
                 without_answer<Empty>(std::move(done)), std::move(metadata));
   }
@@ -330,7 +330,8 @@ class GrpcClient final : public Client {
                                  const cluster::CancelRunsResponse& answer) {
           if (!result) return done(fail(result.error()));
           done(answer.count());
-        });
+        },
+        metadata_of({.proof = wish.proof}));
   }
 
   void stop_run(const std::string& address, StopOrder order, OnStopped done) override {

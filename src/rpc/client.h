@@ -77,7 +77,7 @@ class Client : public RunClient {
   virtual void set_job(const std::string& address, model::Job job, state::SetJobOptions options,
                        state::OnJob done) = 0;
   virtual void restore_jobs(const std::string& address, std::vector<model::Job> jobs,
-                            state::Repeatable repeatable, OnDone done) = 0;
+                            state::WriteOptions options, OnDone done) = 0;
   virtual void delete_job(const std::string& address, std::string name, state::WriteOptions options,
                           OnDone done) = 0;
   virtual void toggle_job(const std::string& address, std::string name, state::ToggleWish wish,

@@ -69,7 +69,7 @@ class FakeClient : public Client {
   RecoveryClient& recovery() override { return recovery_calls; }
   void set_tls(Options::Tls) override {}
   void set_job(const std::string&, model::Job, state::SetJobOptions, state::OnJob) override {}
-  void restore_jobs(const std::string&, std::vector<model::Job>, state::Repeatable,
+  void restore_jobs(const std::string&, std::vector<model::Job>, state::WriteOptions,
                     OnDone) override {}
   void delete_job(const std::string& to, std::string, state::WriteOptions, OnDone done) override {
     deletions.emplace_back(to, std::move(done));

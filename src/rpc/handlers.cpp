@@ -44,7 +44,7 @@ void guard(const CallPtr& call, const Task& work) {
 
 state::WriteOptions options_of(const CallPtr& call) {
   return read_write_options(call->metadata(kOnlyIfKey), call->metadata(kRepeatableKey),
-                            call->metadata(kByKey));
+                            call->metadata(kByKey), call->metadata(kProofKey));
 }
 
 // The form that the original gives to errors of its state machine.
@@ -429,7 +429,7 @@ void Handlers::restore_jobs(const CallPtr& call, const ByteBuffer& bytes) const 
   for (const auto& job : request->jobs()) jobs.push_back(model::from_wire(job));
   on_loop(call, [call, jobs = std::move(jobs)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .restore_jobs(jobs, options_of(call).repeatable, reply_empty(call));
+        .restore_jobs(jobs, options_of(call), reply_empty(call));
   });
 }
 
@@ -446,9 +446,9 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
     };
     writes.emplace_back(
         model::from_wire(write.job()),
-        state::SetJobOptions{
-            option(kRestoreKey) == "true",
-            read_write_options(option(kOnlyIfKey), option(kRepeatableKey), option(kByKey))});
+        state::SetJobOptions{option(kRestoreKey) == "true",
+                             read_write_options(option(kOnlyIfKey), option(kRepeatableKey),
+                                                option(kByKey), option(kProofKey))});
   }
   on_loop(call, [call, writes = std::move(writes)](ServerService& server) mutable {
     const auto response = std::make_shared<cluster::SetJobsResponse>();
@@ -510,8 +510,8 @@ void Handlers::standing(const CallPtr& call, const ByteBuffer& bytes) const {
 void Handlers::cancel_runs(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::CancelRunsRequest>(call, bytes);
   if (!request) return;
-  state::CancelWish wish{request->job_name(), request->group(), request->node_name(),
-                         request->by()};
+  state::CancelWish wish{request->job_name(), request->group(), request->node_name(), request->by(),
+                         call->metadata(kProofKey)};
   on_loop(call, [call, wish = std::move(wish)](ServerService& server) {
     server.control(call->info().is_forwarded)
         .cancel_runs(wish, [call](const Result<std::uint32_t>& count) {

@@ -14,6 +14,7 @@ inline constexpr const char* kRestoreKey = "x-dkron-restore";                   
 inline constexpr const char* kOnlyIfKey = "x-dkron-only-if";         // See write_options.h.
 inline constexpr const char* kRepeatableKey = "x-dkron-repeatable";  // The same.
 inline constexpr const char* kByKey = "x-dkron-by-bin";              // Who asks for a change.
+inline constexpr const char* kProofKey = "x-dkron-proof-bin";        // See auth::Principal.
 
 // Behind answers of servers: the log index up to which the log was applied there.
 inline constexpr const char* kAppliedKey = "x-dkron-applied";

@@ -125,7 +125,7 @@ TEST_F(Rpc, makes_every_call_without_an_answer) {
       {[&](Client& c, OnDone d) { c.delete_executions(address_, "j", {}, d); },
        "delete executions j"},
       {[&](Client& c, OnDone d) {
-         c.restore_jobs(address_, {make_job("a"), make_job("b")}, {5, 6}, d);
+         c.restore_jobs(address_, {make_job("a"), make_job("b")}, {{}, {5, 6}}, d);
        },
        "restore 2 jobs 5"},
       {[&](Client& c, OnDone d) { test::set_paused(c, address_, false, d); }, "resume"},

@@ -13,7 +13,8 @@ constexpr ErrorCode kCodes[] = {ErrorCode::InvalidArgument, ErrorCode::NotFound,
                                 ErrorCode::Overloaded,      ErrorCode::Timeout,
                                 ErrorCode::Canceled,        ErrorCode::Io,
                                 ErrorCode::Corrupt,         ErrorCode::Internal,
-                                ErrorCode::Unsupported};
+                                ErrorCode::Unsupported,     ErrorCode::Unauthenticated,
+                                ErrorCode::Forbidden,       ErrorCode::RateLimited};
 
 // Leaders of the original repeat a run that ends with UNAVAILABLE, RESOURCE_EXHAUSTED,
 // DEADLINE_EXCEEDED, ABORTED or INTERNAL, so only what was surely not done may have those.
@@ -22,6 +23,9 @@ grpc::StatusCode status_code(const Error& error) {
     case ErrorCode::Unavailable:
       if (error.message == kNotTheLeader || error.message == kServerIsNotLeader) break;
       return grpc::StatusCode::UNAVAILABLE;
+    case ErrorCode::Unauthenticated: return grpc::StatusCode::UNAUTHENTICATED;
+    case ErrorCode::Forbidden: return grpc::StatusCode::PERMISSION_DENIED;
+    case ErrorCode::RateLimited:
     case ErrorCode::Overloaded: return grpc::StatusCode::RESOURCE_EXHAUSTED;
     case ErrorCode::Canceled: return grpc::StatusCode::CANCELLED;
     case ErrorCode::Unsupported: return grpc::StatusCode::UNIMPLEMENTED;
@@ -40,6 +44,8 @@ ErrorCode code_of_other(grpc::StatusCode code, bool has_reached_peer) {
     case grpc::StatusCode::FAILED_PRECONDITION: return ErrorCode::Conflict;
     case grpc::StatusCode::RESOURCE_EXHAUSTED: return ErrorCode::Overloaded;
     case grpc::StatusCode::UNIMPLEMENTED: return ErrorCode::Unsupported;
+    case grpc::StatusCode::UNAUTHENTICATED: return ErrorCode::Unauthenticated;
+    case grpc::StatusCode::PERMISSION_DENIED: return ErrorCode::Forbidden;
     default: return ErrorCode::Internal;
   }
 }

@@ -74,11 +74,11 @@ class FakeControl final : public state::Control {
     job.revision = 77;
     done(std::move(job));
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override {
-    answer(
-        "restore " + std::to_string(jobs.size()) + " jobs " + std::to_string(repeatable.request_id),
-        done);
+    answer("restore " + std::to_string(jobs.size()) + " jobs " +
+               std::to_string(options.repeatable.request_id),
+           done);
   }
   void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override {
     write = std::move(options);

@@ -46,6 +46,7 @@ void add_write_options(const state::WriteOptions& options, MetadataEntries* meta
   }
   add_repeatable(options.repeatable, metadata);
   if (!options.by.empty()) metadata->emplace_back(kByKey, options.by);
+  if (!options.proof.empty()) metadata->emplace_back(kProofKey, options.proof);
 }
 
 state::Repeatable read_repeatable(std::string_view text) {
@@ -54,7 +55,7 @@ state::Repeatable read_repeatable(std::string_view text) {
 }
 
 state::WriteOptions read_write_options(std::string_view only_if, std::string_view repeatable,
-                                       std::string by) {
+                                       std::string by, std::string proof) {
   using Kind = state::Condition::Kind;
   state::WriteOptions options;
   if (only_if == kExists) {
@@ -66,6 +67,7 @@ state::WriteOptions read_write_options(std::string_view only_if, std::string_vie
   }
   options.repeatable = read_repeatable(repeatable);
   options.by = std::move(by);
+  options.proof = std::move(proof);
   return options;
 }
 

@@ -20,6 +20,6 @@ void add_write_options(const state::WriteOptions& options, MetadataEntries* meta
 
 state::Repeatable read_repeatable(std::string_view text);
 state::WriteOptions read_write_options(std::string_view only_if, std::string_view repeatable,
-                                       std::string by);
+                                       std::string by, std::string proof);
 
 }  // namespace dkron::rpc

@@ -111,13 +111,13 @@ void ForwardingControl::set_job(model::Job job, state::SetJobOptions options, On
               std::move(done));
 }
 
-void ForwardingControl::restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+void ForwardingControl::restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                                      OnDone done) {
-  repeatable = identified(repeatable);
+  options.repeatable = identified(options.repeatable);
   make<OnDone>(
-      [jobs, repeatable](Control& c, OnDone d) { c.restore_jobs(jobs, repeatable, std::move(d)); },
-      [jobs, repeatable](Client& c, const std::string& to, OnDone d) {
-        c.restore_jobs(to, jobs, repeatable, std::move(d));
+      [jobs, options](Control& c, OnDone d) { c.restore_jobs(jobs, options, std::move(d)); },
+      [jobs, options](Client& c, const std::string& to, OnDone d) {
+        c.restore_jobs(to, jobs, options, std::move(d));
       },
       std::move(done));
 }

@@ -60,7 +60,7 @@ class ForwardingControl final : public state::Control {
   explicit ForwardingControl(Services services) : services_(std::move(services)) {}
 
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override;
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override;
   void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override;
   void toggle_job(std::string name, state::ToggleWish wish, state::WriteOptions options,

@@ -32,14 +32,13 @@ class GatedControl final : public state::Control {
       next_.set_job(std::move(job), std::move(options), std::move(d));
     });
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::Repeatable repeatable,
+  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override {
     state::Requirement highest;
     for (const model::Job& job : jobs) highest.raise_to(state::requirement_to_save(job));
-    when_allowed(highest, std::move(done),
-                 [this, jobs = std::move(jobs), repeatable](auto d) mutable {
-                   next_.restore_jobs(std::move(jobs), repeatable, std::move(d));
-                 });
+    when_allowed(highest, std::move(done), [this, jobs = std::move(jobs), options](auto d) mutable {
+      next_.restore_jobs(std::move(jobs), options, std::move(d));
+    });
   }
   void submit(state::Write write, state::OnWritten done) override {
     const state::Requirement needed = state::requirement_of(write);

@@ -2,7 +2,7 @@
 //
 //   a client -> version gate -> forwarding -> another server, when that one leads
 //                                   |
-//   another server ------------------+-> version gate -> timing -> the leader's control
+//   another server -> caller check --+-> version gate -> timing -> the leader's control
 //
 // Main loop's thread.
 #pragma once
@@ -15,6 +15,7 @@
 #include "server/forwarding_control.h"
 #include "server/gated_control.h"
 #include "server/leader_locator.h"
+#include "server/rechecked_control.h"
 
 namespace dkron::server {
 
@@ -31,10 +32,12 @@ class WritePath {
     const telemetry::Timings& timings;
     std::function<bool()> is_leader_near;  // See ForwardingControl.
     std::function<bool()> is_replicating;
+    const auth::AccessTable& access;
   };
   explicit WritePath(Services services)
       : timed_(services.leader, services.timings),
         local_(services.loop, timed_, services.gate),
+        rechecked_(local_, services.access),
         forwarding_({services.loop, services.clock, local_, services.client,
                      std::bind_front(&LeaderLocator::leader_address, &services.locator),
                      std::move(services.is_leader_near),
@@ -47,11 +50,12 @@ class WritePath {
 
   state::Control& for_clients() { return entry_; }
   // For writes that another server has forwarded: they are done here or not at all.
-  state::Control& for_forwarded() { return local_; }
+  state::Control& for_forwarded() { return rechecked_; }
 
  private:
   leader::TimedControl timed_;
   GatedControl local_;
+  RecheckedControl rechecked_;
   ForwardingControl forwarding_;
   GatedControl entry_;
 };

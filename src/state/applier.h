@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "raft/node.h"
+#include "security.pb.h"
 #include "state/changes.h"
 #include "state/command_table.h"
 #include "store/store.h"
@@ -89,6 +90,30 @@ class Applier {
                                     const std::vector<RunTarget>& others);
   Result<Outcome> refuse_without_target(const std::string& job_name);
   static bool is_drained(const store::DrainedNodes& nodes, const std::string& name);
+
+  // apply_access.cpp
+  static Result<void> prepare_set_policy(const PrepareContext& context,
+                                         store::SetPolicyCommand* command);
+  static Result<void> prepare_set_token(const PrepareContext& context,
+                                        store::SetTokenCommand* command);
+  Result<Outcome> set_policy(const store::SetPolicyCommand& command);
+  Result<Outcome> delete_policy(const store::DeletePolicyCommand& command);
+  Result<Outcome> set_token(const store::SetTokenCommand& command);
+  Result<Outcome> delete_token(const store::DeleteTokenCommand& command);
+  Result<store::AclState> access_state();
+  void put_token(const store::AclToken& token, store::AclState* state);
+  // Returns the token that was stored, if any.
+  Result<std::optional<store::AclToken>> erase_token(const std::string& accessor,
+                                                     store::AclState* state);
+  Result<void> purge_tokens(Instant now, store::AclState* state);
+  // Before `generation` becomes the state.
+  Result<void> carry_over_access(std::uint32_t generation);
+  Result<void> keep_access_row(const std::string& key, const std::string& value,
+                               store::AclState* state);
+
+  // apply_audit.cpp
+  static Result<void> prepare_append_audit(const PrepareContext& context, store::AuditBatch* batch);
+  Result<Outcome> append_audit(const store::AuditBatch& command);
 
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);

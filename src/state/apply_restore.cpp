@@ -236,6 +236,7 @@ Result<raft::Outcome> Applier::finish_restore(const store::FinishRestoreCommand&
   put(std::string(keys::kCluster), *cluster_state);
 
   const std::uint32_t generation = restore->generation();
+  if (auto kept = carry_over_access(generation); !kept) return fail(kept.error());
   restore->clear_id();
   give_up(&*restore);
   restore->add_doomed(*old_generation);

@@ -15,6 +15,10 @@
 #include "model/job.h"
 #include "store.pb.h"
 
+namespace dkron::store {
+class AclToken;
+}
+
 namespace dkron::state {
 
 enum class Status : std::uint8_t { None, Success, Failed, PartiallyFailed };
@@ -168,13 +172,27 @@ struct ClusterVersionRaised {
   std::uint64_t version = 0;
 };
 
+// A token was saved or deleted.
+struct TokenChanged {
+  std::string accessor;
+  std::shared_ptr<const store::AclToken> token;  // Null: deleted.
+  std::uint64_t bootstraps = 0;                  // Of the cluster so far.
+};
+
+// A policy was saved or deleted.
+struct PolicyChanged {
+  std::string name;
+  std::string rules;  // Empty: deleted.
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
-using Change = std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted,
-                            CancelOrdered, RunTooLong, RetryScheduled, AttemptFinished,
-                            DeletedRunChanged, FollowUpOpened, InstantsSkipped, PauseChanged,
-                            SchedulerChanged, DrainChanged, ClusterVersionRaised, StateReplaced>;
+using Change =
+    std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
+                 RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
+                 InstantsSkipped, PauseChanged, SchedulerChanged, DrainChanged,
+                 ClusterVersionRaised, TokenChanged, PolicyChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -1,6 +1,7 @@
 #include "state/check.h"
 
 #include "model/rows.h"
+#include "state/access_rows.h"
 #include "store.pb.h"
 #include "store/keys.h"
 
@@ -136,6 +137,7 @@ bool is_readable_row(std::string_view key, std::string_view value) {
     case 'o': return key.size() > kUidKey + 8;
     case 'p': return key.size() == kUidKey + 16 && parses<store::Gathering>(value);
     case 's': return key.size() == kUidKey && parses<store::JobState>(value);
+    case 't': return is_readable_access_row(key, value);
     case 'u': return key.size() == kUidKey;
     case 'x': return key.size() > kUidKey + 8 && parses<store::Execution>(value);
     default: return key[0] == 'm' || key[0] == 'q' || key[0] == 'r';

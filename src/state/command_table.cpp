@@ -98,6 +98,13 @@ struct CommandTable {
                                                                                "SetNodeDrain", 3),
       client_write<&Applier::set_fenced_server, &Applier::prepare_set_fenced_server>(
           Kind::SetFencedServer, "SetFencedServer", 3),
+      client_write<&Applier::set_policy, &Applier::prepare_set_policy>(Kind::SetPolicy, "SetPolicy",
+                                                                       5),
+      client_write<&Applier::delete_policy>(Kind::DeletePolicy, "DeletePolicy", 5),
+      client_write<&Applier::set_token, &Applier::prepare_set_token>(Kind::SetToken, "SetToken", 5),
+      client_write<&Applier::delete_token>(Kind::DeleteToken, "DeleteToken", 5),
+      client_write<&Applier::append_audit, &Applier::prepare_append_audit>(Kind::AppendAudit,
+                                                                           "AppendAudit", 5),
   };
 };
 

@@ -2,6 +2,7 @@
 
 #include "base/go_text.h"
 #include "model/rows.h"
+#include "security.pb.h"
 #include "state/command_table.h"
 #include "store/keys.h"
 
@@ -57,6 +58,7 @@ bool CommandTeller::is_by_people(const raft::CommandView& command) {
     case Kind::CancelRuns:
     case Kind::FinishRestore:
     case Kind::Transaction: return true;
+    case Kind::AppendAudit:
     case Kind::SetFencedServer: return false;
     default: break;
   }
@@ -150,6 +152,18 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
       return "server " + fenced.server().name() +
              (fenced.forget() ? " no longer listed as fenced" : " listed as fenced");
     }
+    case Kind::SetPolicy:
+      return "policy " +
+             go::quote(parse_command<store::SetPolicyCommand>(command).policy().name()) + " saved";
+    case Kind::DeletePolicy:
+      return "policy " + go::quote(parse_command<store::DeletePolicyCommand>(command).name()) +
+             " deleted";
+    case Kind::SetToken:
+      return "token " + parse_command<store::SetTokenCommand>(command).token().accessor() +
+             " saved";
+    case Kind::DeleteToken:
+      return "token " + parse_command<store::DeleteTokenCommand>(command).accessor() + " revoked";
+    case Kind::AppendAudit: return "audit records added";
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;
   }

@@ -50,6 +50,11 @@ enum class Kind : std::uint16_t {
   ResumeScheduler = 33,
   SetNodeDrain = 34,
   SetFencedServer = 35,
+  SetPolicy = 36,
+  DeletePolicy = 37,
+  SetToken = 38,
+  DeleteToken = 39,
+  AppendAudit = 40,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

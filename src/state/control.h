@@ -49,6 +49,7 @@ struct CancelWish {
   std::int64_t group = 0;  // 0: all that are under way.
   std::string node;        // "": on all nodes.
   std::string by;          // For the record; see caller_text().
+  std::string proof{};     // As in WriteOptions.
 };
 
 enum class ToggleWish { Flip, Enable, Disable };
@@ -62,7 +63,7 @@ class Control {
   // All of them or none, in that order, as a backup that is restored: parents before their
   // children. At most kJobsLimitBytes in the form of the log.
   static constexpr std::size_t kJobsLimitBytes = std::size_t{768} * 1024;
-  virtual void restore_jobs(std::vector<model::Job> jobs, Repeatable repeatable, OnDone done) = 0;
+  virtual void restore_jobs(std::vector<model::Job> jobs, WriteOptions options, OnDone done) = 0;
   virtual void delete_job(std::string name, WriteOptions options, OnDone done) = 0;
   virtual void toggle_job(std::string name, ToggleWish wish, WriteOptions options, OnJob done) = 0;
   virtual void delete_executions(std::string name, WriteOptions options, OnDone done) = 0;

@@ -14,6 +14,7 @@
 //   3        the scheduler pause, drained nodes and fenced servers
 //   4        recurring calendars, extended schedule syntax, and runs that outlive an edit or a
 //            deletion of their job
+//   5        tokens, policies, secrets and the audit log
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -35,7 +36,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 4;
+inline constexpr ClusterVersion kMaxClusterVersion = 5;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

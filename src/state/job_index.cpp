@@ -88,6 +88,13 @@ void sort_page(std::vector<Row>* rows, std::size_t start, std::size_t end, Less 
   std::sort(at(start), at(end), order);
 }
 
+// Ranks move when jobs are created during a scan, so each name is checked again.
+bool is_in_ranges(const IndexQuery& query, const std::string& name) {
+  if (!query.ranges) return true;
+  const auto range = std::ranges::upper_bound(*query.ranges, name, {}, &NameRange::to);
+  return range != query.ranges->end() && range->from <= name;
+}
+
 JobRef make_ref(const JobSummary& job) {
   return JobRef{job.uid, job.version, job.name};
 }
@@ -149,34 +156,52 @@ bool JobIndex::find(std::uint64_t uid, JobSummary* summary) const {
 }
 
 void JobIndex::visit(const std::function<void(const JobSummary&)>& visit) const {
-  for (std::size_t from = 0;; from += kSliceJobs) {
+  this->visit(0, SIZE_MAX, visit);
+}
+
+void JobIndex::visit(std::size_t from, std::size_t to,
+                     const std::function<void(const JobSummary&)>& visit) const {
+  for (; from < to; from += kSliceJobs) {
     std::lock_guard lock(mutex_);
     if (from >= names_.size()) return;
-    names_.visit(from, from + kSliceJobs, visit);
+    names_.visit(from, std::min(to, from + kSliceJobs), visit);
   }
 }
 
-IndexPage JobIndex::list(const IndexQuery& query) const {
+std::vector<std::pair<std::size_t, std::size_t>> JobIndex::ranks_of(const IndexQuery& query) const {
+  std::lock_guard lock(mutex_);
+  if (!query.ranges) return {{0, names_.size()}};
+  std::vector<std::pair<std::size_t, std::size_t>> ranks;
+  for (const NameRange& range : *query.ranges)
+    ranks.emplace_back(names_.rank_of(range.from), names_.rank_of(range.to));
+  return ranks;
+}
+
+IndexPage JobIndex::list_in_name_order(const IndexQuery& query) const {
   IndexPage page;
-  if (query.is_plain()) {
-    page.total = size();  // Also when the page is empty.
-    for (std::uint64_t from = query.start; from < query.end; from += kSliceJobs) {
-      std::lock_guard lock(mutex_);
-      page.total = names_.size();
-      if (from >= names_.size()) break;
-      const std::uint64_t to = std::min<std::uint64_t>(query.end, from + kSliceJobs);
-      names_.visit(from, to, [&](const JobSummary& job) { page.jobs.push_back(make_ref(job)); });
-    }
-    return page;
+  for (const auto& [from, to] : ranks_of(query)) {
+    const auto rank_at = [&, first = from, count = to - from](std::uint64_t place) {
+      return first + std::min<std::uint64_t>(count, place - std::min(place, page.total));
+    };
+    visit(rank_at(query.start), rank_at(query.end), [&](const JobSummary& job) {
+      if (is_in_ranges(query, job.name)) page.jobs.push_back(make_ref(job));
+    });
+    page.total += to - from;
   }
+  return page;
+}
+
+IndexPage JobIndex::list(const IndexQuery& query) const {
+  if (query.is_plain()) return list_in_name_order(query);
+  IndexPage page;
   std::vector<Row> rows;
   std::vector<std::string> texts;  // By place; for the one field that is a text, where it is long.
   const bool by_text = query.sort == SortField::Displayname;
   const std::string text = ascii_lower(query.text);
-  rows.reserve(size());
-  if (by_text) texts.reserve(size());
-  visit([&](const JobSummary& job) {
-    if (query.filter && !query.filter(job)) return;
+  if (!query.ranges) rows.reserve(size());
+  if (by_text) texts.reserve(rows.capacity());
+  const auto add_row = [&](const JobSummary& job) {
+    if (!is_in_ranges(query, job.name) || (query.filter && !query.filter(job))) return;
     if (!text.empty() && !contains_folded(job.name, text) &&
         !contains_folded(job.displayname, text))
       return;
@@ -189,7 +214,8 @@ IndexPage JobIndex::list(const IndexQuery& query) const {
     std::string name = ascii_lower(job.displayname);
     set_text_key(name, &row);
     texts.push_back(name.size() > kPrefixSize ? std::move(name) : std::string());
-  });
+  };
+  for (const auto& [from, to] : ranks_of(query)) visit(from, query.ranges ? to : SIZE_MAX, add_row);
   page.total = rows.size();
   if (query.start >= rows.size() || query.start >= query.end) return page;
   const std::size_t end = std::min<std::uint64_t>(query.end, rows.size());

@@ -11,8 +11,10 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "state/changes.h"
@@ -41,6 +43,12 @@ enum class SortField {
   Disabled
 };
 
+// The names from `from` up to, and not including, `to`.
+struct NameRange {
+  std::string from;
+  std::string to;
+};
+
 struct IndexQuery {
   SortField sort = SortField::Name;
   bool descending = false;
@@ -48,6 +56,7 @@ struct IndexQuery {
   std::uint64_t end = UINT64_MAX;
   std::string text;  // Part of name or displayname, without regard to case; "": all.
   std::function<bool(const JobSummary&)> filter;  // Null: all.
+  std::optional<std::vector<NameRange>> ranges;   // Sorted and disjoint; nullopt: all names.
   bool is_plain() const {
     return sort == SortField::Name && !descending && text.empty() && !filter;
   }
@@ -73,6 +82,12 @@ class JobIndex {
 
  private:
   static constexpr std::size_t kSliceJobs = 4096;
+
+  // The ranks of the query's ranges, as they are now.
+  std::vector<std::pair<std::size_t, std::size_t>> ranks_of(const IndexQuery& query) const;
+  void visit(std::size_t from, std::size_t to,
+             const std::function<void(const JobSummary&)>& visit) const;
+  IndexPage list_in_name_order(const IndexQuery& query) const;
 
   mutable std::mutex mutex_;
   std::unordered_map<std::uint64_t, std::unique_ptr<JobSummary>> jobs_;

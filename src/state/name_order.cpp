@@ -48,6 +48,16 @@ void NameOrder::erase(const std::string& name) {
   if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(i));
 }
 
+std::size_t NameOrder::rank_of(const std::string& name) const {
+  if (blocks_.empty()) return 0;
+  const std::size_t own = block_of(name);
+  const Block& block = blocks_[own];
+  auto rank = static_cast<std::size_t>(std::lower_bound(block.begin(), block.end(), name, before) -
+                                       block.begin());
+  for (std::size_t i = 0; i < own; ++i) rank += blocks_[i].size();
+  return rank;
+}
+
 const JobSummary* NameOrder::find(const std::string& name) const {
   if (blocks_.empty()) return nullptr;
   const Block& block = blocks_[block_of(name)];

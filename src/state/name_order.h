@@ -18,6 +18,7 @@ class NameOrder {
   void insert(const JobSummary* job);   // Its name is not in yet.
   void erase(const std::string& name);  // It is in.
   const JobSummary* find(const std::string& name) const;
+  std::size_t rank_of(const std::string& name) const;  // The number of smaller names.
   std::size_t size() const { return size_; }
 
   // Calls back for ranks [from, to) in order; `to` may exceed size().

@@ -1,5 +1,6 @@
 #include "state/restore_step.h"
 
+#include "state/access_rows.h"
 #include "store/keys.h"
 #include "store/row_bytes.h"
 
@@ -9,14 +10,16 @@ Requirement requirement_of(const RestoreStep& step) {
   std::string_view rest = step.rows;
   std::string_view key;
   std::string_view value;
+  Requirement highest;
   while (!rest.empty() && store::take_row(&rest, &key, &value)) {
     store::ClusterState cluster;
     if (key == store::keys::kCluster &&
         cluster.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
-      return {cluster_version_of(cluster), "restoring this snapshot"};
+      highest.raise_to({cluster_version_of(cluster), "restoring this snapshot"});
     }
+    if (key.starts_with(kAccessRows)) highest.raise_to({5, "restoring this snapshot"});
   }
-  return {};
+  return highest;
 }
 
 }  // namespace dkron::state

@@ -33,6 +33,8 @@ struct WriteOptions {
   Condition only_if{};
   Repeatable repeatable{};
   std::string by{};  // Who asks, for the history of a job; see caller_text().
+  // Lets the leader check the caller's permissions again; see auth::Principal::proof.
+  std::string proof{};
 };
 
 // Who asks, as it is recorded: short, and a text whatever a client has sent.

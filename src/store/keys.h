@@ -1,6 +1,8 @@
 // The key layout of the store. Numbers are big-endian, so that keys sort as their numbers.
 //
 //   m/applied                          applied index (8)
+//   m/audit                            AuditState
+//   m/audit/<series 1><~number 8>      AuditBatch, newest first
 //   m/cluster                          ClusterState
 //   m/deleted-runs/u<uid 8>            DeletedRuns of a job. The same runs are also listed under
 //                                      m/deleted-runs/j<name> and m/deleted-runs/k<concurrency_key>
@@ -23,6 +25,10 @@
 //   k/<concurrency_key>                KeyedJobs
 //   c/<name>                           Calendar
 //   d/<YYYY-MM-DD>                     DailyStatistics
+//   t/state                            AclState
+//   t/p/<name>                         AclPolicy
+//   t/t/<accessor>                     AclToken. Its accessor is also the value of
+//                                      t/h/<hash of its secret> and t/e/<expiry 8><accessor>
 //   q/<sequence 8>                     RememberedOutcomes, oldest first. Earlier versions wrote one
 //                                      request id here, and its RememberedOutcome to r/<id 8>
 //

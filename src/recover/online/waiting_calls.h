@@ -70,7 +70,7 @@ class WaitingCalls final : public rpc::NodeService,
   void set_job(model::Job, state::SetJobOptions, state::OnJob done) override {
     done(fail(refusal().error()));
   }
-  void restore_jobs(std::vector<model::Job>, state::Repeatable, state::OnDone done) override {
+  void restore_jobs(std::vector<model::Job>, state::WriteOptions, state::OnDone done) override {
     done(refusal());
   }
   void delete_job(std::string, state::WriteOptions, state::OnDone done) override {

@@ -1,0 +1,90 @@
+#include "agent/security.h"
+
+#include "api/backend.h"
+#include "base/log.h"
+#include "state/access_rows.h"
+
+namespace dkron::agent {
+namespace {
+
+constexpr std::string_view kAuditSpoolFile = "audit.pending";
+
+auth::AuditLog::Options audit_options(const config::Config& config) {
+  if (!config.server) return {.is_enabled = false};
+  return {config.security.audit_enabled, config.node_name, config.data_dir / kAuditSpoolFile,
+          config.security.audit_file};
+}
+
+}  // namespace
+
+std::vector<std::string> security_warnings(const config::Config& config,
+                                           const Addresses& addresses) {
+  if (!config.server || is_loopback_host(addresses.http.host)) return {};
+  const bool has_https = config.tls.is_on() && config.tls.for_http;
+  const std::string api = "the API of " + config.node_name;
+  if (!config.security.requires_authentication()) {
+    if (has_https && config.tls.verify_clients) return {};
+    return {api +
+            " is open to the network without authentication: anyone who can reach it can run "
+            "commands. Set acl-enabled, or set http-addr to 127.0.0.1:8080"};
+  }
+  if (has_https) return {};
+  return {api + " does not use TLS, so tokens and passwords cross the network unencrypted"};
+}
+
+Security::Security(TaskLoop& loop, const config::Config& config, const Addresses& addresses)
+    : browsers_{config.security.allowed_origins, config.security.allowed_hosts,
+                config.security.requires_authentication(), is_loopback_host(addresses.http.host)},
+      setting_warnings_(security_warnings(config, addresses)),
+      authenticator_(system_clock(), {config.security.username, config.security.password,
+                                      config.security.acl_enabled}),
+      audit_(loop, system_clock(), audit_options(config)) {}
+
+Result<void> Security::open() {
+  for (const std::string& warning : setting_warnings_) log::warning("security: " + warning);
+  return audit_.is_enabled() ? audit_.open() : Result<void>();
+}
+
+Result<void> Security::load(const store::Reader& reader) {
+  return state::load_access_table(reader).map(
+      [this](auth::AccessTable table) { authenticator_.table() = std::move(table); });
+}
+
+// Changes that were applied before the table was loaded are still in the loop's queue. They arrive
+// in order, so the table ends in the same state.
+Result<void> Security::follow(server::Replica& replica, state::Control& control,
+                              api::StatusBackend& status) {
+  replica.subscribe(server::Replica::Stage::BeforeIndex, [this, &replica](const auto& change) {
+    if (!std::holds_alternative<state::StateReplaced>(change))
+      return state::update_access_table(change, &authenticator_.table());
+    if (const auto loaded = load(replica.store().reader()); !loaded)
+      log::error("acl: Could not load the tokens and policies", {{"error", loaded.error()}});
+  });
+  authenticator_.set_catch_up([&control, &status](const Task& done) {
+    if (control.is_leader() || control.leader_name().empty()) return done();
+    status.catch_up([done](const Result<void>&) { done(); });
+  });
+  audit_.replicate_with([&control, &replica](std::string payload, const auto& done) {
+    if (replica.cluster_version() < 5 || control.leader_name().empty()) return done(false);
+    control.submit({state::Kind::AppendAudit, std::move(payload)},
+                   [done](const Result<std::string>& written) { done(written.has_value()); });
+  });
+  return load(replica.store().reader());
+}
+
+std::vector<std::string> Security::warnings() const {
+  std::vector<std::string> all = setting_warnings_;
+  if (authenticator_.is_acl_enabled() && !authenticator_.has_password() &&
+      authenticator_.table().bootstraps() == 0) {
+    all.emplace_back(
+        "the ACL system has not been bootstrapped, so anyone can create the first management "
+        "token. Run `dkron acl bootstrap`");
+  }
+  return all;
+}
+
+api::Access Security::api_access() {
+  return {authenticator_, audit_, browsers_, [this] { return warnings(); }};
+}
+
+}  // namespace dkron::agent

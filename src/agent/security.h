@@ -1,0 +1,50 @@
+// Security: what a node needs to check its callers and to record what they do.
+//
+// It is built from the settings, and then given the tokens and policies of a store. A server
+// without Raft, such as a fenced one, has only that; a running server also follows its replica.
+// Main loop's thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agent/addresses.h"
+#include "api/guard.h"
+#include "server/replica.h"
+#include "state/control.h"
+
+namespace dkron::api {
+class StatusBackend;
+}
+
+namespace dkron::agent {
+
+// What is insecure about a node with these settings.
+std::vector<std::string> security_warnings(const config::Config& config,
+                                           const Addresses& addresses);
+
+class Security {
+ public:
+  Security(TaskLoop& loop, const config::Config& config, const Addresses& addresses);
+
+  // Once the data directory is locked. Logs the warnings.
+  Result<void> open();
+  Result<void> load(const store::Reader& reader);
+  // Keeps the tokens up to date, and replicates the audit records through `control`.
+  Result<void> follow(server::Replica& replica, state::Control& control,
+                      api::StatusBackend& status);
+
+  auth::Authenticator& authenticator() { return authenticator_; }
+  auth::AuditLog& audit() { return audit_; }
+  api::Access api_access();
+
+ private:
+  std::vector<std::string> warnings() const;
+
+  const api::BrowserPolicy browsers_;
+  const std::vector<std::string> setting_warnings_;
+  auth::Authenticator authenticator_;
+  auth::AuditLog audit_;
+};
+
+}  // namespace dkron::agent
