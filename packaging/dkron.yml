@@ -17,8 +17,20 @@ bootstrap-expect: 1
 #   - 10.0.0.2
 #   - 10.0.0.3
 
-# The API has no authentication. Anyone who can reach it can run commands as the user that runs dkron.
-# http-addr: 127.0.0.1:8080
+# Only this machine can reach the node. For a cluster, remove these two lines or set both to this machine's address.
+bind-addr: 127.0.0.1:8946
+advertise-addr: 127.0.0.1:8946
+
+# Only this machine can reach the API and the web UI. Anyone who can reach them can run commands as the user that runs
+# dkron, so turn on authentication before you change this address.
+http-addr: 127.0.0.1:8080
+# Require tokens. Create the first one with `dkron acl bootstrap`. A node that other machines can reach then also needs
+# TLS (see `dkron tls --help`) and a gossip encryption key.
+# acl-enabled: true
+
+# Other web pages cannot call the API, and browsers must use one of these host names or an IP address.
+cors-allowed-origins: [self]
+http-allowed-hosts: [localhost]
 
 # Gossip encryption key. Generate it with `dkron keygen`, and use the same key on every node.
 # encrypt: ""

@@ -1,5 +1,6 @@
 dkron_library(api
   SOURCES acl_policies.cpp acl_tokens.cpp audit.cpp browser_policy.cpp guard.cpp json_fields.cpp
+          token_request.cpp
           api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_health.cpp
           cluster_health_route.cpp cluster_version.cpp event_data.cpp
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp
@@ -17,7 +18,8 @@ add_dependencies(dkron_api ui)
 set_source_files_properties(openapi_file.S PROPERTIES
   COMPILE_OPTIONS "-I${CMAKE_CURRENT_SOURCE_DIR}" OBJECT_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/openapi.json")
 dkron_test(api
-  SOURCES cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp restore_test.cpp
+  SOURCES browser_policy_test.cpp
+          cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp restore_test.cpp
           live_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
           ledger_test.cpp peers_test.cpp scheduler_routes_test.cpp write_options_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "api/json_fields.h"
 #include "api/paging.h"
+#include "api/token_request.h"
 #include "api/write_options.h"
 
 namespace dkron::api {
@@ -25,47 +26,6 @@ boost::json::object token_json(const auth::Token& token, Instant now) {
           {"expired", !token.expires_at.is_zero() && token.expires_at <= now},
           {"created_by", token.created_by},
           {"session", token.is_session}};
-}
-
-Result<Instant> read_token_expiry(const JsonFields& fields, Instant now) {
-  const auto ttl = string_field(fields, "ttl");
-  const auto time = string_field(fields, "expire_time");
-  if (!ttl || !time) return fail(ttl ? time.error() : ttl.error());
-  if (!ttl->empty() && !time->empty()) return invalid("set either ttl or expire_time, not both");
-  if (!time->empty()) {
-    const auto parsed = parse_rfc3339(*time);
-    if (!parsed) return invalid("expire_time must be a time such as 2030-01-02T03:04:05Z");
-    return parsed;
-  }
-  if (ttl->empty()) return Instant();
-  const auto length = parse_duration(*ttl);
-  if (!length || *length <= Duration(0))
-    return invalid("ttl must be a positive duration such as 30m or 720h");
-  return now + *length;
-}
-
-Result<state::IssuedToken> read_token_request(std::string_view body, Instant now) {
-  const auto fields = read_json_fields(body, {"name", "type", "policies", "ttl", "expire_time"});
-  if (!fields) return fail(fields.error());
-  const auto name = string_field(*fields, "name");
-  const auto type = string_field(*fields, "type");
-  const auto expiry = read_token_expiry(*fields, now);
-  if (!name || !expiry) return fail(name ? expiry.error() : name.error());
-  if (!type || (!type->empty() && *type != "client" && *type != "management"))
-    return invalid(R"(type must be "client" or "management")");
-  auth::Token token{.name = *name, .is_management = *type == "management", .expires_at = *expiry};
-  const auto policies = fields->find("policies");
-  if (policies == fields->end()) {
-    if (!token.is_management) token.policies = {"default"};
-    return state::IssuedToken{std::move(token)};
-  }
-  const auto not_names = [] { return invalid("policies must be a list of names"); };
-  if (!policies->second.is(codec::ValueKind::List)) return not_names();
-  for (const codec::JsonEntry entry : policies->second) {
-    if (!entry.value.is(codec::ValueKind::String)) return not_names();
-    token.policies.push_back(entry.value.text());
-  }
-  return state::IssuedToken{std::move(token)};
 }
 
 state::AccessAdmin::OnToken respond_with_secret(const ExchangePtr& exchange, Instant now) {
@@ -150,7 +110,7 @@ void Api::add_token_routes() {
     const Instant now = services_.clock.wall();
     auto wanted = read_token_request(e->request().body, now);
     if (!wanted) return e->error(wanted.error());
-    access_admin_.save_token(std::move(*wanted), caller_options(*e), respond_with_secret(e, now));
+    access_admin_.save_token({std::move(*wanted)}, caller_options(*e), respond_with_secret(e, now));
   });
 
   add_acl_route(Method::Get, "/v1/acl/tokens", auth::kAdmin, [this, &table](const ExchangePtr& e) {

@@ -1,4 +1,6 @@
 // GET /v1/jobs and GET /v1/backup.
+#include <cstring>
+
 #include "api/api.h"
 #include "api/job_query.h"
 #include "api/warnings.h"
@@ -22,28 +24,33 @@ std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   return body += ']';
 }
 
+bool has_dependents(const std::string& json) {
+  constexpr std::string_view kField = "dependent_jobs\":[";
+  return memmem(json.data(), json.size(), kField.data(), kField.size()) != nullptr;
+}
+
 // The cache holds what an administrator sees, so a job with dependents may have to be redacted.
 Result<std::vector<JobCache::Rendered>> render_for(const auth::Grant& grant, JobCache& cache,
                                                    const store::Reader& reader,
                                                    const std::vector<state::JobRef>& jobs) {
-  if (grant.allows_all(auth::Capability::Read)) return cache.get(reader, jobs);
-  std::vector<JobCache::Rendered> all;
-  for (const state::JobRef& ref : jobs) {
-    auto cached = cache.get(reader, {ref});
-    if (!cached) return cached;
-    if (cached->empty()) continue;
-    if (cached->front()->find("\"dependent_jobs\":[") == std::string::npos) {
-      all.push_back(cached->front());
+  auto all = cache.get(reader, jobs);
+  if (!all || grant.allows_all(auth::Capability::Read)) return all;
+  // Jobs that were deleted meanwhile are missing, and then the positions do not match.
+  const bool is_complete = all->size() == jobs.size();
+  std::vector<JobCache::Rendered> visible;
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    if (is_complete && !has_dependents(*(*all)[i])) {
+      visible.push_back(std::move((*all)[i]));
       continue;
     }
-    const auto job = state::find_job(reader, ref.uid);
+    const auto job = state::find_job(reader, jobs[i].uid);
     if (!job) return fail(job.error());
     if (!*job) continue;
     std::string json;
     model::append_job(&json, state::redacted(grant, **job).value_or(**job));
-    all.push_back(std::make_shared<const std::string>(std::move(json)));
+    visible.push_back(std::make_shared<const std::string>(std::move(json)));
   }
-  return all;
+  return visible;
 }
 
 }  // namespace

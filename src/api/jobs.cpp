@@ -6,6 +6,7 @@
 #include "model/job_file.h"
 #include "model/job_json.h"
 #include "state/job_access.h"
+#include "state/run_history.h"
 #include "state/views.h"
 
 namespace dkron::api {
@@ -21,6 +22,19 @@ void answer_refusal(const ExchangePtr& exchange, const Error& error) {
   } else {
     exchange->error(error);
   }
+}
+
+// A caller who cannot read the executions still learns how the run that it waited for has ended.
+void add_run_result(Exchange& exchange, const store::Reader& reader, const model::Job& job,
+                    std::int64_t group) {
+  const auto runs = state::list_runs(reader, job.uid);
+  if (!runs) return;
+  const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+  // An ephemeral job is deleted after its success.
+  if (run == runs->end() && !job.ephemeral) return;
+  const bool has_succeeded =
+      run == runs->end() || run->status == state::RunRecord::Status::Succeeded;
+  exchange.add_header("X-Dkron-Result", has_succeeded ? "success" : "failed");
 }
 
 // A path rule that has only `update` lets POST replace a job, but not add one.
@@ -167,10 +181,13 @@ void Api::start_run(const ExchangePtr& exchange, const std::string& name,
         exchange->add_header("X-Dkron-Group", std::to_string(started->group));
         // As the original answers, even when the run is over.
         if (!wait) return answer_stored(exchange, 200, started->job);
-        on_worker(exchange, [this, before = started->job](const ExchangePtr& e) {
-          auto now = state::find_job(services_.store.reader(), before.name);
-          answer_stored(e, 200, now && *now ? **now : before);
-        });
+        on_worker(exchange,
+                  [this, before = started->job, group = started->group](const ExchangePtr& e) {
+                    if (!e->grant().allows(auth::Capability::Logs, before.name))
+                      add_run_result(*e, services_.store.reader(), before, group);
+                    auto now = state::find_job(services_.store.reader(), before.name);
+                    answer_stored(e, 200, now && *now ? **now : before);
+                  });
       });
 }
 

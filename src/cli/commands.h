@@ -11,6 +11,7 @@ namespace dkron::cli {
 // `root`: the whole tree, which outlives the command.
 Command acl_command();
 Command agent_command(std::vector<std::string> command_line);
+Command audit_command();
 Command calendar_command();
 Command complete_command(const Command& root, bool with_texts);
 Command completion_command();

@@ -156,6 +156,9 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
     await_record(client, name, group);
     return 0;
   }
+  if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));
+      !result.empty())
+    return show_end(name, {{"", result}});
   const auto job = parse(answer->body);
   if (!job || !job->is_object())
     return fail(ErrorCode::Corrupt, "the server's response is not a job");

@@ -12,6 +12,7 @@ int main(int argc, char** argv) {
   root.shared = dkron::cli::kGlobalOptions;
   root.commands = {dkron::cli::acl_command(),
                    dkron::cli::agent_command(arguments),
+                   dkron::cli::audit_command(),
                    dkron::cli::calendar_command(),
                    dkron::cli::completion_command(),
                    dkron::cli::debug_command(),

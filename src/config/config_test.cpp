@@ -365,8 +365,12 @@ TEST_F(ConfigTest, names_the_setting_that_a_notification_lacks) {
   EXPECT_TRUE(loaded.warnings.empty());
 }
 
-TEST_F(ConfigTest, says_what_is_not_there_yet) {
-  EXPECT_EQ(error_of({"--username=x"}), "config: 'username' is not available yet in this version");
+TEST_F(ConfigTest, refuses_security_settings_that_would_not_protect) {
+  EXPECT_EQ(error_of({"--username=x"}), "config: username and password must be set together");
+  EXPECT_THAT(error_of({"--username=a:b", "--password=c"}), testing::HasSubstr("colon"));
+  EXPECT_THAT(error_of({"--cors-allowed-origins=app.example.com"}),
+              testing::HasSubstr("not an origin"));
+  EXPECT_THAT(error_of({"--http-allowed-hosts=https://a"}), testing::HasSubstr("not a host name"));
 }
 
 }  // namespace

@@ -9,7 +9,8 @@ dkron_library(state
           restore_step.cpp run_history.cpp scheduler_pause.cpp transaction.cpp views.cpp
   DEPS dkron_auth dkron_model dkron_store)
 dkron_test(state
-  SOURCES apply_admission_test.cpp apply_calendars_test.cpp apply_cancel_test.cpp apply_deleted_runs_test.cpp
+  SOURCES apply_access_test.cpp
+          apply_admission_test.cpp apply_calendars_test.cpp apply_cancel_test.cpp apply_deleted_runs_test.cpp
           apply_done_test.cpp apply_family_test.cpp apply_jobs_test.cpp apply_launch_test.cpp
           apply_ledger_test.cpp apply_nodes_test.cpp apply_restore_test.cpp apply_scheduler_test.cpp
           command_teller_test.cpp determinism_test.cpp

@@ -91,7 +91,8 @@ void set_default_owner(const auth::Principal& principal, model::Job* job) {
   using Caller = auth::Principal::Kind;
   if (!job->owner.empty()) return;
   if (principal.kind == Caller::Token) job->owner = principal.accessor;
-  if (principal.kind == Caller::Session || principal.kind == Caller::Jwt) job->owner = principal.name;
+  if (principal.kind == Caller::Session || principal.kind == Caller::Jwt)
+    job->owner = principal.name;
 }
 
 std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& job) {

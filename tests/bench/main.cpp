@@ -15,6 +15,7 @@ int main(int argc, char** argv) {
       {"life", dkron::bench::bench_life},       {"overload", dkron::bench::bench_overload},
       {"million", dkron::bench::bench_million}, {"gossip", dkron::bench::bench_gossip},
       {"cluster", dkron::bench::bench_cluster}, {"agents", dkron::bench::bench_agents},
+      {"access", dkron::bench::bench_access},
   };
   BenchOptions options;
   std::vector<std::string> wanted;
@@ -29,9 +30,10 @@ int main(int argc, char** argv) {
     }
   }
   if (options.server.empty()) {
-    std::fprintf(stderr,
-                 "usage: dkron_bench --server=PATH [--long] "
-                 "[idle|create|list|runs|life|overload|million|gossip|cluster|agents ...]\n");
+    std::fprintf(
+        stderr,
+        "usage: dkron_bench --server=PATH [--long] "
+        "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access ...]\n");
     return 2;
   }
   std::printf("%-52s %12s %-6s %12s %-8s %s\n", "what", "measured", "", "aim", "", "original");

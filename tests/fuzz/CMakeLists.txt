@@ -3,7 +3,8 @@ dkron_fuzz(calendar SOURCES calendar.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_
 dkron_fuzz(http_request SOURCES http_request.cpp DEPS dkron_net
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/http_request)
 set(api ${PROJECT_SOURCE_DIR}/src/api)
-dkron_fuzz(router SOURCES router.cpp ${api}/router.cpp ${api}/exchange.cpp DEPS dkron_model dkron_net dkron_state
+dkron_fuzz(router SOURCES router.cpp ${api}/router.cpp ${api}/exchange.cpp ${api}/guard.cpp
+           ${api}/browser_policy.cpp DEPS dkron_model dkron_net dkron_state
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/router)
 dkron_fuzz(restore_body SOURCES restore_body.cpp DEPS dkron_model dkron_net
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/restore_body)
@@ -22,6 +23,9 @@ dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
 dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 1000)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
+dkron_fuzz(policy SOURCES policy.cpp DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/policy)
+dkron_fuzz(credentials SOURCES credentials.cpp ${api}/json_fields.cpp ${api}/token_request.cpp
+           DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/credentials)
 dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 500)
 dkron_fuzz(dns_answer SOURCES dns_answer.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dns_answer)
 dkron_fuzz(pod_list SOURCES pod_list.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/pod_list)

@@ -8,6 +8,7 @@
 
 #include "api/router.h"
 #include "model/unicode.h"
+#include "net/loop.h"
 
 namespace {
 
@@ -29,7 +30,7 @@ struct Answer final : net::Responder::Sink {
 };
 
 void add(api::Router* router, Method method, const char* pattern, std::size_t parameters) {
-  router->add(method, pattern, [parameters](const ExchangePtr& exchange) {
+  router->add(method, pattern, auth::kByPath, [parameters](const ExchangePtr& exchange) {
     for (std::size_t i = 0; i < parameters; ++i)
       require(model::is_valid_utf8(exchange->parameter(i)));
     exchange->text(200, "");
@@ -38,11 +39,19 @@ void add(api::Router* router, Method method, const char* pattern, std::size_t pa
 
 const api::Router& router() {
   static const std::unique_ptr<api::Router> kRouter = [] {
-    auto made = std::make_unique<api::Router>("node");
+    static net::Loop loop;
+    static auth::Authenticator authenticator(system_clock(), {.acl_enabled = true});
+    static auth::AuditLog audit(loop, system_clock(), {.is_enabled = false});
+    static api::Guard guard(loop, {authenticator, audit});
+    authenticator.table().set_token(
+        {.accessor = "a", .secret_hash = auth::hash_secret("s"), .policies = {"p"}});
+    authenticator.table().set_policy("p", R"({"path":{"/v1/**":{"capabilities":["read"]}}})");
+    auto made = std::make_unique<api::Router>("node", guard);
     add(made.get(), Method::Get, "/v1/jobs", 0);
     add(made.get(), Method::Post, "/v1/jobs/:job/run", 1);
     add(made.get(), Method::Get, "/v1/jobs/:job/executions/:execution", 2);
-    made->add_tree("/ui/", [](const ExchangePtr& exchange) { exchange->text(200, ""); });
+    made->add_tree("/ui/", auth::kOpen,
+                   [](const ExchangePtr& exchange) { exchange->text(200, ""); });
     return made;
   }();
   return *kRouter;
@@ -57,6 +66,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   net::Request request;
   request.method = kMethods[data[0] % std::size(kMethods)];
   request.method_text = net::to_string(request.method);
+  request.headers = {{"Authorization", "Bearer s"}};
   request.target = std::string(reinterpret_cast<const char*>(data + 1), size - 1);
   request.path = request.target.substr(0, request.target.find('?'));
   if (request.path.size() < request.target.size())

@@ -157,7 +157,7 @@ class Life(ServerTest):
             (["--profile=moon"], "unknown profile: moon"),
             (["--raft-multiplier=11"], "raft-multiplier cannot be 11"),
             (["--retry-interval=soon"], "retry-interval"),
-            (["--username=x"], "'username' is not available yet"),
+            (["--username=x"], "username and password must be set together"),
             (["--encrypt=xyz"], "invalid encryption key: illegal base64 data at input byte 0"),
             (["--data-dir=/dev/null/x"], "/dev/null"),
             (["--config=missing.yml"], "missing.yml"),

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -55,6 +56,7 @@ class Package(unittest.TestCase):
     def edit(self, text):
         """For a cluster of all systems: a number, and the list that stands there as a comment."""
         text = text.replace("bootstrap-expect: 1", f"bootstrap-expect: {SYSTEMS}")
+        text = re.sub(r"(?m)^(bind-addr|advertise-addr|http-addr): .*$", "", text)
         text = text.replace("# retry-join:", "retry-join:")
         for i, system in enumerate(self.systems, 1):
             text = text.replace(f"#   - 10.0.0.{i}", f"  - {system.address}")
