@@ -1,12 +1,15 @@
 #include "cli/api_client.h"
 
+#include "base/go_text.h"
 #include "cli/api_addresses.h"
+#include "cli/credentials.h"
 
 namespace dkron::cli {
 namespace {
 
 using Response = Result<net::FetchResult>;
 
+constexpr int kUnauthorized = 401;
 constexpr int kServiceUnavailable = 503;
 
 std::string describe_failure(const std::string& base_url, const Error& cause) {
@@ -164,12 +167,23 @@ Result<void> ApiClient::download(const std::string& path,
 }
 
 std::string ApiClient::error_text(const net::FetchResult& answer) {
-  return answer.body.empty() ? "the server responded with status " + std::to_string(answer.status)
-                             : answer.body;
+  const std::string location(net::find_header(answer.headers, "Location"));
+  if (answer.status / 100 == 3 && !location.empty()) {
+    return "the server redirects to " + without_credentials(location) +
+           ", but credentials are not sent after a redirect. Use the final address";
+  }
+  const std::string text = answer.body.empty()
+                               ? "the server responded with status " + std::to_string(answer.status)
+                               : answer.body;
+  if (answer.status != kUnauthorized) return text;
+  return std::string(go::trim_space(text)) + ". " + kCredentialsAdvice;
 }
 
 Response ApiClient::send(net::FetchOptions request) const {
   if (auto checked = check_api_addresses(base_urls_); !checked) return fail(checked.error());
+  if (find_authorization_) {
+    if (auto usable = find_authorization_(base_url()); !usable) return fail(usable.error());
+  }
   if (base_urls_.size() > 1) return Failover(*this, std::move(request)).run();
   Response response = send_to(0, std::move(request));
   if (response) return response;
@@ -184,6 +198,17 @@ Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const
   request.ca_file = tls_.trusted;
   request.certificate_file = tls_.certificate;
   request.key_file = tls_.key;
+  const std::string authorization =
+      find_authorization_ ? find_authorization_(url).value_or("") : "";
+  // Credentials in the URL take the Authorization header, usually for a proxy.
+  constexpr std::string_view kBearer = "Bearer ";
+  if (!authorization.empty() && !request.hides_url) {
+    request.headers.emplace_back("Authorization", authorization);
+    request.redirect_limit = 0;
+  } else if (authorization.starts_with(kBearer)) {
+    request.headers.emplace_back("X-Dkron-Token", authorization.substr(kBearer.size()));
+    request.redirect_limit = 0;
+  }
   return fetch_(request);
 }
 

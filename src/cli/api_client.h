@@ -40,6 +40,11 @@ class ApiClient {
   // Appended to the error when a request gets no response: how the user can change the address.
   void set_advice(std::string advice) { advice_ = std::move(advice); }
 
+  // Gives the Authorization header for a server; empty: none. A request that has one does not
+  // follow redirects.
+  using Authorization = std::function<Result<std::string>(const std::string& base_url)>;
+  void set_authorization(Authorization find) { find_authorization_ = std::move(find); }
+
   // The server in use. Before the first request, that is the first one. May hold credentials.
   const std::string& base_url() const { return base_urls_[current_.value_or(0)]; }
   std::vector<std::string> base_urls() const { return base_urls_; }
@@ -81,6 +86,7 @@ class ApiClient {
   std::string advice_ = "Check the address, and that the server is running";
   TlsFiles tls_;
   Fetch fetch_;
+  Authorization find_authorization_;
 };
 
 }  // namespace dkron::cli

@@ -8,15 +8,13 @@
 
 #include "base/file.h"
 #include "base/saved_text.h"
-#include "cli/settings.h"
+#include "cli/credentials.h"
+#include "config/config.h"
 
 namespace dkron::cli {
 namespace {
 
 constexpr char kZeroTime[] = "0001-01-01T00:00:00Z";
-constexpr std::array kTlsOptions{Option{"cert-file", Type::String, "", ""},
-                                 Option{"key-file", Type::String, "", ""},
-                                 Option{"trusted-ca-file", Type::String, "", ""}};
 
 }  // namespace
 
@@ -32,19 +30,26 @@ ApiClient client_of(const Flags& flags) {
 
 ApiClient client_for(const std::string& address, const Flags& flags) {
   const bool uses_tls = address.find("https://") != std::string::npos;
-  auto sources = process_settings();
-  // A file that the user named is read in any case, so that a wrong name is reported.
-  if (!sources || (!uses_tls && !flags.has("config"))) return ApiClient(address);
-  sources->flags = flags;
-  const auto values = config::load_values(*sources, kTlsOptions);
-  if (!values) {
-    std::fprintf(stderr, "warning: continuing without the configured TLS certificates: %s\n",
-                 values.error().message.c_str());
-    return ApiClient(address);
+  auto settings = read_client_settings(flags);
+  if (!settings) {
+    if (uses_tls || flags.has("config")) {
+      std::fprintf(stderr, "warning: continuing without the configured TLS certificates: %s\n",
+                   settings.error().message.c_str());
+    }
+    settings = read_client_settings(flags, false).value_or(ClientSettings());
   }
-  if (!uses_tls) return ApiClient(address);
-  return ApiClient(
-      address, {values->at("trusted-ca-file"), values->at("cert-file"), values->at("key-file")});
+  ApiClient::TlsFiles tls;
+  if (uses_tls) tls = {settings->trusted_file, settings->certificate_file, settings->key_file};
+  ApiClient client(address, std::move(tls));
+  const bool has_tls_flag =
+      flags.has("cert-file") || flags.has("key-file") || flags.has("trusted-ca-file");
+  client.set_authorization([settings = std::move(*settings), lacks_tls = has_tls_flag && !uses_tls](
+                               const std::string& base_url) -> Result<std::string> {
+    if (lacks_tls)
+      return usage_error("certificate flags require an API address that starts with https://");
+    return find_authorization(settings, base_url);
+  });
+  return client;
 }
 
 Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {

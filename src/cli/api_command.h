@@ -29,7 +29,7 @@ inline constexpr Option kFormat{"format", Type::String, "table", "Output format:
 inline constexpr std::array kPlainOptions{kApiAddr};
 
 ApiClient client_of(const Flags& flags);  // The flag, else the environment, else the default.
-// With the certificates that the environment and the file of --config name, as for gRPC.
+// With the certificates and credentials of credentials.h.
 ApiClient client_for(const std::string& address, const Flags& flags);
 // From --format; `options` are the command's.
 Result<bool> wants_json(const Flags& flags, std::span<const Option> options);

@@ -6,6 +6,7 @@
 #include "base/go_text.h"
 #include "base/saved_text.h"
 #include "cli/api_addresses.h"
+#include "cli/credentials.h"
 #include "cli/usage.h"
 
 namespace dkron::cli {
@@ -129,6 +130,12 @@ Found enter(const Found& group, const Command& sub) {
   std::erase_if(found.inherited, [&sub](const config::Option& option) {
     return find_option(sub.options, option.name) != nullptr;
   });
+  const std::vector<config::Option> options = found.options();
+  if (find_option(options, "api-addr") == nullptr && find_option(options, "rpc-addr") == nullptr)
+    return found;
+  for (const config::Option& option : kCredentialOptions) {
+    if (find_option(options, option.name) == nullptr) found.inherited.push_back(option);
+  }
   return found;
 }
 

@@ -1,7 +1,5 @@
 #include "cli/rpc_call.h"
 
-#include <map>
-
 #include "base/file.h"
 #include "base/log.h"
 #include "cli/settings.h"
@@ -14,16 +12,18 @@ namespace {
 
 constexpr std::string_view kLoopback = "127.0.0.1:6868";
 constexpr std::uint16_t kDefaultPort = 6868;
-using Values = std::map<std::string, std::string>;
 constexpr std::size_t kPemLimitBytes = std::size_t{1024} * 1024;
 
-Result<rpc::Client::Options> read_options(const Values& values) {
+Result<rpc::Client::Options> read_options(const ClientSettings& settings) {
   rpc::Client::Options options;
-  const std::pair<const char*, std::string*> files[] = {{"cert-file", &options.tls.certificate},
-                                                        {"key-file", &options.tls.key},
-                                                        {"trusted-ca-file", &options.tls.trusted}};
-  for (const auto& [flag, text] : files) {
-    const std::string& path = values.at(flag);
+  auto authorization = find_authorization(settings, "");
+  if (!authorization) return fail(authorization.error());
+  options.authorization = std::move(*authorization);
+  const std::pair<std::string, std::string*> files[] = {
+      {settings.certificate_file, &options.tls.certificate},
+      {settings.key_file, &options.tls.key},
+      {settings.trusted_file, &options.tls.trusted}};
+  for (const auto& [path, text] : files) {
     if (path.empty()) continue;
     auto content = read_file(path, kPemLimitBytes);
     if (!content) return fail(content.error());
@@ -97,11 +97,7 @@ std::string_view unknown_peer_hint(std::string_view message) {
 }
 
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
-  auto sources = process_settings();
-  if (!sources) return fail(sources.error());
-  sources->flags = flags;
-  const auto values = config::load_values(*sources, kCallOptions);
-  return values ? read_options(*values) : fail(values.error());
+  return read_client_settings(flags).and_then(read_options);
 }
 
 Result<void> make_call(const config::Flags& flags, const char* method, const StartCall& start) {
@@ -121,7 +117,7 @@ Result<void> make_call(const config::Flags& flags, const char* method, const Sta
     return usage_error("--rpc-addr is empty: set it to the RPC address of a node");
   auto address = config::split_host_port(*text, kDefaultPort);
   if (!address) return fail(address.error());
-  auto options = read_options(*values);
+  auto options = node_call_options(flags);
   if (!options) return fail(options.error());
   auto called = call(*options, config::join_host_port(address->host, address->port), start);
   if (!called && called.error().code == ErrorCode::Unavailable && !is_given) {
@@ -129,6 +125,8 @@ Result<void> make_call(const config::Flags& flags, const char* method, const Sta
     called = call(*options, *text, start);
   }
   if (called) return called;
+  if (called.error().code == ErrorCode::Unauthenticated)
+    return fail(called.error().code, called.error().message + ". " + kCredentialsAdvice);
   // The call itself may be wrong, but not the command line.
   return fail(ErrorCode::Internal, method == kPlainErrors
                                        ? plain_failure(called.error(), *text)

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "cli/command.h"
+#include "cli/credentials.h"
 #include "rpc/client.h"
 
 namespace dkron::cli {
@@ -20,11 +21,7 @@ namespace dkron::cli {
 inline constexpr std::array kCallOptions{
     config::Option{"rpc-addr", config::Type::String, "{{ GetPrivateIP }}:6868",
                    "RPC address of the node. Accepts address templates."},
-    config::Option{"cert-file", config::Type::String, "", "Client certificate (PEM) for TLS"},
-    config::Option{"key-file", config::Type::String, "",
-                   "Private key (PEM) for the client certificate"},
-    config::Option{"trusted-ca-file", config::Type::String, "",
-                   "CA certificates (PEM) used to verify the node"}};
+    kCredentialOptions[0], kCredentialOptions[1], kCredentialOptions[2]};
 
 // The certificates that the node of this machine has for its calls, as flags, environment and
 // configuration file name them.

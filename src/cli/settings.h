@@ -9,9 +9,9 @@
 namespace dkron::cli {
 
 // Flags of every command.
-inline constexpr std::array kGlobalOptions{
-    config::Option{"config", config::Type::String, "",
-                   "Configuration file. Client commands read their TLS settings from it."}};
+inline constexpr std::array kGlobalOptions{config::Option{
+    "config", config::Type::String, "",
+    "Configuration file. Client commands read their TLS settings and password from it."}};
 
 // Without flags. Io: there is no working directory.
 Result<config::Sources> process_settings();

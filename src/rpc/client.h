@@ -64,6 +64,7 @@ class Client : public RunClient {
       std::string key;
       std::string server_name;  // Expected in the peer's certificate; "": the address.
     } tls;
+    std::string authorization{};  // Sent with every call, as the HTTP header is; empty: none.
   };
   static std::unique_ptr<Client> make(TaskLoop& loop, Options options);
   ~Client() override = default;  // Calls under way are not answered any more.

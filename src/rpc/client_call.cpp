@@ -124,6 +124,7 @@ std::string Method::path(bool is_old) const {
 ClientCore::ClientCore(TaskLoop& loop, Client::Options options)
     : post_(loop.poster()),
       node_name_(std::move(options.node_name)),
+      authorization_(std::move(options.authorization)),
       channels_(loop, std::move(options.tls)) {}
 
 void ClientCore::begin(const std::shared_ptr<Activity>& activity) {
@@ -174,6 +175,7 @@ void start_unary(const std::shared_ptr<ClientCore>& core, UnaryRequest request, 
 
 void add_metadata(grpc::ClientContext& context, const ClientCore& core, const Metadata& metadata) {
   context.AddMetadata(kNodeKey, core.node_name());
+  if (!core.authorization().empty()) context.AddMetadata(kAuthorizationKey, core.authorization());
   for (const auto& [key, value] : metadata) context.AddMetadata(key, value);
 }
 

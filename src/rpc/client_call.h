@@ -50,6 +50,7 @@ class ClientCore {
 
   Channels& channels() { return channels_; }
   const std::string& node_name() const { return node_name_; }
+  const std::string& authorization() const { return authorization_; }
   bool is_closed() const { return is_closed_; }  // Main loop.
   // Told by the answer that is being delivered. Main loop.
   std::uint64_t answered_index() const { return answered_index_; }
@@ -66,6 +67,7 @@ class ClientCore {
  private:
   const Post post_;
   const std::string node_name_;
+  const std::string authorization_;
   Channels channels_;
   bool is_closed_ = false;
   std::uint64_t answered_index_ = 0;
