@@ -78,6 +78,9 @@ class Examples(PageTest):
                 answer = server.call("POST", "/v1/jobs", job)
                 self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]), (201, None), block["body"])
 
+    def test_access_control(self):
+        self.follow("docs/operations/access-control.md", self.one_server()[0])
+
     def test_notifications(self):
         cluster, server = self.one_server()
         mail = Receiver(self, socketserver.ThreadingTCPServer((server.ip, 0), Smtp))

@@ -8,7 +8,7 @@ A page is followed from top to bottom:
     <!-- test: EVENT -->   Calls the test's function for that event.
 
 Other blocks are not run. Addresses and paths are replaced by those of the test, `sudo` is dropped, and `systemctl`
-acts on the node's process.
+acts on the node's process. An `export` holds for the rest of the page.
 """
 
 import os
@@ -67,6 +67,8 @@ def systemctl(verb, node):
 
 
 class PageTest(ClusterTest):
+    exports = ""
+
     def follow(self, page, cluster, events=None):
         events = dict(events or {})
         for block in BLOCK.finditer((ROOT / page).read_text()):
@@ -90,8 +92,11 @@ class PageTest(ClusterTest):
             if service := SYSTEMCTL.fullmatch(command):
                 systemctl(service[1], node)
                 continue
+            if command.startswith("export "):
+                self.exports += localize(command, node) + "\n"
+                continue
             # Without --fail, curl succeeds whatever the HTTP status is.
-            script = localize(re.sub(r"^curl ", "curl --fail ", command), node)
+            script = self.exports + localize(re.sub(r"^curl ", "curl --fail ", command), node)
             result = subprocess.run(["bash", "-o", "pipefail", "-c", script], cwd=node.directory, env=environment,
                                     text=True, timeout=DEADLINE_S, stdin=subprocess.DEVNULL,
                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
