@@ -38,6 +38,9 @@ Security::Security(TaskLoop& loop, const config::Config& config, const Addresses
       setting_warnings_(security_warnings(config, addresses)),
       authenticator_(system_clock(), {config.security.username, config.security.password,
                                       config.security.acl_enabled}),
+      oidc_(loop, config.login, authenticator_),
+      login_{oidc_.code_flow(), config.login.redirect_url, config.login.session_ttl,
+             config.tls.is_on() && config.tls.for_http},
       audit_(loop, system_clock(), audit_options(config)) {}
 
 Result<void> Security::open() {
@@ -84,7 +87,7 @@ std::vector<std::string> Security::warnings() const {
 }
 
 api::Access Security::api_access() {
-  return {authenticator_, audit_, browsers_, [this] { return warnings(); }};
+  return {authenticator_, audit_, browsers_, [this] { return warnings(); }, login_};
 }
 
 }  // namespace dkron::agent

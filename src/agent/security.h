@@ -10,6 +10,7 @@
 
 #include "agent/addresses.h"
 #include "api/guard.h"
+#include "oidc/service.h"
 #include "server/replica.h"
 #include "state/control.h"
 
@@ -44,6 +45,8 @@ class Security {
   const api::BrowserPolicy browsers_;
   const std::vector<std::string> setting_warnings_;
   auth::Authenticator authenticator_;
+  oidc::Service oidc_;
+  const api::LoginOptions login_;
   auth::AuditLog audit_;
 };
 

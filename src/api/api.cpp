@@ -54,6 +54,7 @@ Api::Api(Services services, Access access)
   add_recovery_routes();
   add_online_recovery_routes();
   add_snapshot_routes();
+  add_login_routes();
   add_token_routes();
   add_policy_routes();
   add_audit_route();

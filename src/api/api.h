@@ -66,6 +66,7 @@ class Api {
   void add_recovery_routes();        // recovery.cpp
   void add_online_recovery_routes();  // online_recovery.cpp
   void add_snapshot_routes();        // snapshot.cpp
+  void add_login_routes();           // login.cpp
   void add_token_routes();           // acl_tokens.cpp
   void add_policy_routes();          // acl_policies.cpp
   void add_audit_route();            // audit.cpp

@@ -13,6 +13,7 @@
 
 #include "api/browser_policy.h"
 #include "api/exchange.h"
+#include "api/login_options.h"
 #include "auth/audit_log.h"
 #include "auth/authenticator.h"
 #include "base/task_loop.h"
@@ -30,6 +31,7 @@ struct Access {
   BrowserPolicy browsers{};
   // What is insecure about this server, for `dkron status`.
   std::function<std::vector<std::string>()> warnings = [] { return std::vector<std::string>(); };
+  LoginOptions login{};
 };
 
 class Guard {

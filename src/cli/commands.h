@@ -24,6 +24,8 @@ Command job_command();
 Command keygen_command();
 Command keys_command();
 Command leave_command();
+Command login_command();
+Command logout_command();
 Command members_command();
 Command node_command();
 Command raft_command();

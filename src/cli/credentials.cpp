@@ -4,6 +4,7 @@
 
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "cli/saved_token.h"
 #include "cli/settings.h"
 
 namespace dkron::cli {
@@ -41,14 +42,15 @@ Result<ClientSettings> read_client_settings(const config::Flags& flags, bool rea
 }
 
 Result<std::string> find_authorization(const ClientSettings& settings,
-                                       [[maybe_unused]] const std::string& base_url) {
+                                       const std::string& base_url) {
   if (const auto token = go::trim_space(settings.token); !token.empty())
     return bearer_authorization(token);
   if (settings.username.empty() != settings.password.empty())
     return invalid("the username and the password must be set together");
   if (!settings.username.empty())
     return "Basic " + encode_base64(settings.username + ":" + settings.password);
-  return std::string();
+  const auto saved = find_saved_token(base_url);
+  return !saved || saved->empty() ? saved : bearer_authorization(*saved);
 }
 
 }  // namespace dkron::cli

@@ -38,7 +38,8 @@ struct ClientSettings {
 Result<ClientSettings> read_client_settings(const config::Flags& flags, bool reads_file = true);
 
 // The value of the Authorization header for the server at `base_url`, which is empty for an RPC
-// call. A token takes precedence over a password. Empty if there are no credentials.
+// call. A token takes precedence over a password, and that over the token that `dkron login` has
+// saved for the address. Empty if there are no credentials.
 Result<std::string> find_authorization(const ClientSettings& settings, const std::string& base_url);
 
 }  // namespace dkron::cli

@@ -23,6 +23,8 @@ int main(int argc, char** argv) {
                    dkron::cli::keygen_command(),
                    dkron::cli::keys_command(),
                    dkron::cli::leave_command(),
+                   dkron::cli::login_command(),
+                   dkron::cli::logout_command(),
                    dkron::cli::members_command(),
                    dkron::cli::node_command(),
                    dkron::cli::raft_command(),

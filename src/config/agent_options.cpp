@@ -87,6 +87,17 @@ constexpr std::array kOptions = {
     Option{"join", Type::Strings, "",
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
+    Option{"jwt-audience", Type::String, "", "Audience that the JWTs of jwt-issuer must name"},
+    Option{"jwt-ca-file", Type::String, "",
+           "CA certificates (PEM) used to verify jwt-issuer. Defaults to the system's."},
+    Option{"jwt-groups-claim", Type::String, "groups",
+           "Claim that jwt-policy-groups is matched against, such as sub.\n"
+           "A nested claim is written as a JSON pointer."},
+    Option{"jwt-issuer", Type::String, "",
+           "URL of the issuer whose JWTs are accepted as bearer tokens, such as a\n"
+           "CI system. By default, the ID tokens of oidc-issuer are accepted."},
+    Option{"jwt-policy-groups", Type::Strings, "",
+           "POLICY:GROUP gives the policy to the JWTs of that group. Can be repeated."},
     Option{"key-file", Type::String, "", "Private key (PEM) for cert-file"},
     Option{"leave-exit-status", Type::Int, "",
            "Exit status after `dkron leave`, so that a supervisor can tell a leave from a stop"},
@@ -110,6 +121,24 @@ constexpr std::array kOptions = {
     Option{"node-name", Type::String, "",
            "Name of this node, which must be unique in the cluster.\n"
            "Defaults to the name in a server's data directory, or else the host name."},
+    Option{"oidc-ca-file", Type::String, "",
+           "CA certificates (PEM) used to verify oidc-issuer. Defaults to the system's."},
+    Option{"oidc-client-id", Type::String, "", "Client ID registered with oidc-issuer"},
+    Option{"oidc-client-secret", Type::String, "",
+           "Client secret registered with oidc-issuer. Empty for a public client."},
+    Option{"oidc-groups-claim", Type::String, "groups",
+           "Claim of the ID token that lists the user's groups.\n"
+           "A nested claim is written as a JSON pointer, such as /realm_access/roles."},
+    Option{"oidc-issuer", Type::String, "",
+           "URL of the OpenID Connect provider for single sign-on. Requires acl-enabled."},
+    Option{"oidc-name-claim", Type::String, "email",
+           "Claim that names the user in the audit log. If it is absent, sub is used."},
+    Option{"oidc-policy-groups", Type::Strings, "",
+           "POLICY:GROUP gives the policy to the members of the group. Can be repeated."},
+    Option{"oidc-redirect-url", Type::String, "",
+           "Address at which browsers reach /v1/auth/oidc/callback"},
+    Option{"oidc-scopes", Type::String, "openid profile email",
+           "Scopes to request from oidc-issuer, separated by spaces"},
     Option{"otel-endpoint", Type::String, "",
            "OTLP/gRPC endpoint to send traces to.\n"
            "Use host:port for TLS, or http://host:port for an unencrypted connection."},
@@ -151,6 +180,8 @@ constexpr std::array kOptions = {
     Option{"server", Type::Bool, "",
            "Run as a server.\n"
            "A server stores the cluster state, serves the API and can become the leader."},
+    Option{"session-ttl", Type::Duration, "8h",
+           "How long a login with single sign-on or a password lasts"},
     Option{"shell-env-allow", Type::Strings, "",
            "Environment variables that shell jobs inherit.\n"
            "Accepts names, and patterns with * and ?. By default, jobs inherit all except\n"

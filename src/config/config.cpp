@@ -10,6 +10,7 @@
 #include "config/file.h"
 #include "config/merge.h"
 #include "config/mistakes.h"
+#include "config/read_login.h"
 #include "config/read_security.h"
 #include "config/readings.h"
 
@@ -379,6 +380,9 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   auto security = read_security(sources, file, *settings);
   if (!security) return fail(security.error());
   config.security = std::move(*security);
+  auto login = read_login(*settings, config.security.acl_enabled);
+  if (!login) return fail(login.error());
+  config.login = std::move(*login);
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());

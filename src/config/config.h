@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "config/flags.h"
+#include "config/login_settings.h"
 #include "config/option.h"
 #include "config/security_settings.h"
 
@@ -111,6 +112,7 @@ struct Config {
   std::string encrypt;
   Tls tls;
   Security security;
+  Login login;
   std::vector<std::string> join;        // Tried once, when `retry_join` is empty.
   std::vector<std::string> retry_join;  // Tried until one answers.
   int retry_max = 0;                    // Attempts; 0: without end.

@@ -27,6 +27,7 @@ dkron_fuzz(policy SOURCES policy.cpp DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURC
 dkron_fuzz(credentials SOURCES credentials.cpp ${api}/json_fields.cpp ${api}/token_request.cpp
            DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/credentials)
 dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 500)
+dkron_fuzz(jwt SOURCES jwt.cpp DEPS dkron_oidc Boost::json SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/jwt RUNS 1000)
 dkron_fuzz(dns_answer SOURCES dns_answer.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dns_answer)
 dkron_fuzz(pod_list SOURCES pod_list.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/pod_list)
 dkron_fuzz(cloud_answer SOURCES cloud_answer.cpp DEPS dkron_discovery
