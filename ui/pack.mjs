@@ -42,7 +42,7 @@ for (const file of files) {
   if (!type) throw new Error(`pack: no content type is known for ${file}`);
   const plain = readFileSync(join(folder, file));
   const packed = gzipSync(plain, { level: 9 });
-  if (!file.endsWith('.txt')) loaded += packed.length;
+  if (!file.endsWith('.txt') && !file.includes('later-')) loaded += packed.length;
   head += `${file.split(sep).join('/')}\t${type}\t${plain.length}\t${packed.length}\n`;
   contents.push(plain, packed);
 }

@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 
 // Relative addresses everywhere: the page works below any path that a proxy adds. One script and one
-// style sheet: an open page never asks for a part that a newer server does not have any more.
+// style sheet, except for the pages of parts/later.tsx, which a first visit does not load.
 export default defineConfig({
   base: './',
   esbuild: { jsx: 'automatic', legalComments: 'none' },
@@ -12,6 +12,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     reportCompressedSize: false,
     rollupOptions: {
+      output: { chunkFileNames: 'assets/later-[name]-[hash].js' },
       // "use client" of libraries means nothing here.
       onwarn: (warning, warn) => warning.code !== 'MODULE_LEVEL_DIRECTIVE' && warn(warning),
     },

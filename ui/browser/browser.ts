@@ -9,7 +9,7 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 const SCREENSHOTS = process.env.DKRON_SCREENSHOTS;
 const EXPECTED = /status of (4\d\d|503)/; // The browser's own lines on what a server refuses or does not have.
 
-export function launch(): Promise<Browser> {
+export function launch(flags: string[] = []): Promise<Browser> {
   const places = (process.env.PATH ?? '').split(':').map((folder) => join(folder, 'chromium'));
   const executablePath = places.find((place) => existsSync(place));
   if (!executablePath) throw new Error('chromium is not on the PATH: run packaging/install-deps');
@@ -22,6 +22,7 @@ export function launch(): Promise<Browser> {
       '--disable-component-update',
       '--disable-sync',
       '--no-first-run',
+      ...flags,
     ],
   });
 }

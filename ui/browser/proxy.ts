@@ -5,6 +5,8 @@ import { buffer } from 'node:stream/consumers';
 
 export interface Proxy {
   base: string;
+  /** Chooses the server for a path, as a load balancer does. */
+  targetOf: (path: string) => string;
   /** Ends what is under way, streams of events among it, and answers nothing any more. */
   isCut: boolean;
   /** The API answers only those who send it. */
@@ -32,7 +34,7 @@ export async function startProxy(target: string, prefix: string): Promise<Proxy>
     const handler = handlers.find(([pattern]) => pattern.test(path))?.[1];
     if (handler) return handler(incoming, outgoing);
     const onward = request(
-      target + path.slice(prefix.length),
+      proxy.targetOf(path) + path.slice(prefix.length),
       { method: incoming.method, headers: incoming.headers },
       (answer) => {
         outgoing.writeHead(answer.statusCode ?? 502, answer.headers);
@@ -52,6 +54,7 @@ export async function startProxy(target: string, prefix: string): Promise<Proxy>
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const proxy: Proxy = {
+    targetOf: () => target,
     token: '',
     isBuffering: false,
     buffered: new Set(),

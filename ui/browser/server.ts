@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { createInterface } from 'node:readline';
 import { takeAddress } from './address';
 
-const BINARY =
+export const BINARY =
   process.env.DKRON_BINARY ?? fileURLToPath(new URL('../../build/release/dkron', import.meta.url));
 const START_MS = 30_000;
 const ANY_PORTS = { http: 0, gossip: 0, rpc: 0 };
@@ -17,6 +17,10 @@ export const FIXED_PORTS = { http: 18080, gossip: 18946, rpc: 16868 };
 
 export class Server {
   address = '';
+  /** Further flags for the next start. */
+  flags: string[] = [];
+  /** Sent with `call`. */
+  token = '';
   private process?: ChildProcess;
   private readonly directory = mkdtempSync(join(tmpdir(), 'dkron-ui-'));
   private ip = '';
@@ -45,6 +49,7 @@ export class Server {
         `--rpc-port=${this.ports.rpc}`,
         '--enable-prometheus',
         '--profile=local',
+        ...this.flags,
         ...(peer ? [`--retry-join=${peer.ip}:${await peer.gossipPort()}`] : []),
       ],
       { cwd: this.directory, stdio: ['ignore', 'ignore', 'pipe'] },
@@ -72,7 +77,16 @@ export class Server {
   }
 
   private async gossipPort(): Promise<number> {
-    return (await this.call('GET', '/v1/members'))[0].Port;
+    return this.ports.gossip || (await this.call('GET', '/v1/members'))[0].Port;
+  }
+
+  /** Creates the first management token, as soon as the cluster's version has tokens. */
+  async bootstrapAcls(headers: Record<string, string> = {}) {
+    for (const end = Date.now() + START_MS; !this.token; await pause(50)) {
+      const response = await fetch(`${this.address}/v1/acl/bootstrap`, { method: 'POST', headers });
+      if (response.ok) this.token = (await response.json()).secret;
+      else if (Date.now() > end) throw new Error(await response.text());
+    }
   }
 
   /** Waits until there is one. */
@@ -98,7 +112,7 @@ export class Server {
   /** Runs outlive their server, as they should. Those of tests have no reason to. */
   private async endRuns() {
     const ask = (method: string, path: string) =>
-      fetch(this.address + path, { method, signal: AbortSignal.timeout(2_000) });
+      fetch(this.address + path, { method, headers: this.headers(), signal: AbortSignal.timeout(2_000) });
     try {
       await ask('POST', '/v1/busy/cancel?all=true');
       for (const end = Date.now() + 2_000; Date.now() < end; await pause(50))
@@ -114,9 +128,13 @@ export class Server {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
+  private headers = (): Record<string, string> =>
+    this.token ? { Authorization: `Bearer ${this.token}` } : {};
+
   async call(method: string, path: string, body?: unknown) {
     const response = await fetch(this.address + path, {
       method,
+      headers: this.headers(),
       body: body === undefined ? undefined : JSON.stringify(body),
     });
     if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${await response.text()}`);

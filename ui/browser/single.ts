@@ -7,8 +7,9 @@ import { Server } from './server';
 const PREPARE_MS = 240_000;
 
 /** `prepare` runs once, before the first test. */
-export function useServer(prepare?: (server: Server) => Promise<unknown>) {
+export function useServer(prepare?: (server: Server) => Promise<unknown>, flags: string[] = []) {
   const server = new Server();
+  server.flags = flags;
   let browser: Browser;
   beforeAll(async () => {
     [browser] = await Promise.all([launch(), server.start()]);

@@ -3,23 +3,29 @@ import { Component, type ReactNode, useEffect, useRef, useState } from 'react';
 import { Link, NavLink, Navigate, Route, Routes, useLocation } from 'react-router-dom';
 import { useConnection } from './api/live';
 import { useBusy } from './api/queries';
-import { useIsRefused } from './api/token';
+import { session } from './api/session';
+import { Account } from './parts/account';
+import { Allowed } from './parts/allowed';
 import { Banners } from './parts/banners';
 import { Icon, type IconName, Logo } from './parts/icon';
+import { later, updateTitle } from './parts/later';
 import { Overlays } from './parts/overlay';
 import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
 import { RunDialogs } from './parts/run-dialog';
 import { useScrollMemory } from './lib/scroll';
 import { BusyPage } from './pages/busy';
-import { CalendarsPage } from './pages/calendars';
 import { ClusterPage } from './pages/cluster';
 import { EditPage } from './pages/edit';
 import { JobPage } from './pages/job';
 import { JobsPage, lastJobsAddress } from './pages/jobs';
 import { Overview } from './pages/overview';
-import { SettingsPage } from './pages/settings';
-import { SignInPage } from './pages/sign-in';
+import { useSecurityTabs } from './pages/security/tabs';
+
+const CalendarsPage = later(() => import('./pages/calendars'));
+const SecurityPage = later(() => import('./pages/security'));
+const SettingsPage = later(() => import('./pages/settings'));
+const SignInPage = later(() => import('./pages/sign-in'));
 
 const isMac = /Mac|iPhone|iPad/.test(navigator.userAgent);
 
@@ -56,21 +62,29 @@ const CONNECTION_NAMES = {
   lost: 'No connection',
 };
 
+const Brand = () => (
+  <Link to="/" className="brand" aria-label="Dkron home">
+    <Logo />
+    <span>Dkron</span>
+  </Link>
+);
+
 function Header({ openPalette }: { openPalette: () => void }) {
   const connection = useConnection();
   const running = useBusy().data?.total;
+  const hasSecurity = useSecurityTabs().length > 0;
   useLocation(); // The address of the jobs list changes with the page.
   return (
     <header className="bar">
-      <Link to="/" className="brand" aria-label="Dkron home">
-        <Logo />
-        <span>Dkron</span>
-      </Link>
+      <Brand />
       <nav aria-label="Pages">
         <Place to="/" end icon="overview" text="Overview" />
         <Place to={lastJobsAddress()} icon="jobs" text="Jobs" />
         <Place to="/busy" icon="busy" text="Running" count={running} />
-        <Place to="/cluster" icon="cluster" text="Cluster" />
+        <Allowed to="GET /v1/members">
+          <Place to="/cluster" icon="cluster" text="Cluster" />
+        </Allowed>
+        {hasSecurity && <Place to="/security" icon="lock" text="Security" />}
         <Place to="/settings" icon="settings" text="Settings" />
       </nav>
       <button type="button" className="finder" onClick={openPalette} aria-keyshortcuts="Control+K Meta+K">
@@ -82,6 +96,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
         <i />
         <span>{connection === 'live' || connection === 'lost' ? CONNECTION_NAMES[connection] : ''}</span>
       </span>
+      <Account />
     </header>
   );
 }
@@ -122,6 +137,7 @@ const Pages = () => (
     <Route path="/busy" element={<BusyPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />
+    <Route path="/security/:tab?" element={<SecurityPage />} />
     <Route path="/settings" element={<SettingsPage />} />
     <Route path="*" element={<Navigate to="/" replace />} />
   </Routes>
@@ -136,10 +152,9 @@ function publishHeight(top: HTMLDivElement) {
   return () => observer.disconnect();
 }
 
-export function App() {
+function SignedIn() {
   const [hasPalette, setPalette] = useState(false);
   const { pathname } = useLocation();
-  const isRefused = useIsRefused();
   const main = useRef<HTMLElement>(null);
   const isFirst = useRef(true);
 
@@ -159,8 +174,7 @@ export function App() {
   useScrollMemory();
   // The keyboard begins at the top of another page, too.
   useEffect(() => {
-    const title = main.current?.querySelector('h1')?.textContent;
-    document.title = title ? `${title} · Dkron` : 'Dkron';
+    updateTitle();
     if (!isFirst.current) {
       if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
     }
@@ -177,11 +191,34 @@ export function App() {
         <Banners />
       </div>
       <main ref={main} tabIndex={-1}>
-        <Guard place={pathname}>{isRefused ? <SignInPage /> : <Pages />}</Guard>
+        <Guard place={pathname}>
+          <Pages />
+        </Guard>
       </main>
       {hasPalette && <Palette onClose={() => setPalette(false)} />}
       <RunDialogs />
       <ResumeDialog />
+    </>
+  );
+}
+
+/** Nothing is polled while nobody is signed in. */
+export function App() {
+  const { status } = session.use();
+  return (
+    <>
+      {status === 'in' ? (
+        <SignedIn />
+      ) : (
+        <>
+          <header className="top">
+            <div className="bar">
+              <Brand />
+            </div>
+          </header>
+          <main>{status === 'out' && <SignInPage />}</main>
+        </>
+      )}
       <Overlays />
     </>
   );

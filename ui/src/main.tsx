@@ -2,6 +2,8 @@ import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { HashRouter } from 'react-router-dom';
 import { QueryClient, QueryClientProvider } from '@tanstack/react-query';
+import { checkReads } from './api/permissions';
+import { startSession } from './api/session';
 import { App } from './app';
 import { ApiError } from './api/client';
 import { keepLive, pollInterval } from './api/live';
@@ -26,6 +28,8 @@ const client = new QueryClient({
 
 startPreferences();
 keepLive(client);
+checkReads();
+startSession();
 createRoot(document.getElementById('root')!).render(
   <StrictMode>
     <QueryClientProvider client={client}>

@@ -1,7 +1,7 @@
 // Requests to the server that served this page. Addresses are relative, so that the page also works
 // below a path that a proxy adds.
 
-import { bearer, refuse } from './token';
+import { bearer } from './token';
 import type { Job } from './types';
 
 const ROOT = '../';
@@ -36,13 +36,29 @@ function unreached(): ApiError {
   return new ApiError(0, 'cannot reach the server. Check your connection and that dkron is running');
 }
 
+let denied: (status: number) => void = () => {};
+/** Reports a response that may mean that the user's session or permissions have changed. */
+export const onDenied = (listener: typeof denied) => void (denied = listener);
+
+/** A response to a request from before the token was changed says nothing about this token. */
+export function noteStatus(status: number, sent: Record<string, string>) {
+  if ([401, 403, 429].includes(status) && sent.Authorization === bearer().Authorization) denied(status);
+}
+
+let checkRead: (path: string) => Promise<void> = async () => {};
+/** `check` runs before every GET, and rejects if it must not be sent. */
+export const setReadCheck = (check: typeof checkRead) => void (checkRead = check);
+
+/** X-Requested-With keeps the browser's password dialog from covering the sign-in page. */
+export const commonHeaders = () => ({ 'X-Requested-With': 'fetch', ...bearer() });
+
 // Any server takes a change, and may read it a moment later than the leader. So for a while after one, reads
 // wait until the server holds what was acknowledged before.
 const CATCH_UP_MS = 2_000;
 let changedAt = -Infinity;
 
 function consistent(path: string): string {
-  if (!path.startsWith('v1') || performance.now() - changedAt > CATCH_UP_MS) return path;
+  if (!/^v1(?!\/auth)/.test(path) || performance.now() - changedAt > CATCH_UP_MS) return path;
   return `${path}${path.includes('?') ? '&' : '?'}consistent=true`;
 }
 
@@ -50,8 +66,13 @@ async function send(
   path: string,
   init?: Omit<RequestInit, 'headers'> & { headers?: Record<string, string> },
 ): Promise<Response> {
+  if (!init?.method) await checkRead(path);
   let response: Response;
-  const headers: Record<string, string> = { Accept: 'application/json', ...bearer(), ...init?.headers };
+  const headers: Record<string, string> = {
+    Accept: 'application/json',
+    ...commonHeaders(),
+    ...init?.headers,
+  };
   try {
     response = await fetch(ROOT + path, { ...init, headers });
   } catch (error) {
@@ -61,7 +82,7 @@ async function send(
   // A proxy's own answer: dkron's have its name.
   if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom')) throw unreached();
   for (const listener of listeners) listener(true);
-  if (response.status === 401) refuse(headers.Authorization);
+  noteStatus(response.status, headers);
   return response;
 }
 
@@ -171,7 +192,7 @@ export async function isKnown(path: string): Promise<boolean> {
 
 /** Whether the server answers to a token. */
 export const isAccepted = async (token: string) =>
-  (await send('v1/members', { headers: bearer(token) })).status !== 401;
+  (await send('v1/auth/methods', { headers: bearer(token) })).status !== 401;
 
 /** Address for a link or a stream. */
 export const address = (path: string) => ROOT + path;

@@ -1,11 +1,15 @@
 // Streams of events. The browser's own EventSource sends no headers, and so no token.
 import { EventSource } from 'eventsource';
-import { address } from './client';
-import { bearer } from './token';
+import { address, commonHeaders, noteStatus } from './client';
 
 export const openEvents = (path: string) =>
   new EventSource(address(path), {
-    fetch: (url, init) => fetch(url, { ...init, headers: { ...init.headers, ...bearer() } }),
+    fetch: async (url, init) => {
+      const headers = { ...init.headers, ...commonHeaders() };
+      const response = await fetch(url, { ...init, headers });
+      noteStatus(response.status, headers);
+      return response;
+    },
   });
 export type Events = ReturnType<typeof openEvents>;
 

@@ -5,7 +5,8 @@ import { useSyncExternalStore } from 'react';
 import type { QueryClient } from '@tanstack/react-query';
 import { getAnyway, onReached } from './client';
 import { canStream, type Events, openEvents } from './events';
-import { onToken } from './token';
+import { mayCall } from './permissions';
+import { session } from './session';
 
 export type Connection = 'connecting' | 'live' | 'polling' | 'lost';
 
@@ -126,13 +127,15 @@ class Refresher {
 const TOLD = ['run_finished', 'run_skipped', 'run_too_long'];
 const KINDS = ['job', 'run_started', ...TOLD, 'pause', 'leader', 'member', 'reset'];
 
+const mayListen = () => session.get().status === 'in' && mayCall('GET /v1/events');
+
 export function keepLive(client: QueryClient) {
   const refresher = new Refresher(client);
   let source: Events | null = null;
   let retry = 0;
 
   const open = async () => {
-    const isStreaming = await canStream();
+    const isStreaming = mayListen() && (await canStream()) && mayListen();
     clearTimeout(retry);
     source?.close();
     if (!isStreaming) {
@@ -192,6 +195,10 @@ export function keepLive(client: QueryClient) {
       }, HIDDEN_MS);
     } else if (!source) void open();
   });
-  onToken(open);
-  void open();
+  let wasAllowed = false;
+  session.subscribe(() => {
+    if (wasAllowed === mayListen()) return;
+    wasAllowed = !wasAllowed;
+    void open();
+  });
 }

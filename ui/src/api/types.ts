@@ -62,6 +62,7 @@ export interface Job {
   inputs?: Record<string, DeclaredInput | null>;
   concurrency_scope?: string;
   concurrency_key?: string;
+  secrets?: { env?: StringMap; config?: StringMap }; // The values are names of secrets.
   etag?: string; // Of the answer that it came with.
 }
 

@@ -4,6 +4,7 @@ import { Link } from 'react-router-dom';
 import { useBusy, useIsGone } from '../api/queries';
 import type { Execution } from '../api/types';
 import { useActions, useCanCancel, useCancelled } from '../parts/actions';
+import { Allowed } from '../parts/allowed';
 import { Icon, StateIcon } from '../parts/icon';
 import { Moment, Took } from '../parts/time';
 import { runAddress } from './job/overview';
@@ -25,7 +26,11 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
         </h2>
         {isGone && <span className="failures">unreachable</span>}
         {node && runs.length > 1 && canCancel && (
-          <WriteButton className="small danger-text" onClick={() => void actions.cancelNode(node)}>
+          <WriteButton
+            needs="POST /v1/busy/cancel"
+            className="small danger-text"
+            onClick={() => void actions.cancelNode(node)}
+          >
             Cancel all on {node}
           </WriteButton>
         )}
@@ -63,11 +68,14 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
               </td>
               <td className="wide-only">{run.attempt}</td>
               <td className="end">
-                <Link to={runAddress(run.job_name, run.id)} aria-label={`Output of ${run.job_name}`}>
-                  Output
-                </Link>
+                <Allowed to={['logs', run.job_name]}>
+                  <Link to={runAddress(run.job_name, run.id)} aria-label={`Output of ${run.job_name}`}>
+                    Output
+                  </Link>
+                </Allowed>
                 {canCancel && (
                   <WriteButton
+                    needs={['cancel', run.job_name]}
                     className="small danger-text"
                     aria-label={`Cancel ${run.job_name}`}
                     disabled={cancelled.includes(run.id)}

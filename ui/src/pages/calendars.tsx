@@ -137,7 +137,12 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
         </div>
         <footer>
           {calendar && (
-            <WriteButton className="danger-text" disabled={calendar.jobs > 0} onClick={() => void remove()}>
+            <WriteButton
+              needs="DELETE /v1/calendars/:calendar"
+              className="danger-text"
+              disabled={calendar.jobs > 0}
+              onClick={() => void remove()}
+            >
               Delete
             </WriteButton>
           )}
@@ -145,7 +150,12 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
           <button type="button" onClick={onClose}>
             Back
           </button>
-          <WriteButton type="submit" className="primary" disabled={name === '' || isTaken}>
+          <WriteButton
+            needs="PUT /v1/calendars/:calendar"
+            type="submit"
+            className="primary"
+            disabled={name === '' || isTaken}
+          >
             Save
           </WriteButton>
         </footer>
@@ -154,7 +164,7 @@ function Editor({ calendar, taken, onClose }: EditorProps) {
   );
 }
 
-export function CalendarsPage() {
+export default function CalendarsPage() {
   const calendars = useCalendars();
   const [opened, setOpened] = useState<string | null>(null); // Empty: a new one.
   const rows = calendars.data ?? [];
@@ -168,7 +178,7 @@ export function CalendarsPage() {
           <h1>Calendars</h1>
         </div>
         <span className="spring" />
-        <WriteButton className="primary" onClick={() => setOpened('')}>
+        <WriteButton needs="PUT /v1/calendars/:calendar" className="primary" onClick={() => setOpened('')}>
           <Icon name="plus" size={16} />
           New calendar
         </WriteButton>

@@ -1,5 +1,6 @@
 // The servers and agents, what each holds, and what to do when too many are gone.
 import { useState } from 'react';
+import { Allowed } from '../parts/allowed';
 import { Fact } from '../parts/fact';
 import { isMissing } from '../api/client';
 import {
@@ -108,15 +109,19 @@ function Backup() {
         <p className="note">Without a leader, the snapshot has this server’s data, which may be stale.</p>
       )}
       <div className="row">
-        <Download
-          className="button"
-          path={`v1/snapshot${isStale ? '?stale=true' : ''}`}
-          name="dkron.snapshot"
-        >
-          <Icon name="download" size={16} />
-          Download snapshot
-        </Download>
-        <VerifyButton />
+        <Allowed to="GET /v1/snapshot">
+          <Download
+            className="button"
+            path={`v1/snapshot${isStale ? '?stale=true' : ''}`}
+            name="dkron.snapshot"
+          >
+            <Icon name="download" size={16} />
+            Download snapshot
+          </Download>
+        </Allowed>
+        <Allowed to="POST /v1/snapshot/verify">
+          <VerifyButton />
+        </Allowed>
         <RestoreButton />
       </div>
     </section>
@@ -169,7 +174,11 @@ function Maintenance() {
           : 'Read-only mode prevents jobs from being created or edited. Jobs keep running on schedule.'}
       </p>
       <div className="row">
-        <WriteButton className={paused ? 'primary' : ''} onClick={() => void actions.setPaused(!paused)}>
+        <WriteButton
+          needs={paused ? 'POST /v1/unpause' : 'POST /v1/pause'}
+          className={paused ? 'primary' : ''}
+          onClick={() => void actions.setPaused(!paused)}
+        >
           Turn {paused ? 'off' : 'on'} read-only mode
         </WriteButton>
         <LeaveButton />
@@ -233,11 +242,21 @@ export function ClusterPage() {
         {ready?.leader && <Health />}
         <Members />
         <div className="cards">
-          <Scheduler />
-          <Maintenance />
-          <Backup />
-          <Data />
-          <Keyring />
+          <Allowed to="POST /v1/scheduler/pause">
+            <Scheduler />
+          </Allowed>
+          <Allowed to="POST /v1/pause">
+            <Maintenance />
+          </Allowed>
+          <Allowed to="POST /v1/restore">
+            <Backup />
+          </Allowed>
+          <Allowed to="GET /v1/recovery/report">
+            <Data />
+          </Allowed>
+          <Allowed to="GET /v1/agent/keyring">
+            <Keyring />
+          </Allowed>
         </div>
         <Recoveries />
       </div>

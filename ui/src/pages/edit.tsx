@@ -156,7 +156,12 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
             Discard
           </button>
         )}
-        <WriteButton type="submit" className="primary" disabled={!isReady || isSaving}>
+        <WriteButton
+          needs={isNew ? 'POST /v1/jobs' : ['write', slot]}
+          type="submit"
+          className="primary"
+          disabled={!isReady || isSaving}
+        >
           {isSaving ? 'Saving …' : isNew ? 'Create job' : 'Review and save'}
         </WriteButton>
       </div>

@@ -2,9 +2,11 @@
 import { Fragment, useEffect, useRef } from 'react';
 import { Link, NavLink, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
+import { useMayOnJob } from '../api/permissions';
 import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
 import { respectText } from '../lib/draft';
+import type { Capability } from '../lib/routes';
 import { describeSchedule, parentsOf } from '../lib/words';
 import { useActions } from '../parts/actions';
 import { Icon, type IconName, StateBadge } from '../parts/icon';
@@ -21,51 +23,71 @@ import { Ledger } from './job/ledger';
 import { JobOverview } from './job/overview';
 import { Timeline } from './job/timeline';
 
-const TABS: [string, string][] = [
+const TABS: [string, string, Capability?][] = [
   ['', 'Overview'],
-  ['executions', 'Runs'],
-  ['timeline', 'Timeline'],
+  ['executions', 'Runs', 'logs'],
+  ['timeline', 'Timeline', 'logs'],
   ['ledger', 'Ledger'],
   ['dependencies', 'Dependencies'],
-  ['settings', 'Settings'],
+  ['settings', 'Settings', 'write'],
   ['history', 'History'],
 ];
 
 function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
   const actions = useActions();
   const start = useStart();
+  const may = useMayOnJob(job.name);
   const navigate = useNavigate();
   const remove = async () => {
     if (await actions.remove(job.name)) navigate('/jobs');
   };
-  const item = (icon: IconName, text: string, action: () => void, isDangerous = false): MenuItem => ({
+  const item = (
+    need: Capability,
+    icon: IconName,
+    text: string,
+    action: () => void,
+    isDangerous = false,
+  ): MenuItem => ({
     icon,
     text,
     action,
     isDangerous,
     isWrite: true,
+    isHidden: !may(need),
   });
   const items = [
     ...(hasInputs(job)
       ? []
       : [
-          item('play', 'Run with inputs …', () => askRun(job)),
+          item('run', 'play', 'Run with inputs …', () => askRun(job)),
           ...(respectText(job)
-            ? [item('play', `Run ${respectText(job)}`, () => void actions.run(job.name, undefined, true))]
+            ? [
+                item(
+                  'run',
+                  'play',
+                  `Run ${respectText(job)}`,
+                  () => void actions.run(job.name, undefined, true),
+                ),
+              ]
             : []),
         ]),
-    item('copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
-    ...(isRunning ? [item('stop', 'Cancel all runs', () => void actions.cancelAll(job.name), true)] : []),
-    item('close', 'Clear executions', () => void actions.clear(job.name), true),
-    item('trash', 'Delete', () => void remove(), true),
+    item('write', 'copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
+    ...(isRunning
+      ? [item('cancel', 'stop', 'Cancel all runs', () => void actions.cancelAll(job.name), true)]
+      : []),
+    item('write', 'close', 'Clear executions', () => void actions.clear(job.name), true),
+    item('write', 'trash', 'Delete', () => void remove(), true),
   ];
   return (
     <div className="job-actions">
-      <WriteButton className="primary" onClick={() => start(job)}>
+      <WriteButton needs={['run', job.name]} className="primary" onClick={() => start(job)}>
         <Icon name="play" size={16} />
         {hasInputs(job) ? 'Run …' : 'Run now'}
       </WriteButton>
-      <WriteButton onClick={() => void actions.setDisabled(job.name, !job.disabled)}>
+      <WriteButton
+        needs={['toggle', job.name]}
+        onClick={() => void actions.setDisabled(job.name, !job.disabled)}
+      >
         {job.disabled ? 'Enable' : 'Disable'}
       </WriteButton>
       <Menu label="More actions" className="square" items={items}>
@@ -122,6 +144,7 @@ const hasHours = (schedule: string) => /^\S+ +\S+ +\d/.test(schedule);
 export function JobPage({ tab: given }: { tab?: string }) {
   const { name = '', tab = given ?? '' } = useParams();
   const { data: job, error } = useJob(name);
+  const may = useMayOnJob(name);
   const tabs = useRef<HTMLElement>(null);
   const isThere = !!job;
   useEffect(() => {
@@ -147,7 +170,7 @@ export function JobPage({ tab: given }: { tab?: string }) {
     <div className="page job">
       <JobHead job={job} />
       <nav className="tabs" ref={tabs} aria-label="Job sections">
-        {TABS.map(([path, text]) => (
+        {TABS.filter(([, , need]) => !need || may(need)).map(([path, text]) => (
           <NavLink key={path} to={jobAddress(name, path)} end className={tab === path ? 'active' : ''}>
             {text}
           </NavLink>

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'react';
 import { useNavigate, useSearchParams } from 'react-router-dom';
 import { useQuery } from '@tanstack/react-query';
+import { useMayCall } from '../api/permissions';
 import { jobsPage } from '../api/queries';
 import { type Filter, filterAddress, readFilter, searchOf } from '../lib/filter';
 import { recall, remember } from '../lib/storage';
@@ -23,6 +24,7 @@ const currentFilter = () => readFilter(new URLSearchParams(window.location.hash.
 
 export function JobsPage() {
   const navigate = useNavigate();
+  const mayCall = useMayCall();
   const [parameters] = useSearchParams();
   const filter = readFilter(parameters.get('filter'));
   const sort = parameters.get('sort') ?? 'name';
@@ -59,13 +61,18 @@ export function JobsPage() {
         <Menu
           label="More"
           items={[
-            { icon: 'calendar', text: 'Calendars', action: () => navigate('/calendars') },
+            {
+              icon: 'calendar',
+              text: 'Calendars',
+              isHidden: !mayCall('GET /v1/calendars'),
+              action: () => navigate('/calendars'),
+            },
             { icon: 'download', text: 'Export as CSV', action: () => void exportAll() },
           ]}
         >
           <Icon name="more" />
         </Menu>
-        <WriteButton className="primary" onClick={() => navigate('/jobs/create')}>
+        <WriteButton needs="POST /v1/jobs" className="primary" onClick={() => navigate('/jobs/create')}>
           <Icon name="plus" size={16} />
           New job
         </WriteButton>

@@ -9,6 +9,7 @@ import { type Filter, filterAddress, MISSED, searchOf } from '../lib/filter';
 import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
+import { Allowed } from '../parts/allowed';
 import { StateIcon } from '../parts/icon';
 import { jobAddress } from '../parts/palette';
 import { useNow, When } from '../parts/time';
@@ -111,14 +112,22 @@ export function Overview() {
           <h1>{headline.text}</h1>
           <p>
             {total !== undefined && total > 0 && `${jobs(total)}. `}
-            {!isLed && !isLost && <Link to="/cluster">See what to do</Link>}
+            {!isLed && !isLost && (
+              <Allowed to="GET /v1/members">
+                <Link to="/cluster">See what to do</Link>
+              </Allowed>
+            )}
             {next && isLed && (
               <>
                 Next: <Link to={jobAddress(next.name)}>{next.displayname || next.name}</Link>{' '}
                 <When at={next.next} isDue />.
               </>
             )}
-            {total === 0 && headline.state === 'new' && <Link to="/jobs/create">Create your first job</Link>}
+            {total === 0 && headline.state === 'new' && (
+              <Allowed to="POST /v1/jobs">
+                <Link to="/jobs/create">Create your first job</Link>
+              </Allowed>
+            )}
           </p>
         </div>
       </header>
@@ -133,13 +142,17 @@ export function Overview() {
             total={failing}
             now={now}
           />
-          <History />
+          <Allowed to="GET /v1/stats">
+            <History />
+          </Allowed>
           <JustNow />
         </div>
         <div className="stack">
           <Running />
           <Coming due={due.filter((job) => !isLate(job, now))} isLed={isLed} isPaused={isPaused} />
-          <Nodes />
+          <Allowed to="GET /v1/members">
+            <Nodes />
+          </Allowed>
         </div>
       </div>
     </div>

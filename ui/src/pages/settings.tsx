@@ -1,14 +1,15 @@
 // How this browser shows things.
 import { useState } from 'react';
-import { setToken, useToken } from '../api/token';
+import { useToken } from '../api/token';
 import { setPreferences, usePreferences } from '../lib/preferences';
 import { formatExact, localZone } from '../lib/time';
+import { SignOutButton } from '../parts/account';
 import { useNow } from '../parts/time';
 import { Choice, TextField } from '../parts/fields';
 
 const ZONES: string[] = Intl.supportedValuesOf?.('timeZone') ?? [];
 
-export function SettingsPage() {
+export default function SettingsPage() {
   const { theme, zone, density } = usePreferences();
   const now = useNow();
   const token = useToken();
@@ -97,15 +98,7 @@ export function SettingsPage() {
       </section>
       {token && (
         <p className="row">
-          <button
-            type="button"
-            onClick={() => {
-              setToken('');
-              window.location.reload(); // Nothing of what was read stays.
-            }}
-          >
-            Sign out
-          </button>
+          <SignOutButton />
         </p>
       )}
       <p className="soft">

@@ -6,6 +6,7 @@ import { connectionSince, useConnection } from '../api/live';
 import { usePause, useReadiness } from '../api/queries';
 import { isFenced, noLeaderReason, whyNoWrites } from '../lib/leaderless';
 import { formatClock, formatDuration } from '../lib/time';
+import { Allowed } from './allowed';
 import { Icon } from './icon';
 import { askResume } from './resume-dialog';
 import { useNow } from './time';
@@ -22,7 +23,11 @@ function Banner(props: { title: string; text: string; isError?: boolean; action?
       <span>
         <strong>{props.title}</strong> <span className="wide-only">{props.text}</span>
       </span>
-      {props.action ?? <Link to="/cluster">What to do</Link>}
+      {props.action ?? (
+        <Allowed to="GET /v1/members">
+          <Link to="/cluster">What to do</Link>
+        </Allowed>
+      )}
     </div>
   );
 }
@@ -78,7 +83,7 @@ export function Banners() {
           title="The scheduler is paused."
           text="No scheduled runs start. You can still edit jobs and run them manually."
           action={
-            <WriteButton className="small" onClick={askResume}>
+            <WriteButton needs="POST /v1/scheduler/resume" className="small" onClick={askResume}>
               Resume …
             </WriteButton>
           }
@@ -88,7 +93,11 @@ export function Banners() {
         <Banner
           title="Read-only mode is on."
           text="Jobs keep running, but you cannot create or edit them."
-          action={<Link to="/cluster">Turn off</Link>}
+          action={
+            <Allowed to="POST /v1/unpause">
+              <Link to="/cluster">Turn off</Link>
+            </Allowed>
+          }
         />
       )}
     </>

@@ -48,6 +48,7 @@ interface TextProps {
   type?: string;
   required?: boolean;
   placeholder?: string;
+  autoComplete?: string;
   focus?: boolean; // Where a dialog begins.
 }
 
@@ -70,7 +71,8 @@ export function TextField({
     value,
     className: mono ? 'mono' : '',
     spellCheck: false,
-    autoComplete: rest.type === 'password' ? 'new-password' : 'off', // Browsers ignore 'off' for passwords.
+    // Browsers ignore 'off' for passwords.
+    autoComplete: rest.autoComplete ?? (rest.type === 'password' ? 'new-password' : 'off'),
     'aria-invalid': !!error,
     'data-focus': focus || undefined,
   };

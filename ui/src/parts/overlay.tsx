@@ -207,6 +207,7 @@ export interface MenuItem {
   action: () => void;
   isDangerous?: boolean;
   isWrite?: boolean; // Disabled while the server rejects writes.
+  isHidden?: boolean;
 }
 
 export function Menu({
@@ -220,10 +221,12 @@ export function Menu({
   className?: string;
 }) {
   const block = writeBlock.use();
+  const shown = items.filter((item) => !item.isHidden);
+  if (shown.length === 0) return null;
   return (
     <Drop {...rest} kind="menu" button={children}>
       {(close) =>
-        items.map((item) => (
+        shown.map((item) => (
           <button
             key={item.text}
             type="button"

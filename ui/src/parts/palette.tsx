@@ -1,6 +1,7 @@
 // Everything by keyboard: pages, actions and jobs by a few letters of their name.
 import { useEffect, useState } from 'react';
 import { useLocation, useNavigate } from 'react-router-dom';
+import { useMayCall, useMayOnJob } from '../api/permissions';
 import { useJob, useJobCount, useJobs } from '../api/queries';
 import { formatCount } from '../lib/count';
 import { filterAddress, searchOf } from '../lib/filter';
@@ -30,6 +31,8 @@ function useCommands(): Entry[] {
   const part = /^\/jobs\/([^/]+)\/show/.exec(pathname)?.[1];
   const job = part && decodeURIComponent(part);
   const whole = useJob(job ?? '').data;
+  const may = useMayOnJob(job ?? '');
+  const mayCall = useMayCall();
   const entry = (icon: IconName, text: string, note: string, action: () => void): Entry => ({
     key: text,
     text,
@@ -41,22 +44,22 @@ function useCommands(): Entry[] {
   return [
     ...(job && whole
       ? [
-          { ...entry('play', `Run ${job} now`, 'Action', () => start(whole)), isWrite: true },
-          go('jobs', `Output of ${job}`, jobAddress(job, 'executions')),
-          go('edit', `Settings of ${job}`, jobAddress(job, 'settings')),
+          may('run') && { ...entry('play', `Run ${job} now`, 'Action', () => start(whole)), isWrite: true },
+          may('logs') && go('jobs', `Output of ${job}`, jobAddress(job, 'executions')),
+          may('write') && go('edit', `Settings of ${job}`, jobAddress(job, 'settings')),
         ]
       : []),
     go('overview', 'Overview', '/'),
     go('jobs', 'Jobs', '/jobs'),
     go('alert', 'Failing jobs', '/jobs?filter=%7B%22status%22%3A%22failed%22%7D'),
     go('busy', 'Running now', '/busy'),
-    go('cluster', 'Cluster', '/cluster'),
+    mayCall('GET /v1/members') && go('cluster', 'Cluster', '/cluster'),
     go('settings', 'Settings', '/settings'),
-    go('plus', 'New job', '/jobs/create'),
-    go('calendar', 'Calendars', '/calendars'),
+    mayCall('POST /v1/jobs') && go('plus', 'New job', '/jobs/create'),
+    mayCall('GET /v1/calendars') && go('calendar', 'Calendars', '/calendars'),
     entry('settings', 'Dark theme', 'Action', () => setPreferences({ theme: 'dark' })),
     entry('settings', 'Light theme', 'Action', () => setPreferences({ theme: 'light' })),
-  ];
+  ].filter((one) => !!one);
 }
 
 export function Palette({ onClose }: { onClose: () => void }) {
@@ -64,7 +67,8 @@ export function Palette({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState(0);
   const start = useStart();
-  const toRun = /^run\s+(.+)/i.exec(text)?.[1]; // "run backup"
+  const mayRun = useMayCall()('POST /v1/jobs/:job/run');
+  const toRun = mayRun ? /^run\s+(.+)/i.exec(text)?.[1] : undefined; // "run backup"
   const q = toRun ?? text;
   const answer = useJobs(searchOf(q ? { q } : {}, q ? 'name' : 'last_error', q ? 'ASC' : 'DESC'), 0, 7).data;
   const jobs = answer?.rows ?? [];

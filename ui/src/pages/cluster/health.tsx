@@ -63,7 +63,11 @@ export function Scheduler() {
           : 'Pause the scheduler to stop all scheduled runs. You can still edit jobs and run them manually.'}
       </p>
       <div className="row">
-        <WriteButton className={isPaused ? 'primary' : ''} onClick={isPaused ? askResume : pause}>
+        <WriteButton
+          needs={`POST /v1/scheduler/${isPaused ? 'resume' : 'pause'}`}
+          className={isPaused ? 'primary' : ''}
+          onClick={isPaused ? askResume : pause}
+        >
           {isPaused ? 'Resume scheduler …' : 'Pause scheduler …'}
         </WriteButton>
       </div>

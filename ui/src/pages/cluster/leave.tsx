@@ -23,7 +23,7 @@ export function LeaveButton() {
     }
   };
   return (
-    <WriteButton className="danger-text" onClick={() => void leave()}>
+    <WriteButton needs="POST /v1/leave" className="danger-text" onClick={() => void leave()}>
       Leave the cluster
     </WriteButton>
   );

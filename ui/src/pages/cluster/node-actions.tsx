@@ -31,7 +31,12 @@ function DrainButton({ node: { name, isDrained } }: { node: Node }) {
     );
   const text = isDrained ? 'Undrain' : 'Drain';
   return (
-    <WriteButton className="small" aria-label={`${text} ${name}`} onClick={isDrained ? undrain : drain}>
+    <WriteButton
+      needs={`POST /v1/nodes/:name/${isDrained ? 'undrain' : 'drain'}`}
+      className="small"
+      aria-label={`${text} ${name}`}
+      onClick={isDrained ? undrain : drain}
+    >
       {text}
     </WriteButton>
   );
@@ -72,7 +77,12 @@ function RemoveButton({ node }: { node: Node }) {
       `${name} was not removed:`,
     );
   return (
-    <WriteButton className="small danger-text" aria-label={`Remove ${name}`} onClick={confirm}>
+    <WriteButton
+      needs={`DELETE /v1/${node.peer ? 'peers' : 'members'}/:name`}
+      className="small danger-text"
+      aria-label={`Remove ${name}`}
+      onClick={confirm}
+    >
       Remove
     </WriteButton>
   );
@@ -141,7 +151,7 @@ export function TransferButton({ nodes, leader }: { nodes: Node[]; leader: strin
   if (voters.length === 0) return null;
   return (
     <>
-      <WriteButton className="small" onClick={() => setOpen(true)}>
+      <WriteButton needs="POST /v1/leader/transfer" className="small" onClick={() => setOpen(true)}>
         Transfer leadership …
       </WriteButton>
       {isOpen && <TransferDialog leader={leader} voters={voters} onClose={() => setOpen(false)} />}

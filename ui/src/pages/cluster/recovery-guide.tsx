@@ -2,6 +2,7 @@
 import { useRecoveryReport } from '../../api/queries';
 import type { Member, Readiness } from '../../api/types';
 import { noLeaderReason, noLeaderTitle } from '../../lib/leaderless';
+import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
 
 export function RecoveryGuide({
@@ -24,9 +25,11 @@ export function RecoveryGuide({
   const isQuorumLost = missing.length > 0 && there.length < needed;
   const planButton = (
     <div className="row">
-      <button type="button" onClick={onRecover}>
-        Plan a recovery …
-      </button>
+      <Allowed to="POST /v1/recovery/plan">
+        <button type="button" onClick={onRecover}>
+          Plan a recovery …
+        </button>
+      </Allowed>
     </div>
   );
   return (

@@ -6,6 +6,7 @@ import { PairsField, TextField } from '../../parts/fields';
 import { ExecutorFields } from './executor-fields';
 import { How } from './how';
 import { Processors } from './processors';
+import { SecretFields } from './secrets';
 import { When } from './when';
 import { Who } from './who';
 
@@ -69,6 +70,7 @@ export function Sections({ draft, isNew, onChange }: Props) {
           />
         )}
         <ExecutorFields draft={draft} put={put} />
+        <SecretFields draft={draft} put={put} />
       </section>
       <When draft={draft} put={put} />
       <Where draft={draft} put={put} />

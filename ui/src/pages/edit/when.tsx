@@ -7,6 +7,7 @@ import { type Draft, listOf, type Put, withParents } from '../../lib/draft';
 import { searchOf } from '../../lib/filter';
 import { fromInput, localZone, toInput } from '../../lib/time';
 import { describeSchedule, parentsOf } from '../../lib/words';
+import { Allowed } from '../../parts/allowed';
 import { DurationField, More, Select, Several, TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
 
@@ -82,9 +83,11 @@ function Calendars({ draft, put }: Props) {
     names.filter((name) => !others.includes(name)).map((name): [string, string] => [name, name]);
   if (names.length === 0)
     return (
-      <p className="wide soft">
-        To include or exclude days such as holidays, create a <Link to="/calendars">calendar</Link> first.
-      </p>
+      <Allowed to="PUT /v1/calendars/:calendar">
+        <p className="wide soft">
+          To include or exclude days such as holidays, create a <Link to="/calendars">calendar</Link> first.
+        </p>
+      </Allowed>
     );
   return (
     <>
@@ -99,7 +102,11 @@ function Calendars({ draft, put }: Props) {
         value={not}
         options={without(only)}
         onChange={(not_on) => put({ not_on })}
-        hint={<Link to="/calendars">Manage calendars</Link>}
+        hint={
+          <Allowed to="GET /v1/calendars">
+            <Link to="/calendars">Manage calendars</Link>
+          </Allowed>
+        }
       />
     </>
   );

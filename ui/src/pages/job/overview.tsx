@@ -1,4 +1,5 @@
 // What the job does, how its last runs went, and when it runs next.
+import { Allowed } from '../../parts/allowed';
 import { Fact } from '../../parts/fact';
 import { formatCount } from '../../lib/count';
 import { Link } from 'react-router-dom';
@@ -131,12 +132,15 @@ function What({ job }: { job: Job }) {
     <section className="card">
       <header>
         <h2>Definition</h2>
-        <Link to={jobAddress(job.name, 'settings')}>Edit</Link>
+        <Allowed to={['write', job.name]}>
+          <Link to={jobAddress(job.name, 'settings')}>Edit</Link>
+        </Allowed>
       </header>
       {main && <pre className="excerpt">{main}</pre>}
       <dl className="facts">
         <Fact name="Executor">{job.executor || 'none'}</Fact>
         <Pairs title="Executor settings" pairs={rest} />
+        <Pairs title="Secrets" pairs={{ ...job.secrets?.env, ...job.secrets?.config }} />
         <Pairs title="Inputs" pairs={inputWords(job)} />
         <Pairs title="Node tags" pairs={job.tags} />
         <Pairs title="Metadata" pairs={job.metadata} />
@@ -210,7 +214,9 @@ export function JobOverview({ job }: { job: Job }) {
     <div className="columns">
       <div className="stack">
         <LastFailure job={job} runs={runs} />
-        <Strip job={job} runs={runs} />
+        <Allowed to={['logs', job.name]}>
+          <Strip job={job} runs={runs} />
+        </Allowed>
         <What job={job} />
       </div>
       <div className="stack">

@@ -72,6 +72,7 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
   return (
     <div className="row">
       <WriteButton
+        needs={['run', job.name]}
         title="Run the current job definition with the same inputs and scheduled time"
         onClick={() => void replay()}
       >
@@ -79,7 +80,9 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
         Replay
       </WriteButton>
       {execution.inputs && (
-        <WriteButton onClick={() => askRun(job, execution.inputs)}>Edit and run …</WriteButton>
+        <WriteButton needs={['run', job.name]} onClick={() => askRun(job, execution.inputs)}>
+          Edit and run …
+        </WriteButton>
       )}
     </div>
   );
@@ -99,6 +102,7 @@ export function RunDetails({ job, execution }: { job: Job; execution: Execution 
         {!goesOn && <Again job={job} execution={execution} />}
         {goesOn && canCancel && (
           <WriteButton
+            needs={['cancel', job.name]}
             className="danger-text"
             disabled={isEnding}
             onClick={() => void actions.cancel(job.name, execution.id)}

@@ -1,4 +1,5 @@
 // One line of the jobs list.
+import { useMayOnJob } from '../../api/permissions';
 import { formatCount } from '../../lib/count';
 import { memo } from 'react';
 import { Link, useNavigate } from 'react-router-dom';
@@ -49,6 +50,7 @@ export const JobRow = memo(function JobRow({
   setSelection,
 }: Props) {
   const actions = useActions();
+  const may = useMayOnJob(job.name);
   const start = useStart();
   const navigate = useNavigate();
   const state = useJobState(job, isRunning, isMoving);
@@ -125,6 +127,7 @@ export const JobRow = memo(function JobRow({
       </div>
       <div role="cell" className="row-actions">
         <WriteButton
+          needs={['run', job.name]}
           className="quiet square"
           title="Run now"
           aria-label={`Run ${job.name} now`}
@@ -135,21 +138,29 @@ export const JobRow = memo(function JobRow({
         <Menu
           label={`More actions for ${job.name}`}
           items={[
-            { icon: 'edit', text: 'Edit', action: () => navigate(jobAddress(job.name, 'settings')) },
+            {
+              icon: 'edit',
+              isHidden: !may('write'),
+              text: 'Edit',
+              action: () => navigate(jobAddress(job.name, 'settings')),
+            },
             {
               icon: 'copy',
+              isHidden: !may('write'),
               text: 'Clone',
               isWrite: true,
               action: () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`),
             },
             {
               icon: 'power',
+              isHidden: !may('toggle'),
               isWrite: true,
               text: job.disabled ? 'Enable' : 'Disable',
               action: () => void actions.setDisabled(job.name, !job.disabled),
             },
             {
               icon: 'trash',
+              isHidden: !may('write'),
               text: 'Delete',
               isDangerous: true,
               isWrite: true,

@@ -30,11 +30,11 @@ export class Selection {
   }
 }
 
-const ACTIONS: [BulkAction, IconName, string][] = [
-  ['run', 'play', 'Run'],
-  ['enable', 'power', 'Enable'],
-  ['disable', 'power', 'Disable'],
-  ['delete', 'trash', 'Delete'],
+const ACTIONS: [BulkAction, IconName, string, string][] = [
+  ['run', 'play', 'Run', 'POST /v1/jobs/:job/run'],
+  ['enable', 'power', 'Enable', 'POST /v1/jobs/:job/toggle'],
+  ['disable', 'power', 'Disable', 'POST /v1/jobs/:job/toggle'],
+  ['delete', 'trash', 'Delete', 'DELETE /v1/jobs/:job'],
 ];
 
 function Question({ names }: { names: string[] }) {
@@ -119,8 +119,9 @@ export function SelectionBar(props: {
             </button>
           )}
           <span className="spring" />
-          {ACTIONS.map(([action, icon, text]) => (
+          {ACTIONS.map(([action, icon, text, route]) => (
             <WriteButton
+              needs={route}
               key={action}
               className={action === 'delete' ? 'danger-text' : ''}
               onClick={() => void start(action, text)}

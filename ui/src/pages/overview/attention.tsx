@@ -65,7 +65,12 @@ function Trouble({ job, now }: { job: Job; now: number }) {
           <When at={job.last_error} />
         )}
       </span>
-      <WriteButton className="small" aria-label={`Run ${job.name} again`} onClick={() => start(job)}>
+      <WriteButton
+        needs={['run', job.name]}
+        className="small"
+        aria-label={`Run ${job.name} again`}
+        onClick={() => start(job)}
+      >
         <Icon name="play" size={14} />
         Run
       </WriteButton>
