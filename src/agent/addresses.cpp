@@ -116,6 +116,10 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
   if (config.server) tags["bootstrap"] = "1";
   if (config.server && config.bootstrap_expect != 0)
     tags["expect"] = std::to_string(config.bootstrap_expect);
+  if (const auto& allowed = config.allowed_executors) {
+    std::string& list = tags[std::string(cluster::kExecutorsTag)] = allowed->empty() ? "none" : "";
+    for (const std::string& name : *allowed) list.append(list.empty() ? "" : ",").append(name);
+  }
   tags["rpc_addr"] = addresses.rpc();
   tags["port"] = std::to_string(addresses.rpc_port);
   return tags;

@@ -13,6 +13,7 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
+#include "agent/executors.h"
 #include "agent/ignored_plugins.h"
 #include "agent/security.h"
 #include "agent/start_checks.h"
@@ -39,6 +40,7 @@ Result<void> check_config(const config::Config& config) {
   }
   if (!model::is_valid_utf8(config.node_name))
     return invalid("config: node-name is not valid UTF-8");
+  if (auto known = check_allowed_executors(config); !known) return known;
   if (config.encrypt.empty()) return {};
   const auto key = decode_base64(config.encrypt);
   if (!key)
@@ -61,9 +63,9 @@ std::string_view signal_name(int signal) {
 
 bool takes_effect_at_once(std::string_view setting) {
   // The beginnings of names; all settings of notifications are among them.
-  static constexpr std::string_view kKeyStarts[] = {"tag",       "log-level", "dog-statsd-tags",
-                                                    "mail-",     "webhook-",  "pre-webhook-",
-                                                    "cronitor-", "agent-run-"};
+  static constexpr std::string_view kKeyStarts[] = {"tag",       "log-level",  "dog-statsd-tags",
+                                                    "mail-",     "webhook-",   "pre-webhook-",
+                                                    "cronitor-", "agent-run-", "secrets-key-file"};
   return std::any_of(std::begin(kKeyStarts), std::end(kKeyStarts),
                      [setting](std::string_view start) { return setting.starts_with(start); });
 }

@@ -73,6 +73,7 @@ Result<void> Core::open_local(RunHooks hooks) {
   }
   lock_ = std::move(*lock);
   if (auto opened = security_.open(); !opened) return opened;
+  if (auto loaded = security_.secrets().load_keys(config()); !loaded) return loaded;
   if (auto opened = open_executors(); !opened) return opened;
   if (auto opened = open_traces(); !opened) return opened;
   if (auto opened = open_tls(); !opened) return opened;
@@ -279,6 +280,7 @@ void Core::refresh_tags() {
 
 Result<void> Core::reload(const config::Config& config) {
   if (auto fit = check_tags_fit(config, addresses_); !fit) return fit;
+  if (auto loaded = security_.secrets().load_keys(config); !loaded) return loaded;
   options_.config.tags = config.tags;
   if (push_ != nullptr) push_->set_dog_tags(config.statsd.dog_tags);
   refresh_tags();

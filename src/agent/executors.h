@@ -8,6 +8,9 @@
 
 namespace dkron::agent {
 
+// Fails if executors-allow names an executor that is not built in.
+Result<void> check_allowed_executors(const config::Config& config);
+
 // `loop` and `spawner` must outlive the registry.
 void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
                            executor::Registry* registry);

@@ -34,9 +34,9 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .client = core.client(),
       .make_nodes =
           [&core](leader::RemoteRuns& remote) {
-            return std::make_unique<leader::ClusterNodes>(core.config().node_name, core.peers(),
-                                                          core.own_runs(), remote, core.executors(),
-                                                          system_random());
+            return std::make_unique<leader::ClusterNodes>(
+                core.config().node_name, core.peers(), core.own_runs(), remote, core.executors(),
+                core.security().secrets().vault(), system_random());
           },
       .executors = core.executors(),
       .lost_run_timeout = core.config().lost_run_limit,
@@ -51,6 +51,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .has_met_members = [&core] { return core.membership().has_met_others(); },
       .is_stalled = services.is_stalled,
       .has_checked_epoch = [&guard = services.epoch_guard] { return guard.has_checked(); },
+      .vault = &core.security().secrets().vault(),
   };
 }
 

@@ -38,7 +38,8 @@ Security::Security(TaskLoop& loop, const config::Config& config, const Addresses
       setting_warnings_(security_warnings(config, addresses)),
       authenticator_(system_clock(), {config.security.username, config.security.password,
                                       config.security.acl_enabled}),
-      audit_(loop, system_clock(), audit_options(config)) {}
+      audit_(loop, system_clock(), audit_options(config)),
+      secrets_(config.node_name) {}
 
 Result<void> Security::open() {
   for (const std::string& warning : setting_warnings_) log::warning("security: " + warning);
@@ -69,11 +70,13 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
     control.submit({state::Kind::AppendAudit, std::move(payload)},
                    [done](const Result<std::string>& written) { done(written.has_value()); });
   });
+  if (auto followed = secrets_.follow(replica); !followed) return followed;
   return load(replica.store().reader());
 }
 
 std::vector<std::string> Security::warnings() const {
   std::vector<std::string> all = setting_warnings_;
+  secrets_.add_warnings(&all);
   if (authenticator_.is_acl_enabled() && !authenticator_.has_password() &&
       authenticator_.table().bootstraps() == 0) {
     all.emplace_back(

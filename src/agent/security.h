@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "agent/addresses.h"
+#include "agent/secret_store.h"
 #include "api/guard.h"
 #include "server/replica.h"
 #include "state/control.h"
@@ -36,6 +37,7 @@ class Security {
 
   auth::Authenticator& authenticator() { return authenticator_; }
   auth::AuditLog& audit() { return audit_; }
+  SecretStore& secrets() { return secrets_; }
   api::Access api_access();
 
  private:
@@ -45,6 +47,7 @@ class Security {
   const std::vector<std::string> setting_warnings_;
   auth::Authenticator authenticator_;
   auth::AuditLog audit_;
+  SecretStore secrets_;
 };
 
 }  // namespace dkron::agent

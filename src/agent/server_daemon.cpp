@@ -201,7 +201,8 @@ class ServerDaemon final : public Daemon {
                                config().data_dir,
                                {config().snapshots.directory,
                                 [this] { return parts_->snapshots.is_failing(); }},
-                               &recovery_->online.coordinator()},
+                               &recovery_->online.coordinator(),
+                               &core_.security().secrets().vault()},
                  core_.security().api_access());
     auto http =
         core_.security().follow(*replica_, writes_->for_clients(), *backend_).and_then([this] {

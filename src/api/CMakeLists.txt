@@ -9,7 +9,7 @@ dkron_library(api
           online_recovery.cpp
           openapi.cpp output_feed.cpp paging.cpp peers.cpp preview.cpp recovery.cpp restore.cpp
           restore_file.cpp restore_report.cpp
-          router.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
+          router.cpp secrets.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
   DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_recover dkron_runner dkron_state Boost::json)
 set_source_files_properties(ui_files.S PROPERTIES
   COMPILE_OPTIONS "-I${CMAKE_BINARY_DIR}/ui" OBJECT_DEPENDS ${DKRON_UI_PACK})

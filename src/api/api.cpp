@@ -10,7 +10,8 @@ namespace {
 
 bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
-         route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler";
+         route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
+         route == "/v1/secrets";
 }
 
 }  // namespace
@@ -40,6 +41,7 @@ Api::Api(Services services, Access access)
   add_live_run_routes();
   add_bulk_cancel_route();
   add_calendar_routes();
+  add_secret_routes();
   add_scheduler_routes();
   add_node_routes();
   add_executor_routes();

@@ -52,6 +52,7 @@ class Api {
   void add_live_run_routes();        // live_runs.cpp
   void add_bulk_cancel_route();      // bulk_cancel.cpp
   void add_calendar_routes();        // calendars.cpp
+  void add_secret_routes();          // secrets.cpp
   void add_scheduler_routes();       // scheduler_routes.cpp
   void add_node_routes();            // node_routes.cpp
   void add_executor_routes();        // executors.cpp

@@ -112,9 +112,11 @@ void Router::add_tree(std::string prefix, auth::Rule rule, RouteHandler handler,
 
 bool Router::match_segments(const Route& route, const std::vector<std::string_view>& segments,
                             std::vector<std::string>* parameters) {
-  if (route.segments.size() != segments.size()) return false;
+  const std::size_t count = route.segments.size();
+  const bool takes_rest = route.segments.back() == ":secret";
+  if (takes_rest ? segments.size() < count : segments.size() != count) return false;
   parameters->clear();
-  for (std::size_t i = 0; i < segments.size(); ++i) {
+  for (std::size_t i = 0; i < count; ++i) {
     const std::string& wanted = route.segments[i];
     if (!wanted.starts_with(':')) {
       if (wanted != segments[i]) return false;
@@ -124,6 +126,8 @@ bool Router::match_segments(const Route& route, const std::vector<std::string_vi
     if (wanted == ":job" && segments[i].find('/') != std::string_view::npos) return false;
     parameters->emplace_back(segments[i]);
   }
+  for (std::size_t i = count; i < segments.size(); ++i)
+    parameters->back().append("/").append(segments[i]);
   return true;
 }
 

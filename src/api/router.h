@@ -5,6 +5,8 @@
 // 404, 405 with `Allow`, `OPTIONS`, redirects for a final slash too many or too few, and malformed
 // escapes; it sets X-Whom and the CORS headers. Each route declares who may call it, which the
 // Guard enforces. Built once, then only read; main loop's thread.
+//
+// A last segment ":secret" takes the rest of the path, including its slashes.
 #pragma once
 
 #include <cstdint>

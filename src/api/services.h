@@ -22,6 +22,10 @@ namespace dkron::recover {
 class Coordinator;
 }
 
+namespace dkron::secrets {
+class Vault;
+}
+
 namespace dkron::api {
 
 struct AutomaticSnapshots {
@@ -49,6 +53,7 @@ struct Services {
   Path data_directory{};  // Snapshots are also staged there.
   AutomaticSnapshots snapshots{};
   recover::Coordinator* recovery = nullptr;  // Null while a peers.json recovery is in progress.
+  const secrets::Vault* vault = nullptr;     // Null then too. Main loop's thread.
 };
 
 }  // namespace dkron::api

@@ -1,11 +1,16 @@
 #include "api/warnings.h"
 
 #include "base/log.h"
+#include "secrets/vault.h"
 
 namespace dkron::api {
 
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored) {
-  return services.jobs.warnings(stored);
+  std::vector<std::string> warnings = services.jobs.warnings(stored);
+  if (services.vault == nullptr) return warnings;
+  if (const std::string error = services.vault->open(stored.secrets).error; !error.empty())
+    warnings.push_back("runs will fail: " + error);
+  return warnings;
 }
 
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings) {

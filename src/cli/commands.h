@@ -28,6 +28,7 @@ Command node_command();
 Command raft_command();
 Command recover_command();
 Command scheduler_command();
+Command secret_command();
 Command shell_command();
 Command snapshot_command();
 Command status_command();

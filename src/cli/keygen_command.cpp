@@ -7,7 +7,7 @@
 namespace dkron::cli {
 namespace {
 
-constexpr std::size_t kKeyBytes = 16;
+constexpr std::size_t kKeyBytes = 32;
 
 }  // namespace
 
@@ -15,10 +15,10 @@ constexpr std::size_t kKeyBytes = 16;
 Command keygen_command() {
   Command command;
   command.name = "keygen";
-  command.summary = "Generate a gossip encryption key";
+  command.summary = "Generate an encryption key";
   command.description =
-      "Generates a random gossip encryption key and prints it in Base64, for use with\n"
-      "--encrypt.";
+      "Generates a random key of 32 bytes and prints it in Base64, for use with\n"
+      "--encrypt or in a --secrets-key-file. Use a different key for each.";
   command.reads_config = false;
   command.run = [](const config::Flags&) -> Result<int> {
     std::printf("%s\n", encode_base64(random_bytes(kKeyBytes)).c_str());

@@ -27,6 +27,7 @@ int main(int argc, char** argv) {
                    dkron::cli::raft_command(),
                    dkron::cli::recover_command(),
                    dkron::cli::scheduler_command(),
+                   dkron::cli::secret_command(),
                    dkron::cli::snapshot_command(),
                    dkron::cli::status_command(),
                    dkron::cli::version_command(),

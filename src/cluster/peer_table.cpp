@@ -75,13 +75,17 @@ bool matches(const Peer& peer, const Wish& wish) {
   });
 }
 
-std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained) {
+std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
+                         const std::string& executor) {
   for (const auto& [name, wanted] : wish.tags) {
     const auto own = find_tag(peer.tags, name);
     if (own == peer.tags.end()) return "has no tag " + go::quote(name);
     if (own->second != wanted)
       return "has " + go::quote(name + "=" + own->second) + ", not " + go::quote(wanted);
   }
+  if (!peer.allows(executor))
+    return "does not allow the executor " + go::quote(executor.substr(0, 64)) +
+           " (executors-allow)";
   if (!peer.is_alive()) return "is not alive";
   if (peer.is_draining) return "is shutting down";
   if (is_drained) return "is drained";
@@ -116,6 +120,13 @@ std::string tag_of(const gossip::Tags& tags, std::string_view key) {
 state::ClusterVersion max_version_of(const gossip::Tags& tags) {
   return std::max(number_of<state::ClusterVersion>(tag_of(tags, kMaxVersionTag)),
                   state::kFirstClusterVersion);
+}
+
+bool Peer::allows(std::string_view executor) const {
+  const auto allowed = tags.find(std::string(kExecutorsTag));
+  if (allowed == tags.end()) return true;
+  return allowed->second != "none" &&
+         ("," + allowed->second + ",").find("," + std::string(executor) + ",") != std::string::npos;
 }
 
 void PeerTable::apply(const gossip::MemberEvent& event) {
@@ -175,14 +186,15 @@ bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags
   return (tags ? match_of(*tags) : match_of({})).has_drained;
 }
 
-const std::string& PeerTable::explain_no_match(const model::StringMap& tags) const {
-  std::string& explanation = match_of(tags).explanation;
+const std::string& PeerTable::explain_no_match(const model::StringMap& tags,
+                                               const std::string& executor) const {
+  std::string& explanation = match_of(tags).explanations[executor];
   if (!explanation.empty()) return explanation;
   const Wish wish = read_wish(tags);
   if (wish.count == 0) return explanation = "a tag of the job asks for 0 nodes";
   std::map<std::string, std::vector<std::string>> nodes;
   for (const auto& [name, peer] : peers_)
-    nodes[why_excluded(peer, wish, is_drained(name))].push_back(name);
+    nodes[why_excluded(peer, wish, is_drained(name), executor)].push_back(name);
   for (const auto& [name, reason] : outsiders_) nodes[reason].push_back(name);
   return explanation = list_by_reason(nodes);
 }
@@ -267,13 +279,13 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
 // Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
-    const std::function<Fitness(const std::string&)>& fitness_of,
-    state::ClusterVersion min_version) const {
-  auto& [peers, count, has_drained, explanation] = tags ? match_of(*tags) : match_of({});
+    const std::function<Fitness(const std::string&)>& fitness_of, state::ClusterVersion min_version,
+    std::string_view executor) const {
+  auto& [peers, count, has_drained, explanations] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
-    if (peers[i]->max_version < min_version) continue;
+    if (peers[i]->max_version < min_version || !peers[i]->allows(executor)) continue;
     const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
     drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }

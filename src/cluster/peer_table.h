@@ -41,6 +41,9 @@ inline constexpr std::string_view kStalledTag = "dkron:stalled";
 // shorter in gossip than kStalledTag, whose space it uses (agent/addresses.cpp).
 inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
 
+// The node's executors-allow setting, separated by commas, or "none"; absent: all.
+inline constexpr std::string_view kExecutorsTag = "dkron:executors";
+
 state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
 // Empty when there is no such tag.
@@ -66,6 +69,7 @@ struct Peer {
   Duration first_seen{0};  // Steady time.
 
   bool is_dkron4_server() const { return is_server && !has_journal(); }
+  bool allows(std::string_view executor) const;
   bool has_journal() const { return journal != 0; }
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
@@ -92,7 +96,8 @@ class PeerTable {
   bool matches_drained_node(const std::optional<model::StringMap>& tags) const;
 
   // What keeps each member from running a job with these tags, for a select() that found none.
-  const std::string& explain_no_match(const model::StringMap& tags) const;
+  const std::string& explain_no_match(const model::StringMap& tags,
+                                      const std::string& executor = {}) const;
 
   // Grows with each change, for who keeps what follows from the table.
   std::uint64_t revision() const { return revision_; }
@@ -111,11 +116,12 @@ class PeerTable {
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
   // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
   // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
-  // all nodes. Nodes that do not support `min_version` are never drawn.
+  // all nodes. Nodes that do not support `min_version` or allow `executor` are never drawn.
   std::vector<std::string> select(
       const std::optional<model::StringMap>& tags, Random& random,
       const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
-      state::ClusterVersion min_version = state::kFirstClusterVersion) const;
+      state::ClusterVersion min_version = state::kFirstClusterVersion,
+      std::string_view executor = {}) const;
 
  private:
   static constexpr std::size_t kKeptMatches = 4'096;
@@ -124,7 +130,7 @@ class PeerTable {
     std::vector<const Peer*> peers;
     std::size_t count = 0;  // How many of them a run takes.
     bool has_drained = false;
-    std::string explanation;  // Empty until it is requested.
+    std::map<std::string, std::string> explanations;  // By executor, once requested.
   };
 
   // The members of one pool that is merged into ours all appear within this time.

@@ -74,6 +74,9 @@ constexpr std::array kOptions = {
     Option{"encrypt", Type::String, "",
            "Gossip encryption key: 16, 24 or 32 bytes, encoded in Base64.\n"
            "Generate one with dkron keygen."},
+    Option{"executors-allow", Type::Strings, "",
+           "Executors whose jobs this node runs: http, shell, or none.\n"
+           "By default, it runs all."},
     Option{"fast", Type::Bool, "",
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
@@ -146,6 +149,9 @@ constexpr std::array kOptions = {
            "Maximum number of retry-join attempts before exiting. 0 means no limit."},
     Option{"rpc-port", Type::Int, "6868",
            "Port to listen on for gRPC and Raft. 0 selects a free port."},
+    Option{"secrets-key-file", Type::String, "",
+           "File with the keys that encrypt secrets, one per line. The first one encrypts.\n"
+           "Only servers need it. Generate a key with dkron keygen."},
     Option{"serf-reconnect-timeout", Type::String, "24h",
            "How long to try reconnecting to a failed member before forgetting it"},
     Option{"server", Type::Bool, "",

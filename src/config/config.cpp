@@ -10,6 +10,7 @@
 #include "config/file.h"
 #include "config/merge.h"
 #include "config/mistakes.h"
+#include "config/read_executors.h"
 #include "config/read_security.h"
 #include "config/readings.h"
 
@@ -381,6 +382,10 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   config.security = std::move(*security);
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
+  config.secrets_key_file = text("secrets-key-file");
+  auto executors = read_allowed_executors(sources, file);
+  if (!executors) return fail(executors.error());
+  config.allowed_executors = std::move(*executors);
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
   split_mail_host(&config.notifications, &loaded.warnings);
   warn_of_incomplete_notifications(config.notifications, &loaded.warnings);

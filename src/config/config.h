@@ -111,6 +111,8 @@ struct Config {
   std::string encrypt;
   Tls tls;
   Security security;
+  Path secrets_key_file;                                      // Empty: none.
+  std::optional<std::vector<std::string>> allowed_executors;  // Not set: all.
   std::vector<std::string> join;        // Tried once, when `retry_join` is empty.
   std::vector<std::string> retry_join;  // Tried until one answers.
   int retry_max = 0;                    // Attempts; 0: without end.

@@ -19,6 +19,7 @@ constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise
                                                                       "cors-allowed-origins",
                                                                       "data-dir",
                                                                       "datacenter",
+                                                                      "executors-allow",
                                                                       "federation-mode",
                                                                       "http-addr",
                                                                       "http-allowed-hosts",

@@ -13,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "base/error.h"
 #include "base/file.h"
@@ -27,6 +28,21 @@ inline constexpr std::size_t kOutputLimitBytes = 256'000;
 
 using Config = std::map<std::string, std::string>;
 
+// The values of a run's secrets. An executor must keep them out of its output file, and the node
+// masks them in a RunResult.
+struct SecretValues {
+  Config env{};     // By variable.
+  Config config{};  // By setting.
+
+  std::vector<std::string> all() const {
+    std::vector<std::string> values;
+    for (const Config* map : {&env, &config}) {
+      for (const auto& [key, value] : *map) values.push_back(value);
+    }
+    return values;
+  }
+};
+
 struct RunContext {
   std::string job_name;
   std::string execution_id;
@@ -35,10 +51,11 @@ struct RunContext {
   std::uint32_t attempt = 1;
   std::uint64_t fence = 0;
   Instant scheduled_at;  // Zero for manual runs and dependents.
-  Config config;
+  Config config;         // Includes `secrets.config`.
   model::RunInputsPtr inputs{};  // Null: none.
   Path spool_path;
   Path spare_path{};  // For use_spare(), to make that file of; empty: none.
+  SecretValues secrets{};
 };
 
 struct RunResult {

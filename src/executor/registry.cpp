@@ -1,5 +1,6 @@
 #include "executor/registry.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -38,6 +39,10 @@ std::vector<const Descriptor*> Registry::descriptors() const {
   all.reserve(entries_.size());
   for (const auto& [name, entry] : entries_) all.push_back(&entry.descriptor);
   return all;
+}
+
+bool Registry::is_allowed(std::string_view name) const {
+  return !allowed_ || std::ranges::count(*allowed_, name) > 0;
 }
 
 Executor* Registry::get(std::string_view name) {

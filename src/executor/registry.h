@@ -10,8 +10,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "executor/executor.h"
@@ -52,6 +54,9 @@ struct Descriptor {
   std::function<std::unique_ptr<Executor>()> make;
   std::vector<Setting> settings{};
   Capabilities capabilities{};
+  // The settings that may come from a secret, each with an example that takes its place in checks.
+  // A setting that adopt() needs is not among them, because secrets are never journalled.
+  Config secret_examples{};
   // The cluster version that introduced it. Its runs go only to nodes that support that version.
   std::uint64_t since = 1;
   // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
@@ -81,6 +86,10 @@ class Registry {
   // Ordered by name.
   std::vector<const Descriptor*> descriptors() const;
 
+  // The node setting executors-allow. It limits what runs here, not what jobs may name.
+  void allow_only(std::vector<std::string> names) { allowed_ = std::move(names); }
+  bool is_allowed(std::string_view name) const;
+
   // The instance, which lives as long as the registry. Null when this node has no such executor.
   Executor* get(std::string_view name);
 
@@ -90,6 +99,7 @@ class Registry {
     std::unique_ptr<Executor> instance;
   };
   std::map<std::string, Entry, std::less<>> entries_;
+  std::optional<std::vector<std::string>> allowed_;  // Not set: all.
 };
 
 }  // namespace dkron::executor

@@ -16,6 +16,7 @@
 #include "leader/run_requirement.h"
 #include "node/own_runs.h"
 #include "runner/services.h"
+#include "secrets/vault.h"
 
 namespace dkron::leader {
 
@@ -25,12 +26,14 @@ class ClusterNodes final : public runner::Nodes {
   static constexpr std::size_t kLongBacklog = 256;
 
   ClusterNodes(std::string own_name, const cluster::PeerTable& peers, node::OwnRuns& own,
-               RemoteRuns& remote, const executor::Registry& executors, Random& random)
+               RemoteRuns& remote, const executor::Registry& executors, const secrets::Vault& vault,
+               Random& random)
       : own_name_(std::move(own_name)),
         peers_(peers),
         own_(own),
         remote_(remote),
         executors_(executors),
+        vault_(vault),
         random_(random) {}
 
   std::vector<state::RunTarget> select(const model::Job& job,
@@ -41,8 +44,8 @@ class ClusterNodes final : public runner::Nodes {
       return waits.waiting >= kLongBacklog ? cluster::Fitness::Behind : cluster::Fitness::Ready;
     };
     std::vector<state::RunTarget> targets;
-    for (std::string& node :
-         peers_.select(tags, random_, fitness_of, run_requirement(job, executors_).version)) {
+    for (std::string& node : peers_.select(
+             tags, random_, fitness_of, run_requirement(job, executors_).version, job.executor)) {
       const std::uint64_t journal = journal_of(node);
       targets.push_back({std::move(node), journal});
     }
@@ -54,7 +57,7 @@ class ClusterNodes final : public runner::Nodes {
     return peers_.matches_drained_node(job.tags);
   }
   std::string explain_no_match(const model::Job& job) const override {
-    return peers_.explain_no_match(job.tags.value_or(model::StringMap()));
+    return peers_.explain_no_match(job.tags.value_or(model::StringMap()), job.executor);
   }
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);
@@ -62,7 +65,7 @@ class ClusterNodes final : public runner::Nodes {
   }
   void dispatch(const state::AttemptOpened& attempt) override {
     if (attempt.node == own_name_) {
-      own_.order(attempt);
+      own_.order(attempt, vault_.open(attempt.job->secrets));
     } else {
       remote_.dispatch(attempt);
     }
@@ -87,6 +90,7 @@ class ClusterNodes final : public runner::Nodes {
   node::OwnRuns& own_;
   RemoteRuns& remote_;
   const executor::Registry& executors_;
+  const secrets::Vault& vault_;
   Random& random_;
 };
 

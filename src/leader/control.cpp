@@ -1,6 +1,7 @@
 #include "leader/control.h"
 
 #include "model/rows.h"
+#include "model/secrets.h"
 #include "model/twin_messages.h"
 #include "runner/node_choice.h"
 #include "state/commands.h"
@@ -263,6 +264,7 @@ Result<void> LeaderControl::check_may_wait() const {
 Result<void> LeaderControl::check_inputs(const model::Job& job,
                                          const model::RunInputsPtr& inputs) const {
   if (auto taken = model::check_run(job.inputs, inputs); !taken) return taken;
+  if (auto taken = model::check_inputs_against_secrets(job.secrets, inputs); !taken) return taken;
   const executor::Descriptor* executor = services_.executors.find(job.executor);
   if (inputs == nullptr || executor == nullptr) return {};
   return executor->check_inputs(*inputs);

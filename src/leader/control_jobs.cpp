@@ -1,5 +1,6 @@
 // What clients ask about definitions (see control.h).
 #include "executor/config_warnings.h"
+#include "executor/secret_settings.h"
 #include "leader/control.h"
 #include "model/job_warnings.h"
 #include "model/rows.h"
@@ -49,7 +50,8 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
   if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
   const executor::Descriptor* executor = services_.executors.find(job.executor);
   if (executor == nullptr) return {};
-  const auto config = executor->validate(job.executor_config.value_or(model::StringMap()));
+  if (auto valid = executor::check_secret_targets(*executor, job.secrets); !valid) return valid;
+  const auto config = executor->validate(executor::config_with_examples(services_.executors, job));
   if (!config || job.inputs.empty()) return config;
   model::RunInputs inputs;
   for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");
@@ -58,7 +60,7 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
 
 std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
   std::vector<std::string> warnings = executor::config_warnings(
-      services_.executors, job.executor, job.executor_config.value_or(model::StringMap()));
+      services_.executors, job.executor, executor::config_with_examples(services_.executors, job));
   for (std::string& warning :
        model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall()))
     warnings.push_back(std::move(warning));

@@ -49,7 +49,8 @@ RemoteRuns::Services Leader::remote_services() {
           .adapt =
               [this](model::Job* job, state::ClusterVersion node_version) {
                 adapt_to_node(job, node_version, services_.executors);
-              }};
+              },
+          .vault = services_.vault};
 }
 
 void Leader::add_duty(Duty duty) {

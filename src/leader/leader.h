@@ -79,6 +79,7 @@ class Leader {
     // False until a server that has just started has tried to reach the servers that it knows. One
     // of them may have been recovered without it.
     std::function<bool()> has_checked_epoch = [] { return true; };
+    const secrets::Vault* vault = nullptr;  // See RemoteRuns::Services.
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;

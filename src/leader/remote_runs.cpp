@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "runner/admission.h"
+#include "secrets/vault.h"
 
 namespace dkron::leader {
 namespace {
@@ -131,6 +132,8 @@ void RemoteRuns::order(Attempt& attempt) {
       rpc::Launch{attempt.opened.job->uid, attempt.opened.fence,   attempt.opened.scheduled_at,
                   identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,
                   attempt.opened.inputs,   needed.version};
+  if (services_.vault != nullptr)
+    request.launch->secrets = services_.vault->open(request.job.secrets);
   const node::RunKey key = key_of(attempt.opened);
   ++attempt.tries;
   if (attempt.is_waiting) {
@@ -154,6 +157,10 @@ bool RemoteRuns::may_order_original(Attempt& attempt) {
           "the leader changed, and a Dkron 4 agent cannot report on an earlier run; it may still "
           "be running";
     if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
+    return false;
+  }
+  if (!attempt.opened.job->secrets.empty()) {
+    fail_unbegun(attempt, "a Dkron 4 agent cannot pass secrets to a run; upgrade the agent");
     return false;
   }
   if (attempt.opened.inputs == nullptr) return true;

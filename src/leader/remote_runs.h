@@ -29,6 +29,10 @@
 #include "runner/services.h"
 #include "state/changes.h"
 
+namespace dkron::secrets {
+class Vault;
+}
+
 namespace dkron::leader {
 
 class RemoteRuns {
@@ -74,6 +78,8 @@ class RemoteRuns {
     };
     std::function<void(model::Job*, state::ClusterVersion)> adapt = [](model::Job*,
                                                                        state::ClusterVersion) {};
+    // Null: runs get no secrets, so those that need some fail.
+    const secrets::Vault* vault = nullptr;
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();

@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "model/news.h"
+#include "model/secrets.h"
 #include "model/unicode.h"
 
 namespace dkron::model {
@@ -155,6 +156,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   }
   const bool runs_by_itself = job.is_child() || kind != cron::Schedule::Kind::Manually;
   if (auto inputs = validate(job.inputs, runs_by_itself); !inputs) return inputs;
+  if (auto secrets = validate_secrets(job); !secrets) return secrets;
   if (auto ends = validate_retry_on(job.retry_on); !ends) return ends;
   if (!job.retry_node.empty() && job.retry_node != "same" && job.retry_node != "other")
     return invalid("retry_node must be \"same\" or \"other\"");

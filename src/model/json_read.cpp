@@ -11,6 +11,7 @@
 #include "codec/compact_json.h"
 #include "codec/source_text.h"
 #include "model/job_json.h"
+#include "model/secrets.h"
 #include "model/unicode.h"
 
 namespace dkron::model {
@@ -334,6 +335,7 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
   if (name == "jitter") return read_duration(value, name, &job->jitter);
   if (name == "on_parent") return read(value, name, &job->on_parent);
   if (name == "inputs") return read(value, name, &job->inputs);
+  if (name == "secrets") return read_job_secrets(value, &job->secrets);
   if (name == "concurrency_scope") return read(value, name, &job->concurrency_scope);
   if (name == "concurrency_key") return read(value, name, &job->concurrency_key);
   // Computed members are read too, so that their types are checked alike.
@@ -349,20 +351,44 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
 }
 
 // The fields that read_member() accepts and that a client can set.
-constexpr std::string_view kSettableFields[] = {
-    "name",           "displayname",    "timezone",
-    "schedule",       "owner",          "owner_email",
-    "disabled",       "tags",           "metadata",
-    "retries",        "parent_job",     "processors",
-    "concurrency",    "executor",       "executor_config",
-    "ephemeral",      "expires_at",     "starts_at",
-    "dst_policy",     "missed_runs",    "keep_executions",
-    "retry",          "retry_on",       "retry_node",
-    "max_run_time",   "notify_on",      "late_after",
-    "too_long_after", "only_on",        "not_on",
-    "parents",        "parents_needed", "jitter",
-    "on_parent",      "inputs",         "concurrency_scope",
-    "concurrency_key"};
+constexpr std::string_view kSettableFields[] = {"name",
+                                                "displayname",
+                                                "timezone",
+                                                "schedule",
+                                                "owner",
+                                                "owner_email",
+                                                "disabled",
+                                                "tags",
+                                                "metadata",
+                                                "retries",
+                                                "parent_job",
+                                                "processors",
+                                                "concurrency",
+                                                "executor",
+                                                "executor_config",
+                                                "ephemeral",
+                                                "expires_at",
+                                                "starts_at",
+                                                "dst_policy",
+                                                "missed_runs",
+                                                "keep_executions",
+                                                "retry",
+                                                "retry_on",
+                                                "retry_node",
+                                                "max_run_time",
+                                                "notify_on",
+                                                "late_after",
+                                                "too_long_after",
+                                                "only_on",
+                                                "not_on",
+                                                "parents",
+                                                "parents_needed",
+                                                "jitter",
+                                                "on_parent",
+                                                "inputs",
+                                                "concurrency_scope",
+                                                "concurrency_key",
+                                                "secrets"};
 
 constexpr std::string_view kComputedFields[] = {"success_count", "error_count",   "last_success",
                                                 "last_error",    "last_missed",   "status",

@@ -111,6 +111,18 @@ void append_inputs(std::string* out, const RunInputs& inputs) {
   *out += '}';
 }
 
+void append_secrets(std::string* out, const JobSecrets& secrets) {
+  *out += ",\"secrets\":{";
+  for (const auto& [field, references] :
+       {std::pair("\"env\":", &secrets.env), std::pair("\"config\":", &secrets.config)}) {
+    if (references->empty()) continue;
+    if (out->back() != '{') *out += ',';
+    *out += field;
+    append_map(out, *references);
+  }
+  *out += '}';
+}
+
 void append_declared(std::string* out, const DeclaredInputs& declared) {
   char separator = '{';
   *out += ",\"inputs\":";
@@ -181,6 +193,7 @@ void append_our_members(std::string* out, const Job& job) {
   text("parents_needed", job.parents_needed);
   text("on_parent", job.on_parent);
   if (!job.inputs.empty()) append_declared(out, job.inputs);
+  if (!job.secrets.empty()) append_secrets(out, job.secrets);
   text("concurrency_scope", job.concurrency_scope);
   text("concurrency_key", job.concurrency_key);
   if (job.keep_executions != 0) {

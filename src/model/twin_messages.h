@@ -97,6 +97,10 @@ void set_plan(const Job& job, Message* message) {
   set_declared(job.inputs, message);
   message->set_concurrency_scope(job.concurrency_scope);
   message->set_concurrency_key(job.concurrency_key);
+  if (job.secrets.empty()) return;
+  auto* secrets = message->mutable_secrets();
+  secrets->mutable_env()->insert(job.secrets.env.begin(), job.secrets.env.end());
+  secrets->mutable_config()->insert(job.secrets.config.begin(), job.secrets.config.end());
 }
 template <class Message>
 void read_plan(const Message& message, Job* job) {
@@ -117,6 +121,9 @@ void read_plan(const Message& message, Job* job) {
   job->inputs = get_declared(message);
   job->concurrency_scope = message.concurrency_scope();
   job->concurrency_key = message.concurrency_key();
+  const auto& secrets = message.secrets();
+  job->secrets = {StringMap(secrets.env().begin(), secrets.env().end()),
+                  StringMap(secrets.config().begin(), secrets.config().end())};
 }
 
 }  // namespace dkron::model

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "model/run_limit.h"
 #include "node/records.h"
+#include "process/masker.h"
 
 namespace dkron::node {
 
@@ -136,6 +137,8 @@ void NodeRuns::launch(const RunKey& key) {
     finish(key, {false, "grpc_agent: No executor defined, nothing to do", {}});
     return;
   }
+  if (const std::string refusal = refusal_of(run.order); !refusal.empty())
+    return finish(key, {false, "not started: " + refusal, {}});
   executor::Executor* executor = env_.executors.get(run.order.executor);
   if (executor == nullptr) {
     log::error("grpc_agent: Specified executor is not present", {{"executor", run.order.executor}});
@@ -154,6 +157,14 @@ void NodeRuns::launch(const RunKey& key) {
   to_announce_.emplace_back(env_.clock.steady() + kAnnounceAfter, key);
 }
 
+std::string NodeRuns::refusal_of(const RunOrder& order) const {
+  if (!env_.executors.is_allowed(order.executor)) {
+    return "node " + env_.node_name + " does not allow the " + order.executor +
+           " executor; see its executors-allow setting";
+  }
+  return order.secrets ? "" : order.secrets.error().message;
+}
+
 executor::RunContext NodeRuns::context_of(const Run& run) const {
   executor::RunContext context;
   context.job_name = run.order.job_name;
@@ -164,6 +175,8 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   context.fence = run.order.fence;
   context.scheduled_at = run.order.scheduled_at;
   context.config = run.order.config;
+  context.secrets = run.order.secrets.value_or(executor::SecretValues());
+  for (const auto& [setting, value] : context.secrets.config) context.config[setting] = value;
   context.inputs = run.order.inputs;
   context.spool_path = spool_path(run.order.key);
   context.spare_path = run.spare;
@@ -217,6 +230,13 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
   ++unrecorded_;
   run.finished_at = std::max(result.finished_at.value_or(env_.clock.wall()), run.started_at);
   run.ended_at = env_.clock.steady();
+  // Errors quote settings, and are journalled and logged.
+  if (const auto secrets = std::exchange(run.order.secrets, executor::SecretValues());
+      secrets && !(result.error.empty() && result.trailer.empty())) {
+    const std::vector<std::string> patterns = process::mask_patterns(secrets->all());
+    result.error = process::mask_text(patterns, result.error);
+    result.trailer = process::mask_text(patterns, result.trailer);
+  }
   run.result = std::move(result);
   // The handle, which is on the stack of this call, goes when the end is written down.
   journal_->append(

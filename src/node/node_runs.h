@@ -54,6 +54,8 @@ struct RunOrder {
   Duration max_run_time{0};  // Of the job; 0: no limit.
   // Not zero: the leader knows that the run started on this node, so it must not start again.
   Instant started_at{};
+  // In memory only. If they are missing, the run fails with that error.
+  Result<executor::SecretValues> secrets{};
 };
 
 // A run under way that is a process.
@@ -224,6 +226,8 @@ class NodeRuns {
   void launch_next();
   void launch_next(Lane& lane);
   void launch(const RunKey& key);
+  // Empty if the run may start.
+  std::string refusal_of(const RunOrder& order) const;
   journal::Record describe_start(const Run& run) const;
   executor::RunContext context_of(const Run& run) const;
   Instant next_start();

@@ -67,6 +67,7 @@ class Node {
   void wait_for_results(std::size_t count) {
     wait([this, count] { return finished.size() >= count; });
   }
+  executor::Registry& executors() { return executors_; }
   // Lets everything that is posted by now happen.
   void settle() {
     bool over = false;

@@ -6,6 +6,7 @@
 
 #include "base/checksum.h"
 #include "base/log.h"
+#include "executor/secret_settings.h"
 #include "node/run_spans.h"
 #include "raft/node.h"
 
@@ -73,7 +74,7 @@ Result<std::unique_ptr<OwnRuns>> OwnRuns::open(Options options) {
 
 // ---- Orders
 
-void OwnRuns::order(const state::AttemptOpened& attempt) {
+void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets) {
   node::RunOrder order;
   order.key = {attempt.job->uid, attempt.group, attempt.attempt};
   order.job_name = attempt.job->name;
@@ -85,6 +86,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt) {
   order.started_at = attempt.started_at;
   order.inputs = attempt.inputs;
   order.max_run_time = attempt.job->max_run_time;
+  order.secrets = executor::resolve_secrets(attempt.job->secrets, secrets);
   start(std::move(order));
 }
 
@@ -167,6 +169,8 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   order.executor = request.job.executor;
   if (request.job.executor_config) order.config = *request.job.executor_config;
   order.max_run_time = request.job.max_run_time;
+  order.secrets = executor::resolve_secrets(
+      request.job.secrets, request.launch ? request.launch->secrets : model::RunSecrets());
   if (!request.launch) {
     order.key.uid = checksum64(request.job.name) | kForeignBit;
     return order;

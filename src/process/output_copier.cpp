@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "process/masker.h"
 #include "process/process.h"
 
 namespace dkron::process {
@@ -34,8 +35,11 @@ constexpr mode_t kGapMark = S_ISVTX;
 
 class Output {
  public:
-  Output(UniqueFd pipe, UniqueFd file, std::uint64_t end)
-      : pipe_(std::move(pipe)), file_(std::move(file)), end_(end) {}
+  Output(UniqueFd pipe, UniqueFd file, std::uint64_t end,
+         const std::vector<std::string>& mask_patterns)
+      : pipe_(std::move(pipe)), file_(std::move(file)), end_(end) {
+    if (!mask_patterns.empty()) masker_ = std::make_unique<Masker>(mask_patterns);
+  }
   int pipe() const { return pipe_.get(); }
 
   // Copies what is there. False when nobody has the other end of the pipe any more.
@@ -45,9 +49,14 @@ class Output {
       const ssize_t size = ::read(pipe_.get(), chunk.data(), chunk.size());
       if (size < 0) return errno == EAGAIN || errno == EINTR;
       if (size == 0) return false;
-      write({chunk.data(), static_cast<std::size_t>(size)});
+      const std::string_view bytes(chunk.data(), static_cast<std::size_t>(size));
+      masker_ == nullptr ? write(bytes) : write(masker_->feed(bytes));
     }
     return true;
+  }
+
+  void finish() {
+    if (masker_ != nullptr) write(masker_->finish());
   }
 
  private:
@@ -86,6 +95,7 @@ class Output {
 
   UniqueFd pipe_;
   UniqueFd file_;
+  std::unique_ptr<Masker> masker_;  // Null: the run has no secrets.
   std::uint64_t begin_ = 0;  // What stands before it was dropped.
   std::uint64_t end_ = 0;
   bool has_gap_ = false;
@@ -127,7 +137,8 @@ OutputCopier::~OutputCopier() {
   thread_.join();
 }
 
-Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare) {
+Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare,
+                                    const std::vector<std::string>& mask_patterns) {
   std::uint64_t end = 0;
   auto file = open_output(path, spare, &end);
   if (!file) return file;
@@ -139,7 +150,7 @@ Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare) {
   // Whoever has the pipe may open it again as /dev/stdout, as whatever user. Others cannot reach
   // it.
   ::fchmod(writer.get(), 0666);
-  auto output = std::make_unique<Output>(std::move(reader), std::move(*file), end);
+  auto output = std::make_unique<Output>(std::move(reader), std::move(*file), end, mask_patterns);
   epoll_event event{};
   event.events = EPOLLIN;
   event.data.ptr = output.get();
@@ -166,6 +177,7 @@ void OutputCopier::run() {
       } else if (!output->copy()) {
         // Before it is closed: a process that is being started may have a copy for a moment.
         ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, output->pipe(), nullptr);
+        output->finish();
         delete output;
         --open_;
       }

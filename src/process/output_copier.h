@@ -10,11 +10,15 @@
 // kLimitBytes of disk the head is dropped and the last kKeptBytes stay; its length and what stands
 // where do not change. What the disk does not take is dropped, so that the run goes on, and the
 // file is marked (has_gap()).
+//
+// Secrets are masked here, so that they reach no file, and stay masked while the agent restarts.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <thread>
+#include <vector>
 
 #include "base/error.h"
 #include "base/file.h"
@@ -33,7 +37,8 @@ class OutputCopier {
 
   // Creates the file, or goes on behind its end; gives the end of a new pipe that a run writes to.
   // For `spare` see use_spare(). Any thread.
-  Result<UniqueFd> open(const Path& path, const Path& spare);
+  Result<UniqueFd> open(const Path& path, const Path& spare,
+                        const std::vector<std::string>& mask_patterns);
 
  private:
   void run();

@@ -38,6 +38,7 @@ struct Command {
   Path output_path;                      // What stdout and stderr come to, see OutputCopier
   Path spare_path;                       // That it may be made of, see use_spare(); "" = none
   bool discard_stderr = false;           // stderr goes to /dev/null instead
+  std::vector<std::string> mask_patterns{};  // Never written to the output file, see Masker
 };
 
 struct ExitStatus {

@@ -62,6 +62,7 @@ Command to_command(reaper::Start* start) {
   command.output_path = start->output_path();
   command.spare_path = start->spare_path();
   command.discard_stderr = start->discard_stderr();
+  command.mask_patterns.assign(start->mask_patterns().begin(), start->mask_patterns().end());
   return command;
 }
 

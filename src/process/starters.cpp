@@ -23,7 +23,8 @@ Result<Started> start(Command command, Launcher& launcher, OutputCopier& outputs
   auto prepared = prepare(std::move(command));
   if (!prepared) return fail(prepared.error());
   if (launcher.is_aborted()) return aborted();
-  auto output = outputs.open(prepared->command.output_path, prepared->command.spare_path);
+  auto output = outputs.open(prepared->command.output_path, prepared->command.spare_path,
+                             prepared->command.mask_patterns);
   if (!output)
     return fail(output.error().code, "cannot open the output file: " + output.error().message);
   return launcher.start(*prepared, output->get(), output->get());

@@ -21,6 +21,7 @@
 #include "model/job.h"
 #include "model/known_run.h"
 #include "model/raft_servers.h"
+#include "model/secrets.h"
 #include "raft/node.h"
 #include "state/control.h"
 
@@ -36,6 +37,7 @@ struct Launch {
   std::uint64_t recovery_epoch = 0;  // Of the leader's group.
   model::RunInputsPtr inputs{};
   state::ClusterVersion required_version = 0;  // Of the node; 0: any.
+  model::RunSecrets secrets{};
 };
 
 // Texts of the original, known to its programs: a server that does not lead passes a call on once,

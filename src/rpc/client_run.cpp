@@ -187,6 +187,9 @@ types::v1::AgentRunRequest request_message(const RunRequest& request) {
     launch->set_journal(request.launch->journal);
     launch->set_recovery_epoch(request.launch->recovery_epoch);
     model::set_inputs(request.launch->inputs, launch);
+    const model::RunSecrets& secrets = request.launch->secrets;
+    launch->mutable_secret_values()->insert(secrets.values.begin(), secrets.values.end());
+    launch->set_secrets_error(secrets.error);
     if (!request.launch->scheduled_at.is_zero())
       model::set_wire_time(launch->mutable_scheduled_at(), request.launch->scheduled_at);
   }

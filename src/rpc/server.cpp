@@ -124,6 +124,9 @@ class Desk {
                               launch.recovery_epoch(),
                               model::get_inputs(launch),
                               launch.required_version()};
+      request.launch->secrets = {
+          model::StringMap(launch.secret_values().begin(), launch.secret_values().end()),
+          launch.secrets_error()};
     }
     return request;
   }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "raft/node.h"
+#include "secrets.pb.h"
 #include "security.pb.h"
 #include "state/changes.h"
 #include "state/command_table.h"
@@ -114,6 +115,18 @@ class Applier {
   // apply_audit.cpp
   static Result<void> prepare_append_audit(const PrepareContext& context, store::AuditBatch* batch);
   Result<Outcome> append_audit(const store::AuditBatch& command);
+
+  // apply_secrets.cpp
+  static Result<void> prepare_set_secret(const PrepareContext& context,
+                                         store::SetSecretCommand* command);
+  static Result<void> prepare_delete_secret(const PrepareContext& context,
+                                            store::DeleteSecretCommand* command);
+  static Result<void> prepare_reencrypt_secrets(const PrepareContext& context,
+                                                store::ReencryptSecretsCommand* command);
+  Result<Outcome> set_secret(const store::SetSecretCommand& command);
+  Result<Outcome> delete_secret(const store::DeleteSecretCommand& command);
+  Result<Outcome> reencrypt_secrets(const store::ReencryptSecretsCommand& command);
+  void put_secret(const std::string& name, const store::Secret& secret);
 
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);

@@ -185,6 +185,12 @@ struct PolicyChanged {
   std::string rules;  // Empty: deleted.
 };
 
+// A secret was saved or deleted.
+struct SecretChanged {
+  std::string name;
+  std::string row;  // A store::Secret, so the value is encrypted. Empty: deleted.
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
@@ -192,7 +198,7 @@ using Change =
     std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
                  RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
                  InstantsSkipped, PauseChanged, SchedulerChanged, DrainChanged,
-                 ClusterVersionRaised, TokenChanged, PolicyChanged, StateReplaced>;
+                 ClusterVersionRaised, TokenChanged, PolicyChanged, SecretChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

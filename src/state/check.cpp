@@ -2,6 +2,7 @@
 
 #include "model/rows.h"
 #include "state/access_rows.h"
+#include "state/secret_rows.h"
 #include "store.pb.h"
 #include "store/keys.h"
 
@@ -139,6 +140,7 @@ bool is_readable_row(std::string_view key, std::string_view value) {
     case 's': return key.size() == kUidKey && parses<store::JobState>(value);
     case 't': return is_readable_access_row(key, value);
     case 'u': return key.size() == kUidKey;
+    case 'v': return is_readable_secret_row(key, value);
     case 'x': return key.size() > kUidKey + 8 && parses<store::Execution>(value);
     default: return key[0] == 'm' || key[0] == 'q' || key[0] == 'r';
   }

@@ -105,6 +105,12 @@ struct CommandTable {
       client_write<&Applier::delete_token>(Kind::DeleteToken, "DeleteToken", 5),
       client_write<&Applier::append_audit, &Applier::prepare_append_audit>(Kind::AppendAudit,
                                                                            "AppendAudit", 5),
+      client_write<&Applier::set_secret, &Applier::prepare_set_secret>(Kind::SetSecret, "SetSecret",
+                                                                       5),
+      client_write<&Applier::delete_secret, &Applier::prepare_delete_secret>(Kind::DeleteSecret,
+                                                                             "DeleteSecret", 5),
+      client_write<&Applier::reencrypt_secrets, &Applier::prepare_reencrypt_secrets>(
+          Kind::ReencryptSecrets, "ReencryptSecrets", 5),
   };
 };
 

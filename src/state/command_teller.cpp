@@ -2,6 +2,7 @@
 
 #include "base/go_text.h"
 #include "model/rows.h"
+#include "secrets.pb.h"
 #include "security.pb.h"
 #include "state/command_table.h"
 #include "store/keys.h"
@@ -163,6 +164,13 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
              " saved";
     case Kind::DeleteToken:
       return "token " + parse_command<store::DeleteTokenCommand>(command).accessor() + " revoked";
+    case Kind::SetSecret:
+      return "secret " + go::quote(parse_command<store::SetSecretCommand>(command).name()) +
+             " saved";
+    case Kind::DeleteSecret:
+      return "secret " + go::quote(parse_command<store::DeleteSecretCommand>(command).name()) +
+             " deleted";
+    case Kind::ReencryptSecrets: return "secrets encrypted with another key";
     case Kind::AppendAudit: return "audit records added";
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;

@@ -55,6 +55,9 @@ enum class Kind : std::uint16_t {
   SetToken = 38,
   DeleteToken = 39,
   AppendAudit = 40,
+  SetSecret = 41,
+  DeleteSecret = 42,
+  ReencryptSecrets = 43,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

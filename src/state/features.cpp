@@ -6,7 +6,8 @@ namespace dkron::state {
 namespace {
 
 // features_test.cpp fails when store::JobDefinition gets a field that is not listed here.
-constexpr std::array<JobField, 0> kAddedJobFields{};
+constexpr std::array kAddedJobFields{
+    JobField{"secrets", 5, true, [](const model::Job& job) { return !job.secrets.empty(); }}};
 
 Requirement requirement_of_field(const JobField& field) {
   return {field.since, "the job field \"" + std::string(field.name) + "\""};

@@ -44,7 +44,8 @@ TEST(ClusterVersion, every_job_field_after_the_first_release_has_a_version) {
     const auto* field = message->field(i);
     const bool is_listed = std::ranges::any_of(
         added_job_fields(), [field](const JobField& added) { return added.name == field->name(); });
-    EXPECT_EQ(is_listed, field->number() > kLastFieldOfVersion1) << field->name();
+    const bool is_in_gap = field->number() > 40 && field->number() < 50;  // Unused in version 1.
+    EXPECT_EQ(is_listed, is_in_gap || field->number() > kLastFieldOfVersion1) << field->name();
   }
 }
 

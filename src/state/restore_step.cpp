@@ -1,6 +1,7 @@
 #include "state/restore_step.h"
 
 #include "state/access_rows.h"
+#include "state/secret_rows.h"
 #include "store/keys.h"
 #include "store/row_bytes.h"
 
@@ -17,7 +18,8 @@ Requirement requirement_of(const RestoreStep& step) {
         cluster.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
       highest.raise_to({cluster_version_of(cluster), "restoring this snapshot"});
     }
-    if (key.starts_with(kAccessRows)) highest.raise_to({5, "restoring this snapshot"});
+    if (key.starts_with(kAccessRows) || key.starts_with(kSecretRows))
+      highest.raise_to({5, "restoring this snapshot"});
   }
   return highest;
 }

@@ -29,6 +29,7 @@
 //   t/p/<name>                         AclPolicy
 //   t/t/<accessor>                     AclToken. Its accessor is also the value of
 //                                      t/h/<hash of its secret> and t/e/<expiry 8><accessor>
+//   v/<name>                           Secret; v/!usage is the SecretUsage
 //   q/<sequence 8>                     RememberedOutcomes, oldest first. Earlier versions wrote one
 //                                      request id here, and its RememberedOutcome to r/<id 8>
 //

@@ -33,7 +33,7 @@ class Completion(unittest.TestCase):
 
     def test_scripts_of_the_original_get_the_answers_that_they_expect(self):
         self.assertEqual(run_dkron("__completeNoDesc", "raft", "list").stdout, "list-peers\n:4\n")
-        self.assertEqual(run_dkron("__complete", "key").stdout.splitlines()[0], "keygen\tGenerate a gossip encryption key")
+        self.assertEqual(run_dkron("__complete", "key").stdout.splitlines()[0], "keygen\tGenerate an encryption key")
         self.assertEqual(run_dkron("__complete", "agent", "--config", "").stdout, ":0\n")
 
     def test_there_is_a_page_for_each_command(self):

@@ -117,7 +117,7 @@ def check_command(report, entry, known=None):
         entry["stdout"] = entry["stdout_first_line"]
     if "key_bytes" in entry:
         known["base64-key"] = "<base64-key>"
-        found = re.search(r"[A-Za-z0-9+/]{22}==", actual["stdout"] + actual["stderr"])
+        found = re.search(r"[A-Za-z0-9+/]{43}=", actual["stdout"] + actual["stderr"])
         if found:
             known["base64-key"] = found[0]
     report.add(entry, lambda wanted: compare(wanted, actual, known))

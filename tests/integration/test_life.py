@@ -213,7 +213,7 @@ class Commands(ServerTest):
         import base64
         keys = [run_dkron("keygen").stdout for _ in range(2)]
         self.assertNotEqual(*keys)
-        self.assertEqual(len(base64.b64decode(keys[0].strip(), validate=True)), 16)
+        self.assertEqual(len(base64.b64decode(keys[0].strip(), validate=True)), 32)
 
     def test_version_has_its_four_lines(self):
         self.assertRegex(run_dkron("version").stdout,

@@ -9,11 +9,13 @@
 #include <cerrno>
 #include <cstring>
 #include <mutex>
+#include <optional>
 
 #include "executor/builtin.h"
 #include "executor/http/http_config.h"
 #include "net/capped_body.h"
 #include "net/worker_pool.h"
+#include "process/masker.h"
 
 namespace dkron::executor {
 namespace {
@@ -38,6 +40,7 @@ struct Shown {
 
   std::mutex file_mutex;
   bool is_over = false;
+  std::optional<process::Masker> masker;  // Only if the run has secrets.
 };
 
 // A body is always read to its end. Past the request's limit, only this much of its end is kept.
@@ -59,6 +62,8 @@ struct BodyTail {
 struct Exchange {
   std::uint64_t id = 0;
   Config config;
+  SecretValues secrets;
+  std::vector<std::string> mask_patterns;
   model::RunInputsPtr inputs;
   Path spool_path;
   Path spare_path;
@@ -78,7 +83,7 @@ Result<void> append_to(const Path& path, std::string_view bytes) {
 }
 
 Result<void> prepare(Exchange* exchange) {
-  auto plan = plan_http(exchange->config);
+  auto plan = plan_http(exchange->config, exchange->secrets.config);
   if (!plan) return fail(std::move(plan.error()));
   // Its file is there from before the request on (executor.h).
   if (!use_spare(exchange->spare_path, exchange->spool_path)) {
@@ -86,6 +91,7 @@ Result<void> prepare(Exchange* exchange) {
       return fail(created.error().code, "cannot open the output file: " + created.error().message);
   }
   exchange->plan = std::move(*plan);
+  exchange->mask_patterns = http_mask_patterns(exchange->secrets, exchange->plan);
   net::FetchOptions& request = exchange->plan.request;
   if (exchange->inputs != nullptr && exchange->inputs->payload)
     request.body = *exchange->inputs->payload;
@@ -113,6 +119,10 @@ void show_more(Exchange& exchange) {
     const std::lock_guard waiting(shown.mutex);
     more.swap(shown.waiting);
     shown.is_posted = false;
+  }
+  if (!exchange.mask_patterns.empty()) {
+    if (!shown.masker) shown.masker.emplace(exchange.mask_patterns);
+    more = shown.masker->feed(more);
   }
   // What fails here fails again at the end, where it is told.
   if (!shown.is_over) static_cast<void>(append_to(exchange.spool_path, more));
@@ -144,6 +154,10 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
   } else {
     result.error = answer.error().message;
     result.timed_out = answer.error().code == ErrorCode::Timeout;
+  }
+  if (!exchange.mask_patterns.empty()) {
+    output = process::mask_text(exchange.mask_patterns, output);
+    result.error = process::mask_text(exchange.mask_patterns, result.error);
   }
   if (auto written = write_output(exchange, output); !written && result.error.empty()) {
     result.error = "cannot write the output file: " + written.error().message;
@@ -191,6 +205,7 @@ class HttpExecutor final : public Executor {
     auto exchange = std::make_shared<Exchange>();
     exchange->id = next_id_++;
     exchange->config = std::move(context.config);
+    exchange->secrets = std::move(context.secrets);
     exchange->inputs = std::move(context.inputs);
     exchange->spool_path = std::move(context.spool_path);
     exchange->spare_path = std::move(context.spare_path);

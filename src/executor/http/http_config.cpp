@@ -254,9 +254,13 @@ Result<void> validate_http(const Config& config) {
   return read_body(config, &plan);
 }
 
-Result<HttpPlan> plan_http(const Config& config) {
+Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
   HttpPlan plan;
-  if (!find_value(config, "debug").empty()) plan.preamble = "Config: " + dump_config(config) + "\n";
+  if (!find_value(config, "debug").empty()) {
+    Config shown = config;
+    for (const auto& [key, value] : secret_config) shown[key] = "***";
+    plan.preamble = "Config: " + dump_config(shown) + "\n";
+  }
   plan.request.url = find_value(config, "url");
   plan.request.method = find_value(config, "method");
   if (plan.request.url.empty()) return invalid("url is empty");

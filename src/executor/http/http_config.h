@@ -29,7 +29,10 @@ Result<Duration> parse_request_timeout(std::string_view text);
 std::vector<std::string> http_warnings(const Config& config);
 
 Result<void> validate_http(const Config& config);
-Result<HttpPlan> plan_http(const Config& config);
+// The debug output hides the settings that are in `secret_config`.
+Result<HttpPlan> plan_http(const Config& config, const Config& secret_config = {});
+// What must not appear in the output of a run with these secrets.
+std::vector<std::string> http_mask_patterns(const SecretValues& secrets, const HttpPlan& plan);
 
 // Empty when the answer is what the job expects, else the error line.
 std::string check_answer(const HttpPlan& plan, int status, const std::string& body);

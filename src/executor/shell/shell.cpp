@@ -8,6 +8,7 @@
 #include "base/go_text.h"
 #include "base/log.h"
 #include "executor/shell/shell_config.h"
+#include "process/masker.h"
 #include "process/memory_watch.h"
 
 namespace dkron::executor {
@@ -37,6 +38,8 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
   if (context.inputs != nullptr) {
     for (const auto& [name, value] : context.inputs->env) entries.push_back(name + "=" + value);
   }
+  for (const auto& [name, value] : context.secrets.env)
+    entries.emplace_back(name).append("=").append(value);
   if (!context.scheduled_at.is_zero()) {
     entries.push_back("DKRON_SCHEDULED_AT=" + format_rfc3339(context.scheduled_at));
   }
@@ -343,8 +346,11 @@ class ShellExecutor final : public Executor {
       log::warning("shell: Ignoring the rest of the command after an unquoted shell operator",
                    {{"job_name", context.job_name}});
     }
+    std::vector<std::string> secret_values = context.secrets.all();
+    if (context.secrets.config.contains("payload")) secret_values.push_back(plan->input);
     if (context.inputs != nullptr) take_inputs(*context.inputs, &*plan);
     process::Command command;
+    command.mask_patterns = process::mask_patterns(secret_values);
     command.argv = std::move(plan->argv);
     command.environment = make_environment(inherited_, plan->env, context);
     command.working_directory = std::move(plan->working_directory);

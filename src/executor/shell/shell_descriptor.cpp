@@ -74,6 +74,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
       .make = [&loop, &spawner, options] { return make_shell_executor(loop, spawner, options); },
       .settings = shell_settings(),
       .capabilities = {.passes_environment = true},
+      .secret_examples = {{"command", "true"}, {"cwd", "/"}, {"payload", "AAAA"}},
       .simplify = simplify_shell_settings,
       .validate = [options](const Config& config) { return validate_shell(config, options); },
       .check_plan =

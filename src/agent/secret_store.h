@@ -1,0 +1,36 @@
+// SecretStore: fills a server's vault with the keys of its secrets-key-file and with the secrets of
+// its replica. On an agent, the vault stays empty. Main loop's thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "config/config.h"
+#include "secrets/vault.h"
+#include "server/replica.h"
+
+namespace dkron::agent {
+
+// Empty if the node has no key file. Blocks for a short read.
+Result<secrets::Keyring> read_secrets_keys(const config::Config& config,
+                                           std::vector<std::string>* warnings);
+
+class SecretStore {
+ public:
+  explicit SecretStore(const std::string& node_name) : vault_(node_name) {}
+
+  // At a start and a reload. After an error, the earlier keys stay in use.
+  Result<void> load_keys(const config::Config& config);
+  Result<void> follow(server::Replica& replica);
+
+  const secrets::Vault& vault() const { return vault_; }
+  // For `dkron status`.
+  void add_warnings(std::vector<std::string>* warnings) const;
+
+ private:
+  Result<void> load_table(const store::Reader& reader);
+
+  secrets::Vault vault_;
+};
+
+}  // namespace dkron::agent
