@@ -100,6 +100,7 @@ dkron_integration_test(arguments TIMEOUT 120 CORES 0.2 SECONDS 10)
 dkron_integration_test(api_commands TIMEOUT 120 CORES 0.2 SECONDS 15)
 dkron_integration_test(pause_and_drain TIMEOUT 120 CORES 0.2 SECONDS 20)
 dkron_integration_test(status TIMEOUT 120 CORES 0.2 SECONDS 15)
+dkron_integration_test(secrets TIMEOUT 120 CORES 0.3 SECONDS 20)
 dkron_integration_test(slow_clients TIMEOUT 120)
 set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.
 

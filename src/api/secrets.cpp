@@ -101,12 +101,12 @@ void rotate_secrets(const Services& services, const ExchangePtr& exchange) {
 void Api::add_secret_routes() {
   using net::Method;
   const auto add = [this](Method method, const std::string& pattern,
-                          void (*handle)(const Services&, const ExchangePtr&)) {
-    router_.add(method, pattern, auth::kByPath, [this, handle](const ExchangePtr& exchange) {
+                          void (*respond)(const Services&, const ExchangePtr&)) {
+    router_.add(method, pattern, auth::kByPath, [this, respond](const ExchangePtr& exchange) {
       if (!exchange->parameters().empty()) exchange->audit().target = exchange->parameter(0);
       if (services_.vault == nullptr)
         return exchange->error(503, "secrets are unavailable until this server has recovered");
-      handle(services_, exchange);
+      respond(services_, exchange);
     });
   };
   add(Method::Get, "/v1/secrets", list_secrets);

@@ -62,6 +62,15 @@ class Examples(PageTest):
     def test_jobs(self):
         self.follow("docs/jobs.md", self.one_server()[0])
 
+    def test_secrets(self):
+        cluster, server = self.one_server()
+
+        def wait_for_key():
+            server.wait_log("secrets: Loaded the keys")
+            eventually(lambda: server.call("DELETE", "/v1/secrets/none").status == 404, "cluster version 5")
+
+        self.follow("docs/operations/secrets.md", cluster, {"the key is loaded": wait_for_key})
+
     def test_schedules(self):
         self.follow("docs/schedules.md", self.one_server("report")[0])
 

@@ -12,8 +12,8 @@ from harness import DEADLINE_S, OPENER
 class EventStream:
     """`events` holds what has come: (id, type, data)."""
 
-    def __init__(self, url, last_id=None):
-        headers = {"Last-Event-ID": last_id} if last_id else {}
+    def __init__(self, url, last_id=None, headers=None):
+        headers = {**(headers or {}), **({"Last-Event-ID": last_id} if last_id else {})}
         self.response = OPENER.open(urllib.request.Request(url, headers=headers), timeout=DEADLINE_S)
         self.socket = self.response.fp.raw._sock  # Nothing public ends a read of another thread.
         self.events = []

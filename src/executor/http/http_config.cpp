@@ -262,6 +262,7 @@ Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
     plan.preamble = "Config: " + dump_config(shown) + "\n";
   }
   plan.request.url = find_value(config, "url");
+  plan.request.hides_url = secret_config.contains("url");
   plan.request.method = find_value(config, "method");
   if (plan.request.url.empty()) return invalid("url is empty");
   if (plan.request.method.empty()) return invalid("method is empty");
