@@ -4,6 +4,7 @@
 
 #include "model/job_json.h"
 #include "model/wire.h"
+#include "types/v1/dkron.pb.h"
 
 namespace dkron::model {
 namespace {

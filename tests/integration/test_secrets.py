@@ -101,6 +101,11 @@ class Secrets(ClusterTest):
         events = EventStream(server.address + "/v1/events", headers=self.headers)
         self.addCleanup(events.close)
         self.cli(server, "secret", "set", "db/password", stdin=SECRET + "\n")
+        self.ask(server, "PUT", "/v1/acl/policies/team", {"path": {"/v1/secrets/team/*": {"capabilities": ["update"]}}})
+        team = self.ask(server, "POST", "/v1/acl/tokens", {"policies": ["team"]}, 201).json["secret"]
+        for name, status in (("team/a", 200), ("team%2Fb", 200), ("db/password", 403), ("team/..%2Fdb", 403)):
+            answer = server.call("PUT", "/v1/secrets/" + name, SECRET, {"Authorization": "Bearer " + team})
+            self.assertEqual(answer.status, status, name)
         seen = {}
 
         # The job has no tags, but the server does not run it. Its agent dies between two pieces of the secret.
@@ -160,7 +165,7 @@ class Secrets(ClusterTest):
         self.assertIn(b"v/db/password", seen[server.directory / "store.tar.gz"])
 
         planted = [SECRET[:12].encode(), SECRET[-12:].encode(), base64.b64encode(b"me:" + SECRET.encode()),
-                   self.token.encode(), key.strip().encode(), base64.b64decode(key)]
+                   self.token.encode(), team.encode(), key.strip().encode(), base64.b64decode(key)]
         self.assertEqual([(place, text) for place, content in seen.items() for text in planted if text in content], [])
 
     def test_keys_rotate_and_a_missing_secret_or_key_fails_the_run(self):
@@ -262,7 +267,7 @@ class Secrets(ClusterTest):
                 (["--executors-allow=none,http"], 1, "together with an executor"),
                 (["--executors-allow="], 1, "executors-allow is empty")):
             result = run_dkron("agent", "--server", "--check-config", "--bind-addr=127.0.0.1:8946",
-                               f"--data-dir={directory / 'data'}", *arguments)
+                               "--advertise-addr=127.0.0.1:8946", f"--data-dir={directory / 'data'}", *arguments)
             self.assertEqual(result.returncode, status, result.stderr)
             self.assertIn(text, result.stdout + result.stderr)
 
