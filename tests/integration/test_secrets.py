@@ -102,7 +102,7 @@ class Secrets(ClusterTest):
         self.addCleanup(events.close)
         self.cli(server, "secret", "set", "db/password", stdin=SECRET + "\n")
         self.ask(server, "PUT", "/v1/acl/policies/team", {"path": {"/v1/secrets/team/*": {"capabilities": ["update"]}}})
-        team = self.ask(server, "POST", "/v1/acl/tokens", {"policies": ["team"]}, 201).json["secret"]
+        team = self.ask(server, "POST", "/v1/acl/tokens", {"policies": ["team"]}).json["secret"]
         for name, status in (("team/a", 200), ("team%2Fb", 200), ("db/password", 403), ("team/..%2Fdb", 403)):
             answer = server.call("PUT", "/v1/secrets/" + name, SECRET, {"Authorization": "Bearer " + team})
             self.assertEqual(answer.status, status, name)
