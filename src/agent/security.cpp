@@ -41,7 +41,8 @@ Security::Security(TaskLoop& loop, const config::Config& config, const Addresses
       oidc_(loop, config.login, authenticator_),
       login_{oidc_.code_flow(), config.login.redirect_url, config.login.session_ttl,
              config.tls.is_on() && config.tls.for_http},
-      audit_(loop, system_clock(), audit_options(config)) {}
+      audit_(loop, system_clock(), audit_options(config)),
+      secrets_(config.node_name) {}
 
 Result<void> Security::open() {
   for (const std::string& warning : setting_warnings_) log::warning("security: " + warning);
@@ -72,11 +73,13 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
     control.submit({state::Kind::AppendAudit, std::move(payload)},
                    [done](const Result<std::string>& written) { done(written.has_value()); });
   });
+  if (auto followed = secrets_.follow(replica); !followed) return followed;
   return load(replica.store().reader());
 }
 
 std::vector<std::string> Security::warnings() const {
   std::vector<std::string> all = setting_warnings_;
+  secrets_.add_warnings(&all);
   if (authenticator_.is_acl_enabled() && !authenticator_.has_password() &&
       authenticator_.table().bootstraps() == 0) {
     all.emplace_back(

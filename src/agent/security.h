@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "agent/addresses.h"
+#include "agent/secret_store.h"
 #include "api/guard.h"
 #include "oidc/service.h"
 #include "server/replica.h"
@@ -37,6 +38,7 @@ class Security {
 
   auth::Authenticator& authenticator() { return authenticator_; }
   auth::AuditLog& audit() { return audit_; }
+  SecretStore& secrets() { return secrets_; }
   api::Access api_access();
 
  private:
@@ -48,6 +50,7 @@ class Security {
   oidc::Service oidc_;
   const api::LoginOptions login_;
   auth::AuditLog audit_;
+  SecretStore secrets_;
 };
 
 }  // namespace dkron::agent
