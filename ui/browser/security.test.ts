@@ -43,7 +43,7 @@ async function checkBothThemes(page: Page, name: string) {
 test('a password creates a session, and the page returns to sign-in when that ends', async () => {
   const seen = await open('/jobs');
   const { page } = seen;
-  await page.getByText('A password').click();
+  await page.getByLabel('A password').check();
   await page.getByLabel('User name').fill('root');
   await page.getByLabel('Password', { exact: true }).fill('wrong');
   await button(page, 'Sign in').click();
@@ -114,7 +114,7 @@ test('an administrator writes a policy, issues a token for it and revokes the to
   await field(page, 'Rules').fill('{"job": {"a": {"capabilities": ["fly"]}}}');
   await button(page, 'Save').click();
   await page.getByRole('alert').getByText('invalid policy').waitFor();
-  await field(page, 'Rules').fill('{"path": {"/v1/jobs": {"capabilities": ["read", "fly"]}}}');
+  await field(page, 'Rules').fill('{"job": {"*": {"capabilities": ["read"], "executors": ["http"]}}}');
   await button(page, 'Save').click();
   await page.getByText('Saved with a warning').waitFor();
   await checkBothThemes(page, 'policy');
@@ -123,7 +123,7 @@ test('an administrator writes a policy, issues a token for it and revokes the to
   await page.getByRole('link', { name: 'Tokens' }).click();
   await button(page, 'New token').click();
   await field(page, 'Name').fill('ci');
-  await page.getByRole('dialog').getByText('deploy').click();
+  await field(page, 'deploy').check();
   await screenshot(page, 'new-token');
   await button(page, 'Create token').click();
   const secret = await field(page, 'Secret').inputValue();
@@ -165,7 +165,7 @@ test('a secret is set on its page and given to a job in the form', async () => {
 });
 
 test('the audit log is filtered, and shows older records on request', async () => {
-  await Promise.all(Array.from({ length: 105 }, () => server.call('POST', '/v1/jobs/payroll/toggle')));
+  for (let i = 0; i < 105; ++i) await server.call('POST', '/v1/jobs/payroll/toggle');
   const seen = await signIn('/security/audit');
   const { page } = seen;
   await page.getByLabel('Result').selectOption('denied');
