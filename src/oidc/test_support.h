@@ -5,8 +5,14 @@
 #include <gmock/gmock.h>
 
 #include <boost/json.hpp>
+#include <cstdint>
 #include <cstdlib>
 #include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "oidc/encoding.h"
 #include "oidc/verifier.h"

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 #include "auth/authenticator.h"
 #include "oidc/provider.h"

@@ -52,7 +52,9 @@ test('a password creates a session, and the page returns to sign-in when that en
   await page.getByLabel('Password', { exact: true }).fill('sesame');
   await button(page, 'Sign in').click();
   await page.getByText('Live', { exact: true }).waitFor();
-  const session = (await server.call('GET', '/v1/acl/tokens')).find((token: any) => token.session);
+  const session = (await server.call('GET', '/v1/acl/tokens')).find(
+    (token: { session: boolean }) => token.session,
+  );
   expect(Date.parse(session.expire_time) - Date.now()).toBeCloseTo(8 * 3_600_000, -6);
   await server.call('DELETE', `/v1/acl/tokens/${session.accessor}`);
   await page.getByText('Your session has ended.').waitFor();

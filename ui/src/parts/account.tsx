@@ -3,7 +3,7 @@ import { session, signOut } from '../api/session';
 import { messageOf } from './actions';
 import { Icon } from './icon';
 import { Drop, tell } from './overlay';
-import { When } from './time';
+import { Moment } from './time';
 
 export const SignOutButton = () => (
   <button
@@ -37,7 +37,7 @@ export function Account() {
             <p className="soft">{self.admin ? 'Administrator' : `Policies: ${self.policies.join(', ')}`}</p>
             {self.expire_time && (
               <p className="soft">
-                Expires <When at={self.expire_time} />
+                Expires <Moment at={self.expire_time} />
               </p>
             )}
           </div>

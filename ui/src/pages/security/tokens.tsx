@@ -6,7 +6,7 @@ import { formatCount } from '../../lib/count';
 import { useActions } from '../../parts/actions';
 import { Several, Switch, TextField } from '../../parts/fields';
 import { Dialog } from '../../parts/overlay';
-import { When } from '../../parts/time';
+import { Moment, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 import { FormDialog, Listing, RowButton } from './parts';
 import { usePolicies } from './policies';
@@ -115,7 +115,7 @@ export function Tokens() {
         ['Policies', (token) => token.policies.join(', ') || '–'],
         ['Accessor', (token) => <code>{token.accessor}</code>],
         ['Created', (token) => <When at={token.create_time} />],
-        ['Expires', (token) => (token.expired ? 'Expired' : <When at={token.expire_time} empty="Never" />)],
+        ['Expires', (token) => (token.expired ? 'Expired' : <Moment at={token.expire_time} empty="Never" />)],
         [
           '',
           ({ name, accessor }) => (
