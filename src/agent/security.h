@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "agent/addresses.h"
+#include "agent/secret_store.h"
 #include "api/guard.h"
+#include "oidc/service.h"
 #include "server/replica.h"
 #include "state/control.h"
 
@@ -36,6 +38,7 @@ class Security {
 
   auth::Authenticator& authenticator() { return authenticator_; }
   auth::AuditLog& audit() { return audit_; }
+  SecretStore& secrets() { return secrets_; }
   api::Access api_access();
 
  private:
@@ -44,7 +47,10 @@ class Security {
   const api::BrowserPolicy browsers_;
   const std::vector<std::string> setting_warnings_;
   auth::Authenticator authenticator_;
+  oidc::Service oidc_;
+  const api::LoginOptions login_;
   auth::AuditLog audit_;
+  SecretStore secrets_;
 };
 
 }  // namespace dkron::agent

@@ -53,7 +53,7 @@ class AccessBench {
  public:
   explicit AccessBench(const std::string& binary)
       : open_(binary),
-        secured_(binary, {"--acl-enabled"}),
+        secured_(binary, std::vector<std::string>{"--acl-enabled"}),
         admin_(secret_from(secured_, make_post("/v1/acl/bootstrap", ""))) {
     fetch(secured_.port(),
           with_token(make_post("/v1/acl/policies/billing",
