@@ -15,14 +15,15 @@ function(dkron_generate variable name suffix)
   set(${variable} ${${variable}} ${outputs} PARENT_SCOPE)
 endfunction()
 
-foreach(name store security journal reaper cluster health otlp types/v1/dkron types/dkron)
+foreach(name store security journal reaper cluster health otlp types/v1/dkron types/dkron
+             types/v1/pro types/pro)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()
 add_library(dkron_proto STATIC ${MESSAGES})
 target_include_directories(dkron_proto SYSTEM PUBLIC ${GENERATED})
 target_link_libraries(dkron_proto PUBLIC protobuf::libprotobuf)
 
-foreach(name cluster types/v1/dkron types/dkron)
+foreach(name cluster types/v1/dkron types/dkron types/v1/pro types/pro)
   dkron_generate(SERVICES ${name} grpc.pb --grpc_out=${GENERATED}
                  --plugin=protoc-gen-grpc=${DKRON_GRPC_PLUGIN})
 endforeach()

@@ -1,6 +1,6 @@
 dkron_library(agent
   SOURCES addresses.cpp agent.cpp agent_daemon.cpp api_listener.cpp core.cpp daemon.cpp
-          executors.cpp fenced_daemon.cpp ignored_plugins.cpp leader_parts.cpp online_recovery.cpp
+          executors.cpp fenced_daemon.cpp ignored_plugins.cpp leader_parts.cpp node_security.cpp online_recovery.cpp
           security.cpp
           server_daemon.cpp server_options.cpp server_recovery.cpp server_shutdown.cpp start_checks.cpp
           stored_node.cpp survivor_daemon.cpp temporary_data_dir.cpp metrics/gossip_instruments.cpp

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/executors.h"
+#include "agent/node_security.h"
 #include "base/log.h"
 #include "cluster/server_tags.h"
 #include "net/certificate_check.h"
@@ -115,7 +116,16 @@ Result<void> Core::open_executors() {
 rpc::Client::Options::Tls Core::client_tls() const {
   if (tls_ == nullptr) return {};
   net::TlsTexts texts = tls_->texts();
-  return {std::move(texts.trusted), std::move(texts.certificate), std::move(texts.key), {}};
+  return {std::move(texts.trusted),
+          std::move(texts.certificate),
+          std::move(texts.key),
+          {},
+          trust_settings().needs_roles()};
+}
+
+rpc::TrustSettings Core::trust_settings() const {
+  return {config().security.requires_authentication(), tls_ != nullptr,
+          tls_ != nullptr && tls_->has_role()};
 }
 
 Result<void> Core::open_traces() {
@@ -149,12 +159,14 @@ Result<void> Core::open_port() {
   options.host = addresses_.bind.host;
   options.port = static_cast<std::uint16_t>(config().rpc_port);
   options.tls = tls_;
+  options.asks_for_certificates = config().security.requires_authentication();
   net::Port::Handlers handlers;
-  handlers.grpc = [this](UniqueFd connection, std::string peer) {
-    if (rpc_ != nullptr) rpc_->accept(std::move(connection), std::move(peer));
+  handlers.grpc = [this](UniqueFd connection, net::PeerIdentity peer) {
+    const rpc::Trust trust = rpc::trust_of(peer, trust_settings());
+    if (rpc_ != nullptr) rpc_->accept(std::move(connection), {std::move(peer), trust});
   };
-  handlers.raft = [this](UniqueFd connection, std::string peer) {
-    if (network_.raft) network_.raft(std::move(connection), std::move(peer));
+  handlers.raft = [this](UniqueFd connection, const net::PeerIdentity& peer) {
+    accept_raft(std::move(connection), {peer, rpc::trust_of(peer, trust_settings())});
   };
   auto port = net::Port::listen(loop_, std::move(options), std::move(handlers));
   if (!port) {
@@ -167,6 +179,21 @@ Result<void> Core::open_port() {
   return {};
 }
 
+void Core::accept_raft(UniqueFd connection, const rpc::Peer& peer) {
+  if (!network_.raft) return;
+  if (peer.trust == rpc::Trust::Server || peer.trust == rpc::Trust::Unverified)
+    return network_.raft(std::move(connection));
+  const std::string& address = peer.identity.address;
+  const auth::PrincipalPtr caller = rpc::principal_of(peer);
+  security_.audit().record({.caller = caller,
+                            .address = address,
+                            .action = "Raft connection",
+                            .outcome = auth::AuditOutcome::Denied});
+  if (!refusal_log_limit_.admits(std::string(auth::host_of(address)))) return;
+  log::warning("port: Rejected a Raft connection without a server's certificate",
+               {{"peer", address}, {"caller", caller->describe()}});
+}
+
 Result<void> Core::open_calls(NetworkHooks hooks) {
   network_ = std::move(hooks);
   const auto survey = [this](rpc::OnStandings done) {
@@ -176,7 +203,12 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
     recover::probe_servers(client_->recovery(), addresses, std::move(done));
   };
   auto rpc = rpc::Server::start(
-      loop_, {*network_.node, network_.server, config().node_name, network_.recovery, survey});
+      loop_, {*network_.node,
+              network_.server,
+              config().node_name,
+              network_.recovery,
+              survey,
+              {&security_.authenticator(), &security_.audit(), config().data_dir}});
   if (!rpc) return fail(rpc.error());
   rpc_ = std::move(*rpc);
   return {};
@@ -246,7 +278,11 @@ void Core::dial(const std::string& node_name, const std::string& known_address,
                 std::function<void(Result<UniqueFd>)> done) {
   loop_.post([this, node_name, known_address, done = std::move(done)]() mutable {
     net::dial(loop_, *workers_,
-              {peers_.rpc_address(node_name, known_address), kDialLimit, tls_, {}},
+              {peers_.rpc_address(node_name, known_address),
+               kDialLimit,
+               tls_,
+               {},
+               trust_settings().needs_roles()},
               std::move(done));
   });
 }
@@ -283,7 +319,9 @@ Result<void> Core::reload(const config::Config& config) {
   if (push_ != nullptr) push_->set_dog_tags(config.statsd.dog_tags);
   refresh_tags();
   if (tls_ == nullptr) return {};
-  if (auto reloaded = tls_->reload(); !reloaded) {
+  const auto reloaded =
+      check_node_security(options_.config, addresses_).and_then([this] { return tls_->reload(); });
+  if (!reloaded) {
     log::error("agent: The new certificates are invalid; keeping the current ones",
                {{"error", reloaded.error()}});
     return {};

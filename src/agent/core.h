@@ -23,6 +23,7 @@
 #include "cluster/membership.h"
 #include "cluster/peer_table.h"
 #include "executor/registry.h"
+#include "net/log_limit.h"
 #include "net/port.h"
 #include "net/worker_pool.h"
 #include "node/own_runs.h"
@@ -57,7 +58,7 @@ class Core {
   struct NetworkHooks {
     rpc::NodeService* node = nullptr;
     rpc::ServerService* server = nullptr;  // Null on agents.
-    net::Port::Handler raft;               // Null: none.
+    std::function<void(UniqueFd)> raft;    // Gets only connections of servers. Null: none.
     std::function<std::map<std::string, std::string>()> tags;
     std::function<void(const std::string& member)> on_peer_change;
     std::function<void()> refresh_metrics{};  // Those of this kind of node; may be null.
@@ -122,6 +123,8 @@ class Core {
   Result<void> open_traces();
   Result<void> open_tls();
   Result<void> open_port();
+  rpc::TrustSettings trust_settings() const;
+  void accept_raft(UniqueFd connection, const rpc::Peer& peer);
   std::map<std::string, std::string> tags() const;
   Result<void> start_push();
   void on_member_event(const gossip::MemberEvent& event);
@@ -143,6 +146,7 @@ class Core {
   executor::Registry executors_;
   cluster::PeerTable peers_;
   net::TlsPtr tls_;
+  net::LogLimit refusal_log_limit_;
   std::unique_ptr<rpc::Client> client_;
   std::unique_ptr<node::OwnRuns> own_runs_;
   std::optional<node::RunCheck> run_check_;

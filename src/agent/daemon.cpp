@@ -2,6 +2,7 @@
 
 #include "agent/agent_daemon.h"
 #include "agent/fenced_daemon.h"
+#include "agent/node_security.h"
 #include "agent/server_daemon.h"
 #include "agent/survivor_daemon.h"
 #include "base/log.h"
@@ -71,6 +72,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   for (const std::string& warning : addresses->warnings) log::warning("agent: " + warning);
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
+  if (auto safe = check_node_security(config, *addresses); !safe) return fail(safe.error());
   if (!config.server) return open<AgentDaemon>(loop, std::move(options), std::move(*addresses));
   return open_server(loop, std::move(options), std::move(*addresses));
 }

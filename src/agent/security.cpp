@@ -1,5 +1,6 @@
 #include "agent/security.h"
 
+#include "agent/node_security.h"
 #include "api/backend.h"
 #include "base/log.h"
 #include "state/access_rows.h"
@@ -15,10 +16,7 @@ auth::AuditLog::Options audit_options(const config::Config& config) {
           config.security.audit_file};
 }
 
-}  // namespace
-
-std::vector<std::string> security_warnings(const config::Config& config,
-                                           const Addresses& addresses) {
+std::vector<std::string> api_warnings(const config::Config& config, const Addresses& addresses) {
   if (!config.server || is_loopback_host(addresses.http.host)) return {};
   const bool has_https = config.tls.is_on() && config.tls.for_http;
   const std::string api = "the API of " + config.node_name;
@@ -30,6 +28,16 @@ std::vector<std::string> security_warnings(const config::Config& config,
   }
   if (has_https) return {};
   return {api + " does not use TLS, so tokens and passwords cross the network unencrypted"};
+}
+
+}  // namespace
+
+std::vector<std::string> security_warnings(const config::Config& config,
+                                           const Addresses& addresses) {
+  std::vector<std::string> all = api_warnings(config, addresses);
+  for (std::string& warning : node_security_warnings(config, addresses))
+    all.push_back(std::move(warning));
+  return all;
 }
 
 Security::Security(TaskLoop& loop, const config::Config& config, const Addresses& addresses)

@@ -162,7 +162,7 @@ class ServerDaemon final : public Daemon {
         ServerMetrics::Services{core_, instruments_, *replica_, parts_->leader, parts_->snapshots});
     auto opened = core_.open_calls(
         {&*node_calls_, &*rpc_,
-         [&raft](UniqueFd connection, const std::string&) { raft.accept(std::move(connection)); },
+         [&raft](UniqueFd connection) { raft.accept(std::move(connection)); },
          [this, &raft] {
            return server_tags(core_, raft.identity(), joins_only_,
                               shutdown_->is_leaving_permanently(), dkron4_guard_->is_hidden());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "agent/node_security.h"
 #include "agent/stored_node.h"
 #include "config/interfaces.h"
 #include "net/certificate_check.h"
@@ -89,6 +90,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   check_listener_host("bind-addr", addresses.bind.host, warnings);
   if (config.server) check_listener_host("http-addr", addresses.http.host, warnings);
   auto checked = check_certificate_files(config.tls, warnings);
+  if (checked) checked = check_node_security(config, addresses);
   if (checked) checked = check_data_path(config.data_dir);
   if (checked) checked = check_stored_node(config, warnings);
   if (checked) checked = check_listener_ports(config, addresses);

@@ -1,5 +1,6 @@
 add_executable(dkron
-  acl_command.cpp agent_command.cpp api_client.cpp api_command.cpp calendar_command.cpp command.cpp completion_command.cpp
+  acl_calls.cpp acl_command.cpp tls_command.cpp
+  agent_command.cpp api_client.cpp api_command.cpp calendar_command.cpp command.cpp completion_command.cpp
   completion_scripts.cpp credentials.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
   job_run.cpp job_support.cpp job_upload.cpp keygen_command.cpp keys_command.cpp main.cpp raft_command.cpp
   recover_command.cpp recover_fenced.cpp recover_guide.cpp recover_online.cpp

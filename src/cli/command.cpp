@@ -37,12 +37,27 @@ int report_unknown(const Found& group, const std::string& word) {
   return 1;
 }
 
+// Accepts "-n x", "-n=x" and "-nx". Every flag of a command with short flags takes a value.
+void expand_short_flags(const Command& command, std::vector<std::string>* arguments) {
+  if (command.short_flags.empty()) return;
+  for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
+    std::string& word = (*arguments)[i];
+    if (const auto found = command.short_flags.find(word.substr(0, 2));
+        found != command.short_flags.end()) {
+      if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
+      word.replace(0, 2, found->second);
+    }
+    if (word.starts_with("--") && word.find('=') == std::string::npos) ++i;
+  }
+}
+
 Result<config::Flags> read_flags(const Found& found, std::vector<std::string> arguments) {
   if (found.command->takes == Command::Arguments::Raw) {
     config::Flags flags;
     flags.positional = std::move(arguments);
     return flags;
   }
+  expand_short_flags(*found.command, &arguments);
   auto flags = config::parse_flags(arguments, found.options());
   if (!flags || flags->wants_help || flags->positional.empty()) return flags;
   if (found.command->takes == Command::Arguments::None) {
@@ -143,6 +158,20 @@ Found enter(const Found& group, const Command& sub) {
 
 tl::unexpected<Error> usage_error(std::string message) {
   return fail(ErrorCode::InvalidArgument, std::move(message));
+}
+
+std::vector<std::string> list_values(const config::Flags& flags, std::string_view name) {
+  std::vector<std::string> items;
+  const auto given = flags.given.find(name);
+  if (given == flags.given.end()) return items;
+  for (const std::string& text : given->second) {
+    for (std::size_t start = 0; start <= text.size();) {
+      const std::size_t end = std::min(text.find(',', start), text.size());
+      items.emplace_back(go::trim_space(std::string_view(text).substr(start, end - start)));
+      start = end + 1;
+    }
+  }
+  return items;
 }
 
 std::vector<config::Option> Found::options() const {

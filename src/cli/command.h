@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -50,6 +51,7 @@ struct Command {
   // Flags that name the command's target. Repeating one is refused, as it is for --api-addr.
   std::vector<std::string> target_flags{};
   bool reads_config = true;  // If false, --config is accepted with a warning.
+  std::map<std::string, std::string> short_flags{};  // "-n" stands for "--name".
 };
 
 // A command and what leads to it.
@@ -69,6 +71,9 @@ Found find_command(const Command& root, std::vector<std::string>* words);
 std::size_t find_word(std::span<const std::string> words, std::span<const config::Option> options);
 
 int dispatch(const Command& root, std::vector<std::string> arguments);
+
+// The items of a list flag, which may be repeated and may hold several, separated by commas.
+std::vector<std::string> list_values(const config::Flags& flags, std::string_view name);
 
 // An error of the user's command line: dispatch() says behind it where the help is.
 tl::unexpected<Error> usage_error(std::string message);

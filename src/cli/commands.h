@@ -31,6 +31,7 @@ Command scheduler_command();
 Command shell_command();
 Command snapshot_command();
 Command status_command();
+Command tls_command();
 Command version_command();
 
 }  // namespace dkron::cli

@@ -29,6 +29,7 @@ int main(int argc, char** argv) {
                    dkron::cli::scheduler_command(),
                    dkron::cli::snapshot_command(),
                    dkron::cli::status_command(),
+                   dkron::cli::tls_command(),
                    dkron::cli::version_command(),
                    dkron::cli::http_command(),
                    dkron::cli::shell_command(),

@@ -43,6 +43,10 @@ std::string usage_text(const Found& found) {
   std::string text = "Usage:\n  " + usage_line(found) + "\n";
   if (!command.commands.empty()) text += "\nAvailable Commands:\n" + list_commands(command);
   text += "\nFlags:\n" + config::describe_flags(own_options(command), command.name);
+  for (const auto& [letter, name] : command.short_flags) {
+    const std::size_t at = text.find(std::string("\n      ").append(name).append(" "));
+    if (at != std::string::npos) text.replace(at + 3, 3, letter + ",");
+  }
   if (!found.inherited.empty())
     text += "\nGlobal Flags:\n" + config::describe_flags(found.inherited, "");
   if (!command.commands.empty()) {

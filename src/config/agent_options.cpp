@@ -29,6 +29,9 @@ constexpr std::array kOptions = {
            "Backoff before the first dispatch retry. It doubles after each retry."},
     Option{"agent-run-retry-max-interval", Type::Duration, "10s",
            "Maximum backoff between dispatch retries"},
+    Option{"allow-insecure-cluster", Type::Bool, "",
+           "Start with authentication on, although the RPC port has no TLS or gossip is\n"
+           "not encrypted. Anyone who can reach those ports can bypass authentication."},
     Option{"audit-enabled", Type::Bool, "true",
            "Record writes, manual runs, logins and denials in the audit log"},
     Option{"audit-file", Type::String, "",
@@ -48,7 +51,8 @@ constexpr std::array kOptions = {
     Option{"client-cert-auth", Type::Bool, "",
            "Require clients to present a certificate signed by a CA in trusted-ca-file"},
     Option{"client-crl-file", Type::String, "",
-           "Revocation list for client certificates. Requires client-cert-auth."},
+           "Revocation list for client certificates. Requires client-cert-auth,\n"
+           "or TLS with authentication."},
     Option{"config", Type::String, "", "Configuration file (.yaml, .yml, .toml, .json, .env)"},
     Option{"cors-allowed-origins", Type::Strings, "",
            "Origin of web pages that may call the API, such as https://app.example.com.\n"

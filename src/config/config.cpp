@@ -202,7 +202,9 @@ Result<void> read_tls(const Settings& settings, Config* config) {
     return invalid("config: cert-file, key-file and trusted-ca-file must be set together");
   if (tls.verify_clients && !all)
     return invalid("config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
-  if (!tls.revoked.empty() && !tls.verify_clients)
+  const bool sees_certificates =
+      tls.verify_clients || (all && config->security.requires_authentication());
+  if (!tls.revoked.empty() && !sees_certificates)
     return invalid("config: client-crl-file requires client-cert-auth");
   return {};
 }
@@ -375,10 +377,10 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
     return fail(read.error());
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)
     return fail(read.error());
-  if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
   auto security = read_security(sources, file, *settings);
   if (!security) return fail(security.error());
   config.security = std::move(*security);
+  if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());

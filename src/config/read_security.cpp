@@ -75,6 +75,7 @@ Result<Security> read_security(const Sources& sources, const FileValues& file,
   security.password = settings.at("password").back();
   if (auto checked = check_basic_credentials(security); !checked) return fail(checked.error());
   security.acl_enabled = read_acl_enabled(sources, file, settings);
+  security.allows_insecure_cluster = read_bool(settings.at("allow-insecure-cluster").back());
   auto origins = read_allow_list(settings, "cors-allowed-origins", read_allowed_origin);
   if (!origins) return fail(origins.error());
   security.allowed_origins = std::move(*origins);

@@ -12,6 +12,7 @@ struct Security {
   std::string username;  // Empty: no basic authentication.
   std::string password;
   bool acl_enabled = false;
+  bool allows_insecure_cluster = false;  // Authentication without TLS or gossip encryption.
   // In lower case, as browsers send them. Either list may contain "*". Empty: not set.
   std::vector<std::string> allowed_origins;  // "self" matches no other origin.
   std::vector<std::string> allowed_hosts;    // Without ports.

@@ -124,11 +124,11 @@ class Dial final : public std::enable_shared_from_this<Dial> {
     UniqueFd fd(socket_.release(error));
     if (error) return finish(fail(ErrorCode::Io, "dial tcp: " + error.message()));
     if (options_.tls == nullptr) return finish(std::move(fd));
-    handshake_ =
-        start_tls(loop_, *options_.tls, std::move(fd), {false, nullptr, options_.server_name},
-                  [self = shared_from_this()](Result<UniqueFd> plain) {
-                    self->on_handshake(std::move(plain));
-                  });
+    handshake_ = start_tls(loop_, *options_.tls, std::move(fd),
+                           {false, nullptr, {options_.server_name, true, options_.needs_role}},
+                           [self = shared_from_this()](Result<UniqueFd> plain) {
+                             self->on_handshake(std::move(plain));
+                           });
   }
 
   void on_handshake(Result<UniqueFd> plain) {

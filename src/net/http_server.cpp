@@ -102,7 +102,7 @@ void ListeningServer::shake_hands(UniqueFd fd, std::string peer) {
   one.timer = host_.loop.make_timer();
   one.timer->start(host_.options.request_timeout, [this, id] { handshakes_.erase(id); });
   one.handshake =
-      start_tls(host_.loop, *host_.options.tls, std::move(fd), {true, "http/1.1", ""},
+      start_tls(host_.loop, *host_.options.tls, std::move(fd), {true, "http/1.1"},
                 [this, id](Result<UniqueFd> plain) { on_handshake(id, std::move(plain)); });
 }
 

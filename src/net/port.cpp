@@ -36,7 +36,7 @@ class SharedPort final : public Port {
  private:
   // A connection whose first byte is not known yet.
   struct Pending {
-    std::string peer;
+    PeerIdentity peer;
     Duration accepted_at{0};
     UniqueFd connection;  // Its plain side; not open until the handshake is done.
     std::unique_ptr<TlsHandshake> handshake;
@@ -47,11 +47,11 @@ class SharedPort final : public Port {
   void on_connection(UniqueFd fd, std::string peer) {
     const std::uint64_t id = ++last_id_;
     Pending& pending = pending_[id];
-    pending.peer = std::move(peer);
+    pending.peer.address = std::move(peer);
     pending.accepted_at = system_clock().steady();
     pending.timer = loop_.make_timer();
     pending.timer->start(options_.first_byte_limit, [this, id] {
-      log::debug("port: Connection sent no data", {{"peer", pending_.at(id).peer}});
+      log::debug("port: Connection sent no data", {{"peer", pending_.at(id).peer.address}});
       drop(id);
     });
     if (pending_.size() > kPendingLimit) make_room();
@@ -60,18 +60,23 @@ class SharedPort final : public Port {
       await_first_byte(id);
       return;
     }
+    const bool asks = options_.asks_for_certificates || options_.tls->has_role();
     pending.handshake =
-        start_tls(loop_, *options_.tls, std::move(fd), {true, "h2", ""},
+        start_tls(loop_, *options_.tls, std::move(fd), {true, "h2", {}, asks},
                   [this, id](Result<UniqueFd> plain) { on_handshake(id, std::move(plain)); });
   }
 
   void on_handshake(std::uint64_t id, Result<UniqueFd> plain) {
     Pending& pending = pending_.at(id);
+    if (plain) {
+      if (auto known = pending.handshake->identify(&pending.peer); !known)
+        plain = fail(known.error());
+    }
     if (!plain) {
-      const std::string host = pending.peer.substr(0, pending.peer.rfind(':'));
+      const std::string& address = pending.peer.address;
+      const std::string host = address.substr(0, address.rfind(':'));
       if (!plain.error().message.empty() && log_limit_.admits(host + plain.error().message)) {
-        log::warning("port: Rejected connection",
-                     {{"peer", pending.peer}, {"error", plain.error()}});
+        log::warning("port: Rejected connection", {{"peer", address}, {"error", plain.error()}});
       }
       drop(id);
       return;
@@ -101,15 +106,15 @@ class SharedPort final : public Port {
     }
     const Handler& handler = byte == 'D' ? handlers_.raft : handlers_.grpc;
     UniqueFd connection = std::move(pending.connection);
-    std::string peer = std::move(pending.peer);
+    PeerIdentity peer = std::move(pending.peer);
     drop(id);
     if ((byte == 'P' || byte == 'D') && handler != nullptr) {
       handler(std::move(connection), std::move(peer));
       return;
     }
-    log::debug(
-        "port: No handler for the connection's protocol",
-        {{"peer", peer}, {"first_byte", static_cast<int>(static_cast<unsigned char>(byte))}});
+    log::debug("port: No handler for the connection's protocol",
+               {{"peer", peer.address},
+                {"first_byte", static_cast<int>(static_cast<unsigned char>(byte))}});
   }
 
   void drop(std::uint64_t id) {
@@ -132,7 +137,7 @@ class SharedPort final : public Port {
     const auto oldest = pending_.begin();
     if (log_limit_.admits("silent")) {
       log::warning("port: Too many connections have sent no data; closing the oldest",
-                   {{"limit", kPendingLimit}, {"peer", oldest->second.peer}});
+                   {{"limit", kPendingLimit}, {"peer", oldest->second.peer.address}});
     }
     drop(oldest->first);
   }

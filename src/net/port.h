@@ -28,10 +28,12 @@ class Port {
     std::uint16_t port = 0;                       // 0: any.
     TlsPtr tls;                                   // Null: plain.
     Duration first_byte_limit = kFirstByteLimit;  // Shorter in tests.
+    // Verifies the certificates of clients that have one. Implied if this node's has a role.
+    bool asks_for_certificates = false;
   };
   // Takes a connection whose first byte is not yet read; non-blocking, close-on-exec, TCP_NODELAY.
-  // `peer` is host:port. Null: nobody is there for such connections (an agent has no raft).
-  using Handler = std::function<void(UniqueFd connection, std::string peer)>;
+  // Null: nobody is there for such connections (an agent has no raft).
+  using Handler = std::function<void(UniqueFd connection, PeerIdentity peer)>;
   struct Handlers {
     Handler grpc;  // First byte 'P' (HTTP/2 preface).
     Handler raft;  // First byte 'D' (raft/hello.h).
@@ -47,6 +49,7 @@ struct DialOptions {
   Duration limit = seconds(5);
   TlsPtr tls;               // Null: plain.
   std::string server_name;  // Expected in the peer's certificate; "": the host.
+  bool needs_role = false;  // The peer must be a server; this also refuses one without a role.
 };
 // Connects, names resolved on a worker thread; the answer comes on the loop. With TLS the
 // descriptor is one end of a socket pair, as above.

@@ -60,9 +60,9 @@ class PortTest : public testing::Test {
   }
   void listen(Port::Options options, bool has_raft = true) {
     const auto take = [this](char kind) {
-      return [this, kind](UniqueFd fd, std::string peer) {
+      return [this, kind](UniqueFd fd, PeerIdentity peer) {
         const std::lock_guard lock(mutex_);
-        taken_.push_back({kind, std::move(fd), std::move(peer)});
+        taken_.push_back({kind, std::move(fd), std::move(peer.address)});
         changed_.notify_all();
       };
     };

@@ -134,6 +134,7 @@ struct Loaded {
   TlsTexts texts;
   Context server;
   Context client;
+  bool has_role = false;
 };
 
 Result<void> fill(SSL_CTX* context, const TlsFiles& files, const TlsTexts& texts) {
@@ -170,12 +171,12 @@ Result<Loaded> load(const TlsFiles& files) {
   ::SSL_CTX_set_alpn_select_cb(server, &choose_protocol, nullptr);
   constexpr std::array<unsigned char, 5> kSessions = {'d', 'k', 'r', 'o', 'n'};
   ::SSL_CTX_set_session_id_context(server, kSessions.data(), kSessions.size());
-  if (files.verify_clients) {
+  if (files.verify_clients)
     ::SSL_CTX_set_verify(server, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-    if (!files.revoked.empty()) {
-      if (auto done = revoke(server, files.revoked, *revoked); !done) return fail(done.error());
-    }
+  if (!files.revoked.empty()) {
+    if (auto done = revoke(server, files.revoked, *revoked); !done) return fail(done.error());
   }
+  loaded.has_role = holder_of(loaded.texts.certificate).role != CertificateRole::None;
   ::SSL_CTX_set_verify(loaded.client.get(), SSL_VERIFY_PEER, nullptr);
   if (files.trusted.empty()) ::SSL_CTX_set_default_verify_paths(loaded.client.get());
   return loaded;
@@ -195,6 +196,10 @@ class FileTls final : public Tls {
   TlsTexts texts() const override {
     const std::lock_guard lock(mutex_);
     return loaded_.texts;
+  }
+  bool has_role() const override {
+    const std::lock_guard lock(mutex_);
+    return loaded_.has_role;
   }
   Context server_context() const override {
     const std::lock_guard lock(mutex_);

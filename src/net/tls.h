@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "net/certificate_role.h"
 
 struct ssl_ctx_st;
 
@@ -37,6 +38,7 @@ class Tls {
   virtual ~Tls() = default;
   virtual Result<void> reload() = 0;
   virtual TlsTexts texts() const = 0;
+  virtual bool has_role() const = 0;  // This node's own certificate.
 
   // For net/ only.
   virtual std::shared_ptr<ssl_ctx_st> server_context() const = 0;

@@ -6,12 +6,16 @@
 #include <openssl/x509v3.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <cerrno>
+#include <cstddef>
+
+#include "base/random.h"
 
 namespace dkron::net {
 namespace {
@@ -77,6 +81,7 @@ class TlsStream final : public std::enable_shared_from_this<TlsStream> {
     done_ = std::move(done);
     asio::post(loop_.context(), [self = shared_from_this()] { self->go_on(); });
   }
+  Result<void> identify(PeerIdentity* peer);
   void abandon() {
     if (done_ == nullptr) return;
     done_ = nullptr;
@@ -112,12 +117,14 @@ class TlsStream final : public std::enable_shared_from_this<TlsStream> {
   void arm(Side& side);
   void await_hangup();
   void fail_handshake();
+  void give_up(const std::string& cause);
   void close();
   int inner_fd() { return inner_.descriptor.native_handle(); }
 
   Loop& loop_;
   std::shared_ptr<ssl_ctx_st> context_;
   std::unique_ptr<SSL, decltype(&::SSL_free)> session_;
+  std::optional<ExpectedNode> expected_;  // Of a client.
   Side outer_;
   Side inner_;
   UniqueFd given_;  // The end for the others, until the handshake is done.
@@ -146,21 +153,38 @@ Result<void> TlsStream::open(UniqueFd connection, const TlsRole& role) {
   ours.release();
   if (role.is_server) {
     SSL_set_app_data(session(), const_cast<char*>(role.protocol));
+    if (role.asks_for_certificate)
+      ::SSL_set_verify(session(), ::SSL_get_verify_mode(session()) | SSL_VERIFY_PEER, nullptr);
     ::SSL_set_accept_state(session());
     return {};
   }
   ::SSL_set_connect_state(session());
-  const std::string& name = role.server_name;
+  expected_ = role.node;
+  const std::string& name = role.node.host;
   std::array<unsigned char, sizeof(in6_addr)> ip{};
   const bool is_ip = ::inet_pton(AF_INET, name.c_str(), ip.data()) == 1 ||
                      ::inet_pton(AF_INET6, name.c_str(), ip.data()) == 1;
-  X509_VERIFY_PARAM* parameters = ::SSL_get0_param(session());
-  const int set = is_ip ? ::X509_VERIFY_PARAM_set1_ip_asc(parameters, name.c_str())
-                        : ::SSL_set1_host(session(), name.c_str());
-  if (set != 1 || name.empty())
+  if (name.empty())
     return fail(ErrorCode::InvalidArgument,
                 "tls: no server name to verify the certificate against");
   if (!is_ip) ::SSL_set_tlsext_host_name(session(), name.c_str());
+  return {};
+}
+
+Result<void> TlsStream::identify(PeerIdentity* peer) {
+  X509* certificate = ::SSL_get0_peer_certificate(session());
+  if (certificate != nullptr && ::SSL_get_verify_result(session()) == X509_V_OK)
+    peer->certificate = holder_of(certificate);
+  peer->connection = weak_from_this();
+  peer->socket_name = std::string(kSocketNamePrefix) + std::to_string(system_random().next()) +
+                      "-" + std::to_string(system_random().next());
+  // The leading zero byte makes the address abstract. Nothing can connect to it.
+  sockaddr_un address{AF_UNIX, {}};
+  const std::size_t length =
+      peer->socket_name.copy(&address.sun_path[1], sizeof address.sun_path - 1);
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + length);
+  if (::bind(inner_fd(), reinterpret_cast<const sockaddr*>(&address), size) != 0)
+    return fail_errno("tls: bind", errno);
   return {};
 }
 
@@ -198,6 +222,10 @@ void TlsStream::shake_hands() {
 }
 
 void TlsStream::finish_handshake() {
+  if (expected_) {
+    const auto checked = check_node(::SSL_get0_peer_certificate(session()), *expected_);
+    if (!checked) return give_up(checked.error().message);
+  }
   is_open_ = true;
   const Done done = std::exchange(done_, nullptr);
   UniqueFd given = std::move(given_);
@@ -218,6 +246,10 @@ void TlsStream::fail_handshake() {
   } else if (has_heard_) {
     cause = "the connection was closed during the handshake";
   }
+  give_up(cause);
+}
+
+void TlsStream::give_up(const std::string& cause) {
   ::ERR_clear_error();
   const Done done = std::exchange(done_, nullptr);
   close();
@@ -395,6 +427,9 @@ class Handshake final : public TlsHandshake {
   explicit Handshake(const std::shared_ptr<TlsStream>& stream) : stream_(stream) {}
   ~Handshake() override {
     if (const auto stream = stream_.lock()) stream->abandon();
+  }
+  Result<void> identify(PeerIdentity* peer) const override {
+    return stream_.lock()->identify(peer);
   }
 
  private:

@@ -24,12 +24,15 @@ struct TlsRole {
   bool is_server = true;
   // Server: what is served ("h2", "http/1.1"), for clients that ask; a literal.
   const char* protocol = nullptr;
-  std::string server_name;  // Client: expected in the certificate, a name or an IP.
+  ExpectedNode node{};                // Client: whom it wants to reach.
+  bool asks_for_certificate = false;  // Server: verifies one, if the client has one.
 };
 
 class TlsHandshake {
  public:
   virtual ~TlsHandshake() = default;  // Before the answer: closes the connection.
+  // From within a successful answer: fills in everything but the address.
+  virtual Result<void> identify(PeerIdentity* peer) const = 0;
 };
 // `connection` is non-blocking and connected. Answers once, not from inside of the call, with the
 // plain side (non-blocking, close-on-exec) or with Unavailable and the reason, empty when the other

@@ -24,6 +24,10 @@
 #include "raft/node.h"
 #include "state/control.h"
 
+namespace dkron::store {
+class Reader;
+}
+
 namespace dkron::rpc {
 
 // What a leader of ours says about a run beyond the original's fields; absent from others.
@@ -177,6 +181,11 @@ class ServerService {
   // Runs `writing`, whose writes came in one call and may share an entry of the log.
   virtual void together(const Task& writing) { writing(); }
   virtual void find_job(std::string name, state::OnJob done) = 0;
+  // Runs the permission check of a write on a worker, with this server's stored jobs.
+  using StoreCheck = std::function<Result<void>(const store::Reader&)>;
+  virtual void check_stored(const StoreCheck& /*check*/, const OnDone& done) {
+    done(fail(ErrorCode::Unavailable, "no leader: this server is fenced or recovering"));
+  }
   using OnResult = std::function<void(Result<RunResultAnswer>)>;
   // ExecutionDone.
   virtual void take_result(RunResult result, bool is_forwarded, OnResult done) = 0;

@@ -3,6 +3,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include "base/clock.h"
+#include "rpc/channel_credentials.h"
 
 namespace dkron::rpc {
 namespace {
@@ -14,6 +15,10 @@ constexpr int kPingLimitMs = 20'000;
 constexpr int kFirstBackOffMs = 200;
 constexpr int kLastBackOffMs = 2'000;
 constexpr int kMessageLimitBytes = 4 * 1024 * 1024;
+
+std::string uri_of(const std::string& address) {
+  return "dns:///" + address;
+}
 
 int to_ms(Duration d) {
   return static_cast<int>(std::chrono::duration_cast<milliseconds>(d).count());
@@ -33,18 +38,22 @@ void Channels::close() {
   sweep_timer_ = nullptr;
 }
 
-Result<Channels::Lease> Channels::lease(const std::string& address, bool is_ours) {
+Result<Channels::Lease> Channels::lease(const std::string& address, Target target, bool is_ours) {
   if (!peers_.contains(address) && peers_.size() >= kAddressLimit)
     return fail(ErrorCode::Overloaded, "too many connections to other nodes are open");
   Peer& peer = peers_[address];
   peer.used_at = system_clock().steady();
-  if (peer.channel == nullptr) peer.is_ours = peer.is_ours || is_ours;
-  const std::string target = "dns:///" + address;
-  if (peer.channel == nullptr) peer.channel = connect(target, peer.is_ours);
-  return Lease(peer.channel, target, peer.users);
+  if (tls_.trusted.empty()) target = Target::AnyNode;
+  std::shared_ptr<grpc::Channel>& channel = peer.channels.at(static_cast<std::size_t>(target));
+  if (channel == nullptr) {
+    peer.is_ours = peer.is_ours || is_ours;
+    channel = connect(address, target, peer.is_ours);
+  }
+  return Lease(channel, uri_of(address), peer.users);
 }
 
-std::shared_ptr<grpc::Channel> Channels::connect(const std::string& target, bool is_ours) const {
+std::shared_ptr<grpc::Channel> Channels::connect(const std::string& address, Target target,
+                                                 bool is_ours) const {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
@@ -59,22 +68,22 @@ std::shared_ptr<grpc::Channel> Channels::connect(const std::string& target, bool
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingLimitMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetMaxReceiveMessageSize(kMessageLimitBytes);
-  if (tls_.trusted.empty())
-    return grpc::CreateCustomChannel(target, grpc::InsecureChannelCredentials(), arguments);
-  if (!tls_.server_name.empty()) arguments.SetSslTargetNameOverride(tls_.server_name);
-  const grpc::SslCredentialsOptions options{tls_.trusted, tls_.key, tls_.certificate};
-  return grpc::CreateCustomChannel(target, grpc::SslCredentials(options), arguments);
+  return grpc::CreateCustomChannel(
+      uri_of(address), make_channel_credentials(tls_, address, target == Target::Server),
+      arguments);
 }
 
 void Channels::reconnect(const std::string& address) {
   const auto found = peers_.find(address);
-  if (found == peers_.end() || found->second.channel == nullptr) return;
-  if (found->second.channel->GetState(false) != GRPC_CHANNEL_READY) found->second.channel = nullptr;
+  if (found == peers_.end()) return;
+  for (std::shared_ptr<grpc::Channel>& channel : found->second.channels) {
+    if (channel != nullptr && channel->GetState(false) != GRPC_CHANNEL_READY) channel = nullptr;
+  }
 }
 
 void Channels::set_tls(Client::Options::Tls tls) {
   tls_ = std::move(tls);
-  for (auto& [address, peer] : peers_) peer.channel = nullptr;
+  for (auto& [address, peer] : peers_) peer.channels = {};
 }
 
 bool Channels::is_old_family(const std::string& address) const {
@@ -92,7 +101,7 @@ void Channels::remember_ours(const std::string& address) {
   const auto found = peers_.find(address);
   if (found == peers_.end() || found->second.is_ours) return;
   found->second.is_ours = true;
-  found->second.channel = nullptr;  // The next call gets one that asks more often.
+  found->second.channels = {};  // The next call gets one that asks more often.
 }
 
 void Channels::sweep() {
@@ -100,7 +109,7 @@ void Channels::sweep() {
   for (auto it = peers_.begin(); it != peers_.end();) {
     Peer& peer = it->second;
     const bool is_idle = peer.users.use_count() == 1 && now - peer.used_at >= Client::kIdleLimit;
-    if (is_idle) peer.channel = nullptr;
+    if (is_idle) peer.channels = {};
     it = is_idle && peer.old_family_until <= now ? peers_.erase(it) : std::next(it);
   }
   sweep_timer_->start(kSweepPause, [this] { sweep(); });

@@ -5,6 +5,8 @@
 // asked more often whether they are there than the original's allow. Main loop.
 #pragma once
 
+#include <array>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -41,8 +43,10 @@ class Channels {
     std::string target_;
     std::shared_ptr<int> users_;  // Shared by all leases: its use count counts.
   };
+  // Whose certificate the channel accepts. With TLS, each has its own connection.
+  enum class Target : std::uint8_t { AnyNode, Server };
   // `is_ours`: the caller knows that a node of ours answers there; else the first answer tells.
-  Result<Lease> lease(const std::string& address, bool is_ours = false);
+  Result<Lease> lease(const std::string& address, Target target, bool is_ours = false);
 
   // Unless it is connected, the next call to this address makes a new connection attempt at once.
   void reconnect(const std::string& address);
@@ -55,13 +59,14 @@ class Channels {
 
  private:
   struct Peer {
-    std::shared_ptr<grpc::Channel> channel;  // Null: not needed for long.
+    std::array<std::shared_ptr<grpc::Channel>, 2> channels;  // By Target. Null: not in use.
     std::shared_ptr<int> users = std::make_shared<int>(0);
     Duration used_at{0};
     Duration old_family_until{0};
     bool is_ours = false;
   };
-  std::shared_ptr<grpc::Channel> connect(const std::string& target, bool is_ours) const;
+  std::shared_ptr<grpc::Channel> connect(const std::string& address, Target target,
+                                         bool is_ours) const;
   void sweep();
 
   Client::Options::Tls tls_;

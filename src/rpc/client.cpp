@@ -394,6 +394,21 @@ class GrpcClient final : public Client {
         {}, kRepeatableLimit);
   }
 
+  void call_acl(const std::string& address, const char* method,
+                const google::protobuf::Message& request, google::protobuf::Message* response,
+                OnDone done) override {
+    using Owned = std::unique_ptr<google::protobuf::Message>;
+    Owned copy(request.New());
+    copy->CopyFrom(request);
+    start_unary(core_,
+                {address, {Service::Pro, method}, std::move(copy), Owned(response->New()), {}},
+                [response, done = std::move(done)](const Result<void>& result,
+                                                   const google::protobuf::Message& received) {
+                  response->CopyFrom(received);
+                  done(result);
+                });
+  }
+
   std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
                                  RunHandlers handlers) override {
     return start_run(core_, address, request, std::move(handlers));

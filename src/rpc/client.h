@@ -17,6 +17,10 @@
 #include "rpc/calls.h"
 #include "rpc/recovery_calls.h"
 
+namespace google::protobuf {
+class Message;
+}
+
 namespace dkron::rpc {
 
 // One AgentRun, at the side that ordered it.
@@ -63,6 +67,7 @@ class Client : public RunClient {
       std::string certificate;
       std::string key;
       std::string server_name;  // Expected in the peer's certificate; "": the address.
+      bool needs_role = false;  // Refuses a node whose certificate has none.
     } tls;
     std::string authorization{};  // Sent with every call, as the HTTP header is; empty: none.
   };
@@ -124,6 +129,11 @@ class Client : public RunClient {
                              std::vector<model::RunKey> runs, ServerService::OnUnwanted done) = 0;
   using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
   virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
+
+  // A method of the DkronPro service. `response` is filled before `done`, and must live until then.
+  virtual void call_acl(const std::string& address, const char* method,
+                        const google::protobuf::Message& request,
+                        google::protobuf::Message* response, OnDone done) = 0;
 };
 
 }  // namespace dkron::rpc

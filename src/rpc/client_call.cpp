@@ -4,6 +4,8 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "rpc/metadata.h"
@@ -117,8 +119,17 @@ std::string Method::path(bool is_old) const {
     case Service::DkronSince41: prefix = is_old ? "/types.Dkron/" : "/types.v1.Dkron/"; break;
     case Service::Agent: prefix = is_old ? "/types.Agent/" : "/types.v1.AgentService/"; break;
     case Service::Cluster: prefix = "/dkron.v1.Cluster/"; break;
+    case Service::Pro: prefix = "/types.v1.DkronPro/"; break;
   }
   return std::string(prefix) + name;
+}
+
+// An agent can claim to be a server in gossip, so every other call must verify the role.
+Channels::Target Method::target() const {
+  constexpr auto kOfAgents =
+      std::to_array<std::string_view>({"Leave", "ListRuns", "ReadOutput", "StopRun", "Survey"});
+  return std::ranges::count(kOfAgents, name) > 0 ? Channels::Target::AnyNode
+                                                 : Channels::Target::Server;
 }
 
 ClientCore::ClientCore(TaskLoop& loop, Client::Options options)
@@ -160,7 +171,7 @@ void ClientCore::close() {
 }
 
 void start_unary(const std::shared_ptr<ClientCore>& core, UnaryRequest request, OnAnswer done) {
-  auto lease = core->channels().lease(request.address);
+  auto lease = core->channels().lease(request.address, request.method.target());
   const auto shared = std::make_shared<UnaryRequest>(std::move(request));
   if (!lease) {
     core->post([core, shared, done = std::move(done), error = lease.error()] {

@@ -30,11 +30,12 @@ namespace dkron::rpc {
 
 // A method by its name in each family of services.
 struct Method {
-  enum class Service { Dkron, DkronSince41, Agent, Cluster };
+  enum class Service { Dkron, DkronSince41, Agent, Cluster, Pro };
   Service service;
   const char* name;
   bool has_old_family() const { return service == Service::Dkron || service == Service::Agent; }
   std::string path(bool is_old) const;
+  Channels::Target target() const;
 };
 
 // Something that gRPC's threads are busy with.

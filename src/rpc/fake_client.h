@@ -67,6 +67,8 @@ class FakeClient : public Client {
   FakeRecoveryClient recovery_calls;
 
   RecoveryClient& recovery() override { return recovery_calls; }
+  void call_acl(const std::string&, const char*, const google::protobuf::Message&,
+                google::protobuf::Message*, OnDone) override {}
   void set_tls(Options::Tls) override {}
   void set_job(const std::string&, model::Job, state::SetJobOptions, state::OnJob) override {}
   void restore_jobs(const std::string&, std::vector<model::Job>, state::WriteOptions,

@@ -4,6 +4,11 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
 
+#include "auth/rate_limit.h"
+#include "base/checksum.h"
+#include "rpc/metadata.h"
+#include "rpc/write_options.h"
+
 namespace dkron::rpc {
 
 void refuse(const CallPtr& call, const std::string& why) {
@@ -27,6 +32,24 @@ OnDone reply_empty(const CallPtr& call) {
       call->fail(done.error());
     }
   };
+}
+
+state::WriteOptions write_options_of(const CallPtr& call) {
+  state::WriteOptions options =
+      read_write_options(call->metadata(kOnlyIfKey), call->metadata(kRepeatableKey),
+                         call->metadata(kByKey), call->metadata(kProofKey));
+  const Caller* caller = call->caller();
+  if (caller == nullptr) return options;
+  const auth::Principal& principal = *caller->audit.caller;
+  const bool is_anonymous = principal.kind == auth::Principal::Kind::Anonymous;
+  if (call->info().is_server && (is_anonymous || !options.by.empty())) return options;
+  options.by = auth::host_of(caller->audit.address);
+  if (!is_anonymous) options.by.insert(0, principal.describe() + " from ");
+  options.proof = principal.proof;
+  // Each caller has its own request ids, so that none can get the result of another's request.
+  if (std::uint64_t& id = options.repeatable.request_id; id != 0)
+    id = checksum64(principal.accessor + principal.name + '\n' + std::to_string(id)) | 1U;
+  return options;
 }
 
 }  // namespace dkron::rpc

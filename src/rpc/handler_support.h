@@ -24,4 +24,7 @@ std::optional<Message> parse(const CallPtr& call, const grpc::ByteBuffer& reques
 
 OnDone reply_empty(const CallPtr& call);
 
+// The caller is the one that was authenticated, unless a server passes on another's write.
+state::WriteOptions write_options_of(const CallPtr& call);
+
 }  // namespace dkron::rpc

@@ -19,6 +19,7 @@
 #include "rpc/standing.h"
 #include "rpc/version_1_writes.h"
 #include "rpc/write_options.h"
+#include "state/job_access.h"
 #include "types/v1/dkron.pb.h"
 
 namespace dkron::rpc {
@@ -42,11 +43,6 @@ void guard(const CallPtr& call, const Task& work) {
   }
 }
 
-state::WriteOptions options_of(const CallPtr& call) {
-  return read_write_options(call->metadata(kOnlyIfKey), call->metadata(kRepeatableKey),
-                            call->metadata(kByKey), call->metadata(kProofKey));
-}
-
 // The form that the original gives to errors of its state machine.
 std::string text_of_apply(const char* method, const Error& error) {
   if (error.code != ErrorCode::NotFound && error.code != ErrorCode::Conflict) return "";
@@ -58,10 +54,15 @@ std::string_view text_of_missing(const Error& error) {
   return error.code == ErrorCode::NotFound ? "not found" : "";
 }
 
+void set_visible_job(const CallPtr& call, const model::Job& job, types::v1::Job* message) {
+  const auto visible = state::redacted(call->grant(), job);
+  model::to_wire(visible ? *visible : job, message);
+}
+
 template <class Response>
 void reply_job(const CallPtr& call, const model::Job& job) {
   Response response;
-  model::to_wire(job, response.mutable_job());
+  set_visible_job(call, job, response.mutable_job());
   call->reply(response);
 }
 
@@ -95,6 +96,7 @@ Handlers::Handlers(TaskLoop& loop, const Server::Services& services)
   state_->server = services.server;
   state_->recovery = services.recovery;
   state_->survey = services.survey;
+  state_->access = services.access;
 }
 
 void Handlers::close() {
@@ -108,6 +110,17 @@ void Handlers::on_loop(const CallPtr& call, Work work) const {
   }
   post_([call, work = std::move(work), state = state_] {
     if (state->server != nullptr) guard(call, [&] { work(*state->server); });
+  });
+}
+
+void Handlers::after_check(const CallPtr& call, ServerService::StoreCheck check, Work work) const {
+  if (!check) return on_loop(call, std::move(work));
+  on_loop(call, [call, check = std::move(check), work = std::move(work),
+                 state = state_](ServerService& server) {
+    server.check_stored(check, [call, work, state](const Result<void>& allowed) {
+      if (!allowed) return call->fail(allowed.error());
+      if (state->server != nullptr) guard(call, [&] { work(*state->server); });
+    });
   });
 }
 
@@ -181,9 +194,16 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request) return;
   if (!request->has_job()) return refuse(call, "the job is missing");
   state::SetJobOptions options;
-  options.is_restore = call->metadata(kRestoreKey) == "true";
-  options.write = options_of(call);
-  on_loop(call, [call, job = model::from_wire(request->job()), options](ServerService& server) {
+  options.is_restore = call->info().is_server && call->metadata(kRestoreKey) == "true";
+  options.write = write_options_of(call);
+  model::Job job = model::from_wire(request->job());
+  state::set_default_owner(call->grant().principal(), &job);
+  ServerService::StoreCheck check;
+  if (!call->grant().principal().is_admin)
+    check = [grant = call->grant(), job](auto& rows) {
+      return state::authorize_save(rows, grant, job);
+    };
+  after_check(call, std::move(check), [call, job = std::move(job), options](ServerService& server) {
     server.control(call->info().is_forwarded)
         .set_job(job, options, [call](const Result<model::Job>& stored) {
           if (stored) {
@@ -209,7 +229,7 @@ void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
       job.name = name;
       if (found) job = *found;
       state->server->control(call->info().is_forwarded)
-          .delete_job(name, options_of(call), [call, job](const Result<void>& done) {
+          .delete_job(name, write_options_of(call), [call, job](const Result<void>& done) {
             if (done) {
               reply_job<types::v1::DeleteJobResponse>(call, job);
             } else {
@@ -229,25 +249,37 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   options.inputs = model::get_inputs(*request);
   options.repeats = request->repeats();
   options.scheduled_at = model::get_wire_time(request->scheduled_at());
-  options.write = options_of(call);
-  on_loop(call, [call, name = request->job_name(), options](ServerService& server) {
-    const auto done = [call, name](const Result<state::StartedRun>& run) {
-      if (!run) {
-        const bool is_missing = run.error().code == ErrorCode::NotFound;
-        const bool is_conflict = run.error().code == ErrorCode::Conflict;
-        call->fail(
-            run.error(),
-            is_missing ? "agent: Run error retrieving job: " + name + " from store: not found" : "",
-            is_conflict ? grpc::StatusCode::FAILED_PRECONDITION : -1);
-        return;
-      }
-      types::v1::RunJobResponse response;
-      model::to_wire(run->job, response.mutable_job());
-      response.set_group(run->group);
-      call->reply(response);
+  options.write = write_options_of(call);
+  const auth::Grant& grant = call->grant();
+  if (!grant.principal().is_admin && (options.repeats != 0 || !options.scheduled_at.is_zero()))
+    return call->fail(
+        auth::deny(grant.principal(), "must use the REST API to replay a run").value());
+  ServerService::StoreCheck check;
+  if (state::needs_store(grant, options.inputs)) {
+    check = [grant, name = request->job_name(), inputs = options.inputs](auto& rows) {
+      return state::authorize_inputs(rows, grant, name, inputs);
     };
-    server.control(call->info().is_forwarded).run_job(name, options, done);
-  });
+  }
+  after_check(
+      call, std::move(check), [call, name = request->job_name(), options](ServerService& server) {
+        const auto done = [call, name](const Result<state::StartedRun>& run) {
+          if (!run) {
+            const bool is_missing = run.error().code == ErrorCode::NotFound;
+            const bool is_conflict = run.error().code == ErrorCode::Conflict;
+            call->fail(run.error(),
+                       is_missing
+                           ? "agent: Run error retrieving job: " + name + " from store: not found"
+                           : "",
+                       is_conflict ? grpc::StatusCode::FAILED_PRECONDITION : -1);
+            return;
+          }
+          types::v1::RunJobResponse response;
+          set_visible_job(call, run->job, response.mutable_job());
+          response.set_group(run->group);
+          call->reply(response);
+        };
+        server.control(call->info().is_forwarded).run_job(name, options, done);
+      });
 }
 
 void Handlers::delete_executions(const CallPtr& call, const ByteBuffer& bytes) const {
@@ -255,7 +287,7 @@ void Handlers::delete_executions(const CallPtr& call, const ByteBuffer& bytes) c
   if (!request) return;
   on_loop(call, [call, name = request->job_name(), state = state_](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .delete_executions(name, options_of(call), [=](const Result<void>& done) {
+        .delete_executions(name, write_options_of(call), [=](const Result<void>& done) {
           if (!done) {
             call->fail(done.error(), text_of_apply("DeleteExecutions", done.error()));
             return;
@@ -276,7 +308,7 @@ void Handlers::toggle_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const state::ToggleWish wish = to_wish(request->wish());
   on_loop(call, [call, name = request->job_name(), wish](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .toggle_job(name, wish, options_of(call), [call](const Result<model::Job>& job) {
+        .toggle_job(name, wish, write_options_of(call), [call](const Result<model::Job>& job) {
           if (job) {
             reply_job<types::v1::ToggleJobResponse>(call, *job);
           } else {
@@ -334,7 +366,15 @@ void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
 
 void Handlers::active_executions(const CallPtr& call, const ByteBuffer&) const {
   on_loop(call, [call](ServerService& server) {
-    call->reply(to_message(server.active_executions(), kActiveRunsBytes));
+    ActiveRuns active = server.active_executions();
+    const auth::Grant& grant = call->grant();
+    std::erase_if(active.executions, [&grant](const model::Execution& run) {
+      return !grant.allows(auth::Capability::Read, run.job_name);
+    });
+    for (model::Execution& run : active.executions) {
+      if (!grant.allows(auth::Capability::Logs, run.job_name)) run.output.clear();
+    }
+    call->reply(to_message(active, kActiveRunsBytes));
   });
 }
 
@@ -381,7 +421,7 @@ void Handlers::submit(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request) return;
   if (request->kind() > UINT16_MAX) return refuse(call, "the kind of the write is out of range");
   state::Write write{static_cast<state::Kind>(request->kind()), request->payload(),
-                     options_of(call)};
+                     write_options_of(call)};
   on_loop(call, [call, write = std::move(write)](ServerService& server) {
     server.control(call->info().is_forwarded).submit(write, [call](Result<std::string> payload) {
       if (!payload) return call->fail(payload.error());
@@ -429,7 +469,7 @@ void Handlers::restore_jobs(const CallPtr& call, const ByteBuffer& bytes) const 
   for (const auto& job : request->jobs()) jobs.push_back(model::from_wire(job));
   on_loop(call, [call, jobs = std::move(jobs)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .restore_jobs(jobs, options_of(call), reply_empty(call));
+        .restore_jobs(jobs, write_options_of(call), reply_empty(call));
   });
 }
 
@@ -502,9 +542,9 @@ void Handlers::read_index(const CallPtr& call, const ByteBuffer&) const {
 void Handlers::standing(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::ServerStanding>(call, bytes);
   if (!request) return;
-  on_loop(call, [call, asker = to_standing(*request)](ServerService& server) {
-    call->reply(to_message(server.standing(asker)));
-  });
+  // What the caller says about itself can fence this server.
+  on_loop(call, [call, asker = call->info().is_server ? to_standing(*request) : Standing()](
+                    ServerService& server) { call->reply(to_message(server.standing(asker))); });
 }
 
 void Handlers::cancel_runs(const CallPtr& call, const ByteBuffer& bytes) const {

@@ -12,6 +12,10 @@
 #include "rpc/server.h"
 #include "rpc/server_call.h"
 
+namespace dkron::state {
+class AccessAdmin;
+}
+
 namespace dkron::rpc {
 
 class Handlers {
@@ -59,6 +63,16 @@ class Handlers {
   void list_jobs(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void rejoin(const CallPtr& call, const grpc::ByteBuffer& request) const;
 
+  // acl_handlers.cpp
+  void upsert_policy(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void delete_policy(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void get_policy(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void list_policies(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void upsert_token(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void delete_token(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void get_token(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void list_tokens(const CallPtr& call, const grpc::ByteBuffer& request) const;
+
   // One AgentRun. Nothing of it happens behind close(); the stream is then dropped.
   void run(RunRequest request, std::shared_ptr<RunStream> stream) const;
 
@@ -68,6 +82,8 @@ class Handlers {
     ServerService* server = nullptr;
     RecoveryService* recovery = nullptr;
     std::function<void(OnStandings)> survey;
+    Server::Access access;
+    Duration bootstrapping_until{0};
   };
   using Work = std::function<void(ServerService&)>;
   // Runs it on the main loop.
@@ -75,6 +91,10 @@ class Handlers {
   // The same for what agents answer too.
   void on_node(const CallPtr& call, std::function<void(NodeService&)> work) const;
   void on_recovery(const CallPtr& call, std::function<void(RecoveryService&)> work) const;
+  using AclWork = std::function<void(state::AccessAdmin&, const auth::Authenticator&)>;
+  void on_acl(const CallPtr& call, AclWork work) const;
+  // Like on_loop(), once `check` has passed on the stored jobs. A null `check` always passes.
+  void after_check(const CallPtr& call, ServerService::StoreCheck check, Work work) const;
   // For the methods of version_1_writes.h, which respond with an empty message.
   void submit_version_1(const CallPtr& call, state::Write write) const;
 

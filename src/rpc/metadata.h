@@ -5,6 +5,7 @@ namespace dkron::rpc {
 
 // Of calls.
 inline constexpr const char* kAuthorizationKey = "authorization";
+inline constexpr const char* kTokenKey = "x-dkron-token";
 inline constexpr const char* kNodeKey =
     "x-dkron-node-bin";  // Name of the caller; of the answerer too.
 inline constexpr const char* kForwardedKey = "x-dkron-forwarded";                     // "1"

@@ -69,12 +69,13 @@ class RpcFailure : public test::RpcTest {
   void tap_port() {
     far_.run([&] {
       port_.reset();
-      auto port = net::Port::listen(far_.loop(), {"127.0.0.1", 0, nullptr},
-                                    {[this](UniqueFd fd, std::string peer) {
-                                       taken_.push_back(::dup(fd.get()));
-                                       server_->accept(std::move(fd), std::move(peer));
-                                     },
-                                     nullptr});
+      auto port =
+          net::Port::listen(far_.loop(), {"127.0.0.1", 0, nullptr},
+                            {[this](UniqueFd fd, net::PeerIdentity peer) {
+                               taken_.push_back(::dup(fd.get()));
+                               server_->accept(std::move(fd), {std::move(peer), Trust::Server});
+                             },
+                             nullptr});
       ASSERT_TRUE(port);
       port_ = std::move(*port);
     });

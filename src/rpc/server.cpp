@@ -8,24 +8,27 @@
 #include <grpcpp/resource_quota.h>
 
 #include <algorithm>
-#include <array>
 #include <exception>
 #include <span>
 #include <utility>
 
+#include "auth/authenticator.h"
 #include "base/assert.h"
 #include "base/log.h"
 #include "cluster.grpc.pb.h"
 #include "health.pb.h"
 #include "model/twin_messages.h"
 #include "model/wire.h"
+#include "rpc/gate.h"
 #include "rpc/generic_service.h"
 #include "rpc/grpc_setup.h"
 #include "rpc/handlers.h"
 #include "rpc/metadata.h"
 #include "rpc/run_stream.h"
 #include "types/dkron.grpc.pb.h"
+#include "types/pro.grpc.pb.h"
 #include "types/v1/dkron.grpc.pb.h"
+#include "types/v1/pro.grpc.pb.h"
 
 namespace dkron::rpc {
 namespace {
@@ -44,6 +47,7 @@ constexpr int kServerPingPauseMs = 30'000;
 constexpr int kServerPingLimitMs = 20'000;
 // From the first byte to the first frame of HTTP/2.
 constexpr int kHandshakeLimitMs = 10'000;
+constexpr const char* kConnectionClosed = "the connection has closed";
 
 // Calls as bytes on their way to the handlers, whatever service they came by.
 class Desk {
@@ -52,25 +56,31 @@ class Desk {
       : node_name_(services.node_name),
         server_(services.server),
         handlers_(loop, services),
+        gate_(loop, services),
         calls_(std::make_shared<OpenSet<Call>>(Server::kOpenCalls, Server::kOpenBytes)),
         runs_(std::make_shared<OpenSet<ServerRun>>(Server::kOpenRuns, Server::kOpenBytes)) {}
 
-  using Handler = void (Handlers::*)(const CallPtr&, const ByteBuffer&) const;
+  ConnectionTable& connections() { return connections_; }
+
   grpc::ServerUnaryReactor* start(Context* context, const ByteBuffer* request, ByteBuffer* response,
-                                  Handler handler) {
+                                  const MethodRow& method) {
     grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
     context->AddInitialMetadata(kNodeKey, node_name_);
-    const auto call =
-        std::make_shared<Call>(calls_, Call::Parts{*context, *reactor, *response, server_});
+    const PeerPtr peer = connections_.find(context->peer());
+    CallInfo info = read_call_info(*context);
+    info.is_server = peer != nullptr && gate_.is_server(*peer, info);
+    info.is_forwarded = info.is_forwarded && info.is_server;
+    const auto call = std::make_shared<Call>(
+        calls_, Call::Parts{*context, *reactor, *response, server_}, std::move(info));
     if (const auto admitted = calls_->add(call, request->Length()); !admitted) {
       call->fail(admitted.error());
-      return reactor;
-    }
-    try {
-      (handlers_.*handler)(call, *request);
-    } catch (const std::exception& error) {
-      log::error("rpc: A handler failed", {{"error", error.what()}});
-      call->fail({ErrorCode::Internal, error.what()}, {}, grpc::StatusCode::INTERNAL);
+    } else if (peer == nullptr) {
+      call->fail({ErrorCode::Unavailable, kConnectionClosed});
+    } else if (gate_.admits_node(method, *peer, call->info(), *request)) {
+      handle(method, call, *request);
+    } else {
+      gate_.check(method, peer, call, *request,
+                  [this, &method, call, bytes = *request] { handle(method, call, bytes); });
     }
     return reactor;
   }
@@ -81,6 +91,16 @@ class Desk {
     ServerRun::Reactor* reactor = run->reactor();
     if (const auto admitted = runs_->add(run, bytes->Length()); !admitted) {
       run->finish(fail(admitted.error()), -1);
+      return reactor;
+    }
+    const PeerPtr peer = connections_.find(context->peer());
+    if (peer == nullptr) {
+      run->finish(fail(ErrorCode::Unavailable, kConnectionClosed), -1);
+      return reactor;
+    }
+    if (!gate_.is_server(*peer, read_call_info(*context))) {
+      gate_.refuse_stream(agent_run_method(), peer,
+                          [run](const Error& error) { run->finish(fail(error), -1); });
       return reactor;
     }
     ByteBuffer copy(*bytes);
@@ -105,6 +125,7 @@ class Desk {
   void close() {
     stop();
     handlers_.close();
+    gate_.close();
     // Their handlers may have begun, so nobody may take them for not done.
     const Error error{ErrorCode::OutcomeUnknown, kShuttingDown};
     for (const auto& call : calls_->all()) call->fail(error);
@@ -112,6 +133,15 @@ class Desk {
   }
 
  private:
+  void handle(const MethodRow& method, const CallPtr& call, const ByteBuffer& request) const {
+    try {
+      (handlers_.*method.handler)(call, request);
+    } catch (const std::exception& error) {
+      log::error("rpc: A handler failed", {{"error", error.what()}});
+      call->fail({ErrorCode::Internal, error.what()}, {}, grpc::StatusCode::INTERNAL);
+    }
+  }
+
   static RunRequest read(const types::v1::AgentRunRequest& message) {
     RunRequest request{model::from_wire(message.job()), model::from_wire(message.execution()), {}};
     if (message.has_launch()) {
@@ -131,81 +161,37 @@ class Desk {
   const std::string node_name_;
   const ServerService* const server_;  // Null at an agent.
   Handlers handlers_;
+  Gate gate_;
+  ConnectionTable connections_;
   std::shared_ptr<OpenSet<Call>> calls_;
   std::shared_ptr<OpenSet<ServerRun>> runs_;
 };
 
 // The older family defines no messages, so nothing else makes the linker keep its descriptors.
 [[gnu::used]] const void* const kOldFamilyDescriptors = &::descriptor_table_types_2fdkron_2eproto;
+[[gnu::used]] const void* const kOldProDescriptors = &::descriptor_table_types_2fpro_2eproto;
 // Only reflection uses these.
 [[gnu::used]] const void* const kHealthDescriptors = &::descriptor_table_health_2eproto;
-
-struct MethodHandler {
-  const char* name;
-  Desk::Handler handler;
-};
-
-// Both families of the Dkron service. The older one has no DeleteExecutions.
-constexpr std::array kDkronMethods{
-    MethodHandler{"GetJob", &Handlers::get_job},
-    MethodHandler{"ExecutionDone", &Handlers::execution_done},
-    MethodHandler{"Leave", &Handlers::leave},
-    MethodHandler{"SetJob", &Handlers::set_job},
-    MethodHandler{"DeleteJob", &Handlers::delete_job},
-    MethodHandler{"RunJob", &Handlers::run_job},
-    MethodHandler{"DeleteExecutions", &Handlers::delete_executions},
-    MethodHandler{"ToggleJob", &Handlers::toggle_job},
-    MethodHandler{"RaftGetConfiguration", &Handlers::raft_configuration},
-    MethodHandler{"RaftRemovePeerByID", &Handlers::remove_peer},
-    MethodHandler{"GetActiveExecutions", &Handlers::active_executions},
-    MethodHandler{"SetExecution", &Handlers::set_execution},
-};
-
-constexpr std::array kClusterMethods{
-    MethodHandler{"Promise", &Handlers::promise},
-    MethodHandler{"Adopt", &Handlers::adopt},
-    MethodHandler{"RequestLeave", &Handlers::request_leave},
-    MethodHandler{"SetPaused", &Handlers::set_paused},
-    MethodHandler{"TransferLeadership", &Handlers::transfer_leadership},
-    MethodHandler{"ForceLeave", &Handlers::force_leave},
-    MethodHandler{"ReadIndex", &Handlers::read_index},
-    MethodHandler{"Standing", &Handlers::standing},
-    MethodHandler{"Restore", &Handlers::restore},
-    MethodHandler{"CancelRuns", &Handlers::cancel_runs},
-    MethodHandler{"StopRun", &Handlers::stop_run},
-    MethodHandler{"ReadOutput", &Handlers::read_output},
-    MethodHandler{"FindUnwanted", &Handlers::find_unwanted},
-    MethodHandler{"ListRuns", &Handlers::list_runs},
-    MethodHandler{"RestoreJobs", &Handlers::restore_jobs},
-    MethodHandler{"SetJobs", &Handlers::set_jobs},
-    MethodHandler{"ChangeCalendar", &Handlers::change_calendar},
-    MethodHandler{"Submit", &Handlers::submit},
-    MethodHandler{"Survey", &Handlers::survey},
-    MethodHandler{"Inspect", &Handlers::inspect},
-    MethodHandler{"Recover", &Handlers::recover},
-    MethodHandler{"ListJobs", &Handlers::list_jobs},
-    MethodHandler{"Rejoin", &Handlers::rejoin},
-};
 
 // Serves the unary methods of a generated service from a table. Each method of the service must
 // have a row.
 template <class Generated>
 class TableService final : public Generated::Service {
  public:
-  TableService(Desk& desk, std::span<const MethodHandler> table) {
+  TableService(Desk& desk, std::span<const MethodRow> table) {
     const auto* service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(
         Generated::service_full_name());
     DK_ASSERT(service != nullptr);
     for (int index = 0; index < service->method_count(); ++index) {
-      const auto row = std::ranges::find_if(table, [&](const MethodHandler& method) {
+      const auto row = std::ranges::find_if(table, [&](const MethodRow& method) {
         return service->method(index)->name() == method.name;
       });
       DK_ASSERT(row != table.end());
       this->MarkMethodRawCallback(
           index, new grpc::internal::CallbackUnaryHandler<ByteBuffer, ByteBuffer>(
-                     [&desk, handler = row->handler](Context* context, const ByteBuffer* request,
-                                                     ByteBuffer* response) {
-                       return desk.start(context, request, response, handler);
+                     [&desk, &method = *row](Context* context, const ByteBuffer* request,
+                                             ByteBuffer* response) {
+                       return desk.start(context, request, response, method);
                      }));
     }
   }
@@ -231,12 +217,16 @@ class GrpcServer final : public Server {
  public:
   GrpcServer(TaskLoop& loop, const Services& services)
       : is_server_(services.server != nullptr),
+        has_acl_(is_server_ && services.access.authenticator != nullptr &&
+                 services.access.authenticator->is_acl_enabled()),
         desk_(loop, services),
-        dkron_(desk_, kDkronMethods),
-        old_dkron_(desk_, kDkronMethods),
+        dkron_(desk_, dkron_methods()),
+        old_dkron_(desk_, dkron_methods()),
+        pro_(desk_, pro_methods()),
+        old_pro_(desk_, pro_methods()),
         agent_(desk_),
         old_agent_(desk_),
-        cluster_(desk_, kClusterMethods) {}
+        cluster_(desk_, cluster_methods()) {}
 
   ~GrpcServer() override {
     if (server_ == nullptr) return;
@@ -246,17 +236,20 @@ class GrpcServer final : public Server {
   }
 
   Result<void> open();
-  void accept(UniqueFd connection, std::string peer) override;
+  void accept(UniqueFd connection, Peer peer) override;
   void stop() override;
 
  private:
   void show_health(bool is_serving);
 
   bool is_server_;
+  bool has_acl_;
   bool is_stopping_ = false;
   Desk desk_;
   TableService<types::v1::Dkron> dkron_;
   TableService<old_family::Dkron> old_dkron_;
+  TableService<types::v1::DkronPro> pro_;
+  TableService<old_family::DkronPro> old_pro_;
   Agent agent_;
   OldAgent old_agent_;
   TableService<dkron::v1::Cluster> cluster_;
@@ -269,6 +262,10 @@ Result<void> GrpcServer::open() {
   grpc::ServerBuilder builder;
   builder.RegisterService(&dkron_);
   builder.RegisterService(&old_dkron_);
+  if (has_acl_) {
+    builder.RegisterService(&pro_);
+    builder.RegisterService(&old_pro_);
+  }
   builder.RegisterService(&agent_);
   builder.RegisterService(&old_agent_);
   builder.RegisterService(&cluster_);  // Agents answer a part of it.
@@ -306,12 +303,13 @@ void GrpcServer::show_health(bool is_serving) {
     health->SetServingStatus(name, is_serving);
 }
 
-void GrpcServer::accept(UniqueFd connection, std::string peer) {
+void GrpcServer::accept(UniqueFd connection, Peer peer) {
   if (is_stopping_) return;
   // A blocking descriptor would hang the server's end.
   const int flags = ::fcntl(connection.get(), F_GETFL);
   if (flags < 0 || ::fcntl(connection.get(), F_SETFL, flags | O_NONBLOCK) != 0) return;
-  log::debug("rpc: Accepted connection", {{"peer", peer}});
+  log::debug("rpc: Accepted connection", {{"peer", peer.identity.address}});
+  desk_.connections().add(std::move(peer));
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
   parameters.fd = connection.release();
   acceptor_->HandleNewConnection(&parameters);

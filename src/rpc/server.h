@@ -10,7 +10,13 @@
 
 #include "base/file.h"
 #include "base/task_loop.h"
+#include "rpc/peer_trust.h"
 #include "rpc/recovery_calls.h"
+
+namespace dkron::auth {
+class AuditLog;
+class Authenticator;
+}  // namespace dkron::auth
 
 namespace dkron::rpc {
 
@@ -25,6 +31,12 @@ class Server {
   // Of the requests of either kind, which stay in memory until they are answered; likewise.
   static constexpr std::size_t kOpenBytes = std::size_t{256} * 1024 * 1024;
 
+  // Without an authenticator, all clients are refused.
+  struct Access {
+    auth::Authenticator* authenticator = nullptr;
+    auth::AuditLog* audit = nullptr;
+    Path data_directory{};
+  };
   struct Services {
     NodeService& node;
     // Null: an agent, whose Dkron services answer Leave; the rest is UNIMPLEMENTED.
@@ -33,13 +45,13 @@ class Server {
     RecoveryService* recovery = nullptr;  // Null: its methods are UNIMPLEMENTED.
     // Responds with the standings of the servers that this node can reach.
     std::function<void(OnStandings)> survey = [](const OnStandings& done) { done({}); };
+    Access access{};
   };
   static Result<std::unique_ptr<Server>> start(TaskLoop& loop, Services services);
   virtual ~Server() = default;  // Ends open calls with UNAVAILABLE.
 
-  // A connected stream socket that has sent nothing that was taken from it; plain HTTP/2. `peer` is
-  // for the log.
-  virtual void accept(UniqueFd connection, std::string peer) = 0;
+  // A connected stream socket that has sent nothing that was taken from it; plain HTTP/2.
+  virtual void accept(UniqueFd connection, Peer peer) = 0;
   // No new calls; those under way may end until the destructor. Idempotent.
   virtual void stop() = 0;
 };

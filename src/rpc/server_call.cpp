@@ -25,16 +25,29 @@ void add_error(grpc::CallbackServerContext& context, const Error& error, bool ha
   if (has_other_text) context.AddTrailingMetadata(kTextKey, error.message);
 }
 
-Call::Call(std::shared_ptr<OpenSet<Call>> open, Parts parts)
-    : open_(std::move(open)), parts_(parts), info_(read_call_info(parts.context)) {}
+Call::Call(std::shared_ptr<OpenSet<Call>> open, Parts parts, CallInfo info)
+    : open_(std::move(open)), parts_(parts), info_(std::move(info)) {}
 
 Call::~Call() {
   open_->remove(this);
   fail({ErrorCode::OutcomeUnknown, kShuttingDown});
 }
 
+const auth::Grant& Call::grant() const {
+  static const auth::Grant kOfNode(auth::unrestricted_principal());
+  return caller_ == nullptr ? kOfNode : caller_->grant;
+}
+
+void Call::report(auth::AuditOutcome outcome) const {
+  if (caller_ == nullptr) return;
+  auth::AuditEvent event = caller_->audit;
+  event.outcome = outcome;
+  caller_->on_end(std::move(event));
+}
+
 void Call::reply(const google::protobuf::Message& response) {
   if (!claim()) return;
+  report(auth::AuditOutcome::Succeeded);
   bool own_buffer = false;
   const grpc::Status status =
       grpc::GenericSerialize<grpc::ProtoBufferWriter, google::protobuf::Message>(
@@ -46,6 +59,7 @@ void Call::reply(const google::protobuf::Message& response) {
 
 void Call::fail(const Error& error, std::string_view text, int status_code) {
   if (!claim()) return;
+  report(auth::outcome_of(error.code));
   add_error(parts_.context, error, !text.empty() && text != error.message);
   const grpc::Status status = to_status(error, text);
   parts_.reactor.Finish(status_code < 0 ? status

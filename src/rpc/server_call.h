@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "auth/audit_record.h"
+#include "auth/authorize.h"
 #include "rpc/calls.h"
 
 namespace grpc {
@@ -85,7 +87,16 @@ class OpenSet {
 struct CallInfo {
   bool is_forwarded = false;  // Passed on by a server already.
   std::string from;           // Node name of the caller, empty for others than ours.
+  bool is_server = false;     // Set by the Gate. Only a server may speak for another caller.
 };
+
+// A call that the Gate has checked on the main loop. Handlers may add to `audit` there.
+struct Caller {
+  auth::Grant grant;
+  auth::AuditEvent audit;
+  std::function<void(auth::AuditEvent)> on_end;  // Called on any thread, with the outcome.
+};
+
 CallInfo read_call_info(const grpc::CallbackServerContext& context);
 // A value of the call's metadata, empty when it is not there.
 std::string read_metadata(const grpc::CallbackServerContext& context, const char* key);
@@ -100,12 +111,16 @@ class Call {
     grpc::ByteBuffer& response;
     const ServerService* server;  // Null at an agent.
   };
-  Call(std::shared_ptr<OpenSet<Call>> open, Parts parts);
+  Call(std::shared_ptr<OpenSet<Call>> open, Parts parts, CallInfo info);
   ~Call();
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
   const CallInfo& info() const { return info_; }
+  Caller* caller() const { return caller_.get(); }  // Null for a node's call.
+  void set_caller(std::shared_ptr<Caller> caller) { caller_ = std::move(caller); }
+  // Unrestricted for a node's call, which its method's rule has already limited.
+  const auth::Grant& grant() const;
   // Only until the first answer.
   std::string metadata(const char* key) const { return read_metadata(parts_.context, key); }
 
@@ -116,10 +131,12 @@ class Call {
 
  private:
   bool claim() { return !is_answered_.exchange(true); }
+  void report(auth::AuditOutcome outcome) const;
 
   std::shared_ptr<OpenSet<Call>> open_;
   Parts parts_;
   CallInfo info_;
+  std::shared_ptr<Caller> caller_;
   std::atomic<bool> is_answered_ = false;
 };
 using CallPtr = std::shared_ptr<Call>;

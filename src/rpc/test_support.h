@@ -260,12 +260,13 @@ class RpcTest : public testing::Test {
       auto server = Server::start(far_.loop(), {services_, is_server ? &services_ : nullptr, "s1"});
       ASSERT_TRUE(server) << server.error().message;
       server_ = std::move(*server);
-      auto port = net::Port::listen(far_.loop(), {"127.0.0.1", 0, tls},
-                                    {[this](UniqueFd fd, std::string peer) {
-                                       if (server_ != nullptr)
-                                         server_->accept(std::move(fd), std::move(peer));
-                                     },
-                                     nullptr});
+      auto port =
+          net::Port::listen(far_.loop(), {"127.0.0.1", 0, tls},
+                            {[this](UniqueFd fd, net::PeerIdentity peer) {
+                               if (server_ != nullptr)
+                                 server_->accept(std::move(fd), {std::move(peer), Trust::Server});
+                             },
+                             nullptr});
       ASSERT_TRUE(port) << port.error().message;
       port_ = std::move(*port);
     });

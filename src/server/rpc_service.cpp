@@ -51,6 +51,15 @@ void RpcService::find_job(std::string name, state::OnJob done) {
         fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
 }
 
+void RpcService::check_stored(const StoreCheck& check, const OnDone& done) {
+  const bool accepted = runner().workers.try_post(
+      [check, done, &store = runner().store, post = runner().loop.poster()]() mutable {
+        post([done = std::move(done), checked = check(store.reader())] { done(checked); });
+      });
+  if (!accepted)
+    done(fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));
+}
+
 // ---- Results of runs
 
 void RpcService::deliver_result(rpc::RunResult result, OnResult done) {

@@ -47,6 +47,7 @@ class RpcService final : public rpc::ServerService {
     return is_forwarded ? services_.local_control : services_.forwarding_control;
   }
   void find_job(std::string name, state::OnJob done) override;
+  void check_stored(const StoreCheck& check, const rpc::OnDone& done) override;
   void take_result(rpc::RunResult result, bool is_forwarded, OnResult done) override;
   void set_execution(model::Execution execution, rpc::OnDone done) override;
   rpc::ActiveRuns active_executions() override;

@@ -42,8 +42,8 @@ AgentFleet::~AgentFleet() {
 void AgentFleet::open() {
   server_ = need(rpc::Server::start(loop_, {*this, nullptr, "fleet"}), "gRPC");
   net::Port::Handlers handlers;
-  handlers.grpc = [this](UniqueFd connection, std::string peer) {
-    server_->accept(std::move(connection), std::move(peer));
+  handlers.grpc = [this](UniqueFd connection, net::PeerIdentity peer) {
+    server_->accept(std::move(connection), {std::move(peer), rpc::Trust::Server});
   };
   port_ = need(net::Port::listen(loop_, {}, std::move(handlers)), "the agents' port");
   start_timer_ = loop_.make_timer();

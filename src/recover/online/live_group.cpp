@@ -29,7 +29,8 @@ constexpr int kElectionPolls = 4;
 std::vector<FoundServer> search(const std::vector<raft::Server>& servers, const rpc::Standing& own,
                                 const rpc::Client::Options::Tls& tls) {
   net::Loop loop;
-  const auto client = rpc::Client::make(loop, {{}, false, tls});
+  const auto client =
+      rpc::Client::make(loop, {own.node_name.empty() ? "recovery" : own.node_name, false, tls});
   const auto search = std::make_shared<GroupSearch>(*client, own);
   std::vector<FoundServer> found;
   const auto limit = loop.make_timer();

@@ -1,0 +1,20 @@
+// The TLS credentials of a channel to another node. Thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "rpc/client.h"
+
+namespace grpc {
+class ChannelCredentials;
+}
+
+namespace dkron::rpc {
+
+// gRPC verifies the certificate chain, and net::check_node() decides whether it is the right node.
+std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client::Options::Tls& tls,
+                                                                   const std::string& address,
+                                                                   bool needs_server);
+
+}  // namespace dkron::rpc
