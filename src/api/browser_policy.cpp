@@ -50,10 +50,11 @@ bool is_allowed_host(const std::vector<std::string>& allowed, const std::string&
 // Browsers send Sec-Fetch-Site only to HTTPS and to local addresses. Under any other name, such as
 // 0.0.0.0, a server on loopback sees only the Origin.
 bool threatens_loopback(const net::Request& request, const std::string& origin) {
-  if (is_local_name(host_name_of(authority_of(origin)))) return false;
-  const std::string host = lower_header(request, "Host");
+  const std::string page_host = host_name_of(authority_of(origin));
+  if (is_local_name(page_host)) return false;
+  const std::string host = host_name_of(lower_header(request, "Host"));
   return lower_header(request, "Sec-Fetch-Site") == "cross-site" ||
-         !is_local_name(host_name_of(host));
+         (!is_local_name(host) && host != page_host);
 }
 
 }  // namespace

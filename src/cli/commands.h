@@ -35,6 +35,7 @@ Command secret_command();
 Command shell_command();
 Command snapshot_command();
 Command status_command();
+Command tls_command();
 Command version_command();
 
 }  // namespace dkron::cli

@@ -204,7 +204,9 @@ Result<void> read_tls(const Settings& settings, Config* config) {
     return invalid("config: cert-file, key-file and trusted-ca-file must be set together");
   if (tls.verify_clients && !all)
     return invalid("config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
-  if (!tls.revoked.empty() && !tls.verify_clients)
+  const bool sees_certificates =
+      tls.verify_clients || (all && config->security.requires_authentication());
+  if (!tls.revoked.empty() && !sees_certificates)
     return invalid("config: client-crl-file requires client-cert-auth");
   return {};
 }
@@ -377,10 +379,10 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
     return fail(read.error());
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)
     return fail(read.error());
-  if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
   auto security = read_security(sources, file, *settings);
   if (!security) return fail(security.error());
   config.security = std::move(*security);
+  if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
   auto login = read_login(*settings, config.security.acl_enabled);
   if (!login) return fail(login.error());
   config.login = std::move(*login);

@@ -43,6 +43,9 @@ RESTORE = "a restore takes JSON, finds parents in the state, rebuilds dependent_
 JSON, PLAIN = "application/json; charset=utf-8", "text/plain; charset=utf-8"
 
 TABLE = [Line(*line) for line in [
+    *[("route.unknown/v1/acl/policies/x", "GET *", place, recorded, ours, "access control is built in")
+      for place, recorded, ours in (("status", "404", "409"), ("header Content-Type", "text/plain", PLAIN),
+                                    ("header X-Whom", ABSENT, "node1"), ("body", "404 *", "the ACL system is off*"))],
     # What every answer may show.
     ("*", "P* /v1/jobs*", "/processors", "null", "{}", STORED),
     ("*", "POST /v1/jobs", "/next", '"0001-01-01T00:00:00Z"', '"20*"', STORED),

@@ -241,6 +241,10 @@ class OneServer(ServerTest):
         bad.wait_log(r"level=warning msg=\"agent: Could not save the automatic snapshot\"")
 
 
+# Each download of a snapshot is audited, which adds an entry to the log, so the servers could not be compared.
+WITHOUT_AUDIT = ["--audit-enabled=false"]
+
+
 class ThreeServers(ClusterTest):
     def settled_states(self, cluster):
         """The rows of every server, once all hold the same entry of the log."""
@@ -255,7 +259,7 @@ class ThreeServers(ClusterTest):
         self.assertEqual(len({hashlib.sha256(m["state.bin"]).hexdigest() for m in states}), 1)
 
     def test_a_restore_under_running_jobs_runs_nothing_twice_and_goes_on(self):
-        cluster = self.cluster_with_worker(servers=3)
+        cluster = self.cluster_with_worker(servers=3, arguments=WITHOUT_AUDIT)
         ticking = Ticking(self, cluster, 3)
         ticking.wait_new(3)
         follower = cluster.followers()[0]
@@ -295,7 +299,7 @@ class ThreeServers(ClusterTest):
     def test_a_leader_killed_during_a_restore_leaves_the_old_or_the_new_state_everywhere(self):
         print(f"SEED={SEED}")
         chance = random.Random(SEED)
-        cluster = self.cluster(servers=3).start()
+        cluster = self.cluster(servers=3, arguments=WITHOUT_AUDIT).start()
         leader = cluster.wait_leader()
         for i in range(60):
             leader.set_job(f"old{i}", metadata={"ballast": "x" * 60_000})

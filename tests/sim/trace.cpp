@@ -68,6 +68,14 @@ Said read(const raft::Command& c) {
     case state::Kind::ResumeScheduler:
     case state::Kind::SetNodeDrain:
     case state::Kind::SetFencedServer:
+    case state::Kind::SetPolicy:
+    case state::Kind::DeletePolicy:
+    case state::Kind::SetToken:
+    case state::Kind::DeleteToken:
+    case state::Kind::AppendAudit:
+    case state::Kind::SetSecret:
+    case state::Kind::DeleteSecret:
+    case state::Kind::ReencryptSecrets:
     case state::Kind::InitCluster:
     case state::Kind::RecordRecovery:
     case state::Kind::SetPause: break;
