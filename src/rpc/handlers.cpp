@@ -251,7 +251,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   options.scheduled_at = model::get_wire_time(request->scheduled_at());
   options.write = write_options_of(call);
   const auth::Grant& grant = call->grant();
-  if (!grant.principal().is_admin && (options.repeats != 0 || !options.scheduled_at.is_zero()))
+  if (!grant.principal().is_admin && (!options.repeats.empty() || !options.scheduled_at.is_zero()))
     return call->fail(
         auth::deny(grant.principal(), "must use the REST API to replay a run").value());
   ServerService::StoreCheck check;

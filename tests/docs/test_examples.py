@@ -114,9 +114,9 @@ class Examples(PageTest):
 
     def test_settings_are_valid(self):
         path = self.cluster(servers=0).directory / "dkron.yml"
-        for page in ("operations/discovery", "operations/monitoring", "operations/security"):
+        for page in ("operations/discovery", "operations/monitoring", "operations/tls"):
             for body in bodies(f"docs/{page}.md", "yaml"):
-                if "/etc/dkron" in body:  # test_security creates these files and uses the block.
+                if "/etc/dkron" in body:  # test_tls creates these files and uses the block.
                     continue
                 path.write_text(body.replace("REPLACE_WITH_THE_OUTPUT_OF_KEYGEN", "A" * 22 + "=="))
                 # The check contacts none of the hosts and providers that the settings name.
@@ -236,7 +236,10 @@ class Examples(PageTest):
             self.run_command(shell_command(page, part).replace("old-server", old.ip), new)
             self.assertEqual(new.get("/v1/jobs/report")["disabled"], is_disabled)
 
-    def test_security(self):
+    def test_security_checklist(self):
+        self.follow("docs/operations/security.md", self.one_server()[0])
+
+    def test_tls(self):
         cluster, server = self.one_server()
 
         def restart_with_gossip_key():
@@ -246,7 +249,7 @@ class Examples(PageTest):
             configure(server).write_text(f"encrypt: {key}")
             server.start()
 
-        self.follow("docs/operations/security.md", cluster, {"a server with a gossip key": restart_with_gossip_key})
+        self.follow("docs/operations/tls.md", cluster, {"a server with a gossip key": restart_with_gossip_key})
 
 
 if __name__ == "__main__":

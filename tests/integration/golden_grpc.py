@@ -93,13 +93,13 @@ def replace_prefix(message, old, new):
     return result + message[at:]
 
 
-def call(address, method, request):
+def call(address, method, request, curl_options=(), scheme="http"):
     """The code's name, the text, and the answers' bytes."""
     with tempfile.TemporaryDirectory(prefix="dkron-grpc-") as directory:
         head, body = pathlib.Path(directory) / "head", pathlib.Path(directory) / "body"
         done = subprocess.run(["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--max-time", str(DEADLINE_S),
                                "-H", "content-type: application/grpc", "-H", "te: trailers", "--data-binary", "@-",
-                               "-D", head, "-o", body, f"http://{address}{method}"],
+                               *curl_options, "-D", head, "-o", body, f"{scheme}://{address}{method}"],
                               input=struct.pack(">BI", 0, len(request)) + request, capture_output=True)
         fields = dict(re.findall(r"^(grpc-[\w-]+): (.*?)\r?$", head.read_text() if head.exists() else "", re.MULTILINE))
         if "grpc-status" not in fields:

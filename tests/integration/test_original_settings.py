@@ -106,9 +106,6 @@ class Settings(ServerTest):
             shutil.copy("/bin/true", plugins / name)
         s.start()
         s.wait_log("this version does not support plugins.*: " + str(plugins / "dkron-executor-nats") + '"')
-        acl = run_dkron("acl", "token", "create", "-n", "name")
-        self.assertEqual((acl.returncode, acl.stdout), (1, ""))
-        self.assertIn("not available yet", acl.stderr)
 
     def test_the_variables_of_a_container(self):
         ip = take_address()

@@ -1,0 +1,58 @@
+"""Who may call each REST route and gRPC method.
+
+A row has one character for each of CALLERS: `.` means that the call is let through, `u` that it is refused as
+unauthenticated, and `f` as forbidden. The job-scoped token has every capability on the job that the request names.
+"""
+
+CALLERS = ("anonymous", "expired", "read-only", "job-scoped", "agent", "administrator")
+
+REST = {
+    "......": """GET /, GET /health, GET /health/live, GET /health/ready, GET /ui/:path, GET /v1/auth/methods,
+        POST /v1/auth/login, POST /v1/auth/logout, GET /v1/auth/oidc/start, POST /v1/auth/oidc/start,
+        GET /v1/auth/oidc/callback, POST /v1/auth/oidc/token""",
+    "ffffff": "POST /v1/acl/bootstrap",
+    "uu..u.": """GET /v1/acl/self, GET /v1/openapi.json, GET /v1/jobs, GET /v1/backup, GET /v1/busy, GET /v1/events,
+        GET /v1/executors, GET /v1/schedule/preview, GET /v1/jobs/:job, GET /v1/jobs/:job/history,
+        GET /v1/jobs/:job/graph, GET /v1/jobs/:job/ledger, GET /v1/jobs/:job/explain, GET /v1/jobs/:job/executions,
+        GET /v1/jobs/:job/executions/:execution, GET /v1/jobs/:job/executions/:execution/output""",
+    "uuf.u.": """POST /v1/jobs, PATCH /v1/jobs, POST /v1/restore, POST /v1/busy/cancel, PUT /v1/jobs/:job,
+        DELETE /v1/jobs/:job, POST /v1/jobs/:job, POST /v1/jobs/:job/run, POST /v1/jobs/:job/toggle,
+        POST /v1/jobs/:job/cancel, DELETE /v1/jobs/:job/executions, POST /v1/jobs/:job/executions/:execution/cancel,
+        POST /v1/jobs/:job/executions/:execution/replay""",
+    "uu.fu.": """GET /v1, GET /v1/, GET /v1/members, GET /v1/leader, GET /v1/isleader, GET /v1/peers, GET /v1/stats,
+        GET /v1/pause, GET /v1/scheduler, GET /v1/cluster/health, GET /v1/cluster/version, GET /v1/recoveries,
+        GET /v1/calendars, GET /v1/calendars/:calendar, GET /metrics""",
+    "uuffu.": """PUT /v1/calendars/:calendar, DELETE /v1/calendars/:calendar, POST /v1/pause, POST /v1/unpause,
+        POST /v1/scheduler/pause, POST /v1/scheduler/resume, POST /v1/nodes/:name/drain, POST /v1/nodes/:name/undrain,
+        POST /v1/leave, POST /v1/leader/transfer, DELETE /v1/peers/:id, DELETE /v1/members/:name,
+        GET /v1/agent/config, GET /debug/vars, GET /v1/audit,
+        GET /v1/agent/keyring, POST /v1/agent/keyring, PUT /v1/agent/keyring, DELETE /v1/agent/keyring,
+        GET /v1/secrets, GET /v1/secrets/:secret, PUT /v1/secrets/:secret, POST /v1/secrets/:secret,
+        DELETE /v1/secrets/:secret, POST /v1/secrets-key/rotate,
+        GET /v1/recovery, GET /v1/recovery/report, GET /v1/recovery/diff, POST /v1/recovery/plan,
+        POST /v1/recovery/apply, POST /v1/recovery/merge, POST /v1/recovery/rejoin, DELETE /v1/recovery/fenced/:name,
+        GET /v1/snapshot, POST /v1/snapshot/verify, POST /v1/snapshot/restore/:id, PUT /v1/snapshot/restore/:id/:page,
+        POST /v1/snapshot/restore/:id/finish, DELETE /v1/snapshot/restore/:id,
+        GET /v1/acl/tokens, POST /v1/acl/tokens, GET /v1/acl/tokens/:accessor, DELETE /v1/acl/tokens/:accessor,
+        GET /v1/acl/policies, POST /v1/acl/policies, GET /v1/acl/policies/:name, POST /v1/acl/policies/:name,
+        PUT /v1/acl/policies/:name, DELETE /v1/acl/policies/:name""",
+}
+
+GRPC = {
+    "uu..f.": "GetJob, GetActiveExecutions, ACLTokenInfo",
+    "uuf.f.": "SetJob, DeleteJob, RunJob, ToggleJob, DeleteExecutions",
+    "uu.ff.": "RaftGetConfiguration",
+    "uufff.": """Leave, RaftRemovePeerByID, TransferLeadership, ForceLeave, ACLPolicyUpsert, ACLPolicyDelete,
+        ACLPolicyInfo, ACLPolicyList, ACLTokenUpsert, ACLTokenDelete, ACLTokenList""",
+    "uuff..": "Standing",
+    # The request names the agent itself.
+    "fuff.f": "ExecutionDone, FindUnwanted",
+    # Only with a server's certificate.
+    "fuffff": """SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
+        ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs, Rejoin""",
+    "ffffff": "AgentRun",
+}
+
+
+def by_name(table):
+    return {name.strip(): row for row, names in table.items() for name in names.split(",")}
