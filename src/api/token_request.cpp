@@ -11,7 +11,7 @@ Result<Instant> read_token_expiry(const JsonFields& fields, Instant now) {
   if (!ttl || !time) return fail(ttl ? time.error() : ttl.error());
   if (!ttl->empty() && !time->empty()) return invalid("set either ttl or expire_time, not both");
   if (!time->empty()) {
-    const auto parsed = parse_rfc3339(*time);
+    auto parsed = parse_rfc3339(*time);
     if (!parsed) return invalid("expire_time must be a time such as 2030-01-02T03:04:05Z");
     return parsed;
   }

@@ -13,9 +13,9 @@ namespace {
 constexpr std::size_t kAllowListLimit = 256;
 constexpr std::size_t kCredentialLimitBytes = 1'024;
 
-Result<std::string> read_allowed_origin(std::string origin) {
+Result<std::string> read_allowed_origin(const std::string& text) {
   static const RE2 kOrigin(R"([a-z][a-z0-9+.-]*://(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(:[0-9]{1,5})?)");
-  if (origin.ends_with('/')) origin.pop_back();
+  std::string origin = text.ends_with('/') ? text.substr(0, text.size() - 1) : text;
   if (origin != "*" && origin != "self" && !RE2::FullMatch(origin, kOrigin)) {
     return invalid("config: cors-allowed-origins: " + go::quote(origin) +
                    " is not an origin. Use the form https://app.example.com, \"self\" or \"*\"");
@@ -27,16 +27,17 @@ Result<std::string> read_allowed_origin(std::string origin) {
 }
 
 // A port is dropped, because DNS rebinding depends only on the name.
-Result<std::string> read_allowed_host(std::string host) {
+Result<std::string> read_allowed_host(const std::string& host) {
   static const RE2 kHost(R"((\*|\[[0-9a-f:.]+\]|(?:\*\.)?[a-z0-9._-]*[a-z0-9])\.?(?::[0-9]+)?)");
   std::string name;
   if (RE2::FullMatch(host, kHost, &name)) return name;
-  return invalid("config: http-allowed-hosts: " + go::quote(std::move(host)) +
+  return invalid("config: http-allowed-hosts: " + go::quote(host) +
                  " is not a host name. Use the form dkron.example.com or *.example.com");
 }
 
-Result<std::vector<std::string>> read_allow_list(const Settings& settings, std::string_view name,
-                                                 Result<std::string> (*read_item)(std::string)) {
+Result<std::vector<std::string>> read_allow_list(
+    const Settings& settings, std::string_view name,
+    Result<std::string> (*read_item)(const std::string&)) {
   std::vector<std::string> items;
   for (const std::string& text : settings.at(name)) {
     if (go::trim_space(text).empty()) continue;

@@ -1,6 +1,6 @@
 dkron_library(net
   SOURCES capped_body.cpp dial.cpp gzip.cpp http.cpp http_client.cpp http_connection.cpp http_exchange.cpp http_fetcher.cpp http_parser.cpp http_response.cpp
-          certificate_check.cpp certificate_issuer.cpp certificate_role.cpp client_trust.cpp gzip_decoder.cpp http_hop.cpp http_proxy.cpp
+          certificate_check.cpp certificate_issuer.cpp certificate_pem.cpp certificate_role.cpp client_trust.cpp gzip_decoder.cpp http_hop.cpp http_proxy.cpp
           http_server.cpp http_url.cpp lanes.cpp listener.cpp loop.cpp multipart.cpp port.cpp tls.cpp tls_stream.cpp worker_pool.cpp
   DEPS dkron_base Boost::headers PkgConfig::CURL PkgConfig::OPENSSL_ PkgConfig::ZLIB)
 dkron_test(net

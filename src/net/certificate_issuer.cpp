@@ -1,6 +1,7 @@
 #include "net/certificate_issuer.h"
 
 #include <arpa/inet.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>

@@ -49,7 +49,8 @@ GRPC = {
     "fuff.f": "ExecutionDone, FindUnwanted",
     # Only with a server's certificate.
     "fuffff": """SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
-        ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs, Rejoin""",
+        ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs,
+        Rejoin""",
     "ffffff": "AgentRun",
 }
 

@@ -78,7 +78,10 @@ class Secured:
         start_together(self.cluster.nodes.values())
         leader = self.wait_leader()
         self.admin = Client(self.authority, self.anonymous.ok(leader, "POST", "/v1/acl/bootstrap")["secret"])
-        eventually(lambda: len(self.admin.ok(leader, "GET", "/v1/members")) == len(self.cluster.nodes), "all have joined")
+        eventually(lambda: len(self.admin.ok(leader, "GET", "/v1/members")) == len(self.cluster.nodes),
+                   "all nodes have joined")
+        eventually(lambda: sum(peer["voter"] for peer in self.admin.ok(leader, "GET", "/v1/cluster/health")["servers"])
+                   == len(self.cluster.servers), "all servers vote")
         return leader
 
     def wait_leader(self):

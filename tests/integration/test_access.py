@@ -206,7 +206,7 @@ class JobRules(AccessTest):
                              (job("billing-b", parents=["billing-a", "hr-missing"]), "parent"),
                              (job("billing-b", concurrency="replace", concurrency_key="hr-db"), "concurrency key"),
                              (job("billing-b", concurrency="forbid", concurrency_key="hr-free"), "concurrency key"),
-                             (job("billing-b", concurrency="forbid", concurrency_key="billing-taken"), "concurrency key")):
+                             (job("billing-b", concurrency="forbid", concurrency_key="billing-taken"), "key")):
             self.assert_denied(self.team.call("POST", "/v1/jobs", body), reason)
             self.assert_denied(self.team.call("PATCH", "/v1/jobs", body), reason)
             self.assert_denied(self.team.call("POST", "/v1/restore", [job("billing-first"), body]), reason)

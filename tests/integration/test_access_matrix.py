@@ -69,7 +69,8 @@ class Matrix(ClusterTest):
         for server in (self.leader, self.follower):
             self.assertEqual({route: self.row(lambda client: status(client, server, route)) for route in routes},
                              by_name(REST))
-            self.assertEqual({status(self.scoped, server, route, "other") for route in routes if ":job" in route}, {403})
+            of_other_job = {status(self.scoped, server, route, "other") for route in routes if ":job" in route}
+            self.assertEqual(of_other_job, {403})
 
     def test_every_grpc_method(self):
         def row(server, method):
@@ -85,8 +86,8 @@ class Matrix(ClusterTest):
             for server in (self.leader, self.follower):
                 self.assertEqual(dict(zip(others, pool.map(row, [server] * len(others), others))),
                                  {method: expected[method.rpartition("/")[2]] for method in others})
-        for client, name in [(self.scoped, name) for name in ("GetJob", "SetJob", "DeleteJob", "RunJob", "ToggleJob")] + [
-                (self.agent, "ExecutionDone")]:
+        about_others = dict.fromkeys(("GetJob", "SetJob", "DeleteJob", "RunJob", "ToggleJob"), self.scoped)
+        for name, client in {**about_others, "ExecutionDone": self.agent}.items():
             method = "/types.v1.Dkron/" + name
             self.assertEqual(client.grpc(self.follower, method, grpc_request(method, "other", "server1"))[0],
                              "PermissionDenied", name)
