@@ -68,7 +68,9 @@ void answer_busy(const ExchangePtr& exchange, Busy busy) {
   std::sort(busy.executions.begin(), busy.executions.end(),
             [](const Execution& a, const Execution& b) { return a.started_at < b.started_at; });
   std::string body = "[";
-  for (const Execution& execution : busy.executions) {
+  for (Execution& execution : busy.executions) {
+    if (!exchange->grant().allows(auth::Capability::Logs, execution.job_name))
+      execution.output.clear();
     if (body.size() > 1) body += ',';
     model::append_execution(&body, execution, TimeZone::utc());
   }

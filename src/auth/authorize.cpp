@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/go_text.h"
+#include "model/news.h"
 
 namespace dkron::auth {
 namespace {
@@ -72,6 +73,10 @@ std::string find_violation(const JobRule& rule, const model::Job& job) {
     if (rule.processors && !matches_any(*rule.processors, name))
       return "may not use the processor " + go::quote(name);
   }
+  // Like a processor, a job's own webhook makes the leader send its output somewhere.
+  if (rule.processors && job.metadata && job.metadata->contains(model::kWebhookKey) &&
+      !matches_any(*rule.processors, "webhook"))
+    return "may not set notify_webhook";
   for (const model::StringMap* references : {&job.secrets.env, &job.secrets.config}) {
     for (const auto& [key, name] : *references) {
       if (rule.secrets && !matches_any(*rule.secrets, name))

@@ -64,6 +64,8 @@ TEST(Authorize, one_rule_must_allow_the_whole_definition) {
   EXPECT_THAT(refusal([](auto& j) { j.executor = "shell"; }), HasSubstr("executor \"shell\""));
   EXPECT_THAT(refusal([](auto& j) { j.secrets.config["k"] = "b/x"; }), HasSubstr("\"b/x\""));
   EXPECT_THAT(refusal([](auto& j) { j.processors["files"]; }), HasSubstr("processor"));
+  EXPECT_THAT(refusal([](auto& j) { j.metadata.emplace()["notify_webhook"] = "https://a"; }),
+              HasSubstr("notify_webhook"));
   EXPECT_THAT(refusal([](auto& j) { j.name = "b"; }), HasSubstr("\"write\""));
   EXPECT_THAT(refusal([](auto& j) { j.name = "a-1", j.executor = "shell"; }), HasSubstr("secret"));
 }

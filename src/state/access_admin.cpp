@@ -18,6 +18,12 @@ OnWritten without_payload(OnDone done) {
   };
 }
 
+// A directory must not count, because the `files` processor lets a job create one anywhere.
+bool is_reset_file(const Path& path) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(std::filesystem::symlink_status(path, ignored));
+}
+
 }  // namespace
 
 void AccessAdmin::save_token(IssuedToken wanted, WriteOptions options, OnToken done) {
@@ -67,14 +73,13 @@ void AccessAdmin::delete_token(const std::string& accessor, WriteOptions options
 }
 
 bool AccessAdmin::may_bootstrap() const {
-  std::error_code ignored;
-  return table_.bootstraps() == 0 || std::filesystem::exists(reset_file_, ignored);
+  return table_.bootstraps() == 0 || is_reset_file(reset_file_);
 }
 
 void AccessAdmin::bootstrap(IssuedToken wanted, WriteOptions options, OnToken done) {
   // The file is removed first, so that it cannot allow a second bootstrap.
   std::error_code error;
-  const bool was_reset = std::filesystem::remove(reset_file_, error);
+  const bool was_reset = is_reset_file(reset_file_) && std::filesystem::remove(reset_file_, error);
   if (error)
     return done(fail(ErrorCode::Io, "cannot remove the bootstrap reset file: " + error.message()));
   if (table_.bootstraps() != 0 && !was_reset) {

@@ -100,7 +100,11 @@ class Tokens(AccessTest):
         server.start()
         cluster.wait_leader()
         self.assert_denied(server.call("POST", "/v1/acl/bootstrap"), "already been bootstrapped")
-        (server.directory / "data/acl-bootstrap-reset").touch()
+        reset = server.directory / "data/acl-bootstrap-reset"
+        reset.mkdir()  # A job's `files` processor can create directories.
+        self.assert_denied(server.call("POST", "/v1/acl/bootstrap"), "already been bootstrapped")
+        reset.rmdir()
+        reset.touch()
         second = Caller(server, server.call("POST", "/v1/acl/bootstrap").json)
         self.assert_denied(server.call("POST", "/v1/acl/bootstrap"), "already been bootstrapped")
         self.assertEqual(second.ok("POST", "/v1/acl/tokens", {})["type"], "client")
