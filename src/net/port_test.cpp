@@ -287,10 +287,10 @@ TEST_F(TlsPortTest, refuses_servers_that_it_does_not_trust) {
 }
 
 TEST_F(TlsPortTest, checks_a_name_when_one_is_expected) {
-  const TlsPtr tls = open("node", authority_.issue("DNS:server.dkron"));
+  const TlsPtr tls = open("node", authority_.issue("DNS:node.example"));
   listen_with(tls);
-  EXPECT_TRUE(dial_port(tls, "server.dkron"));
-  EXPECT_FALSE(dial_port(tls, "other.dkron"));
+  EXPECT_TRUE(dial_port(tls, "node.example"));
+  EXPECT_FALSE(dial_port(tls, "other.example"));
 }
 
 TEST_F(TlsPortTest, refuses_clients_without_a_good_certificate) {
