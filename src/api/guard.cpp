@@ -19,7 +19,7 @@ std::string_view find_cookie(const net::Request& request, std::string_view name)
   return {};
 }
 
-// A proxy may use the Authorization header for a login of its own, so that header gives way unless
+// A proxy may use the Authorization header for a login of its own, so that header comes last unless
 // this server can check it.
 Result<auth::Credentials> Guard::read_credentials(const net::Request& request) const {
   const auth::Authenticator& authenticator = access_.authenticator;
