@@ -46,7 +46,7 @@ Result<std::unique_ptr<Daemon>> open_server(net::Loop& loop, DaemonOptions optio
   if (const auto order =
           recover::find_common_order(data, options.config.node_name, addresses.rpc()))
     return open<SurvivorDaemon>(loop, std::move(options), std::move(addresses), *order);
-  if (std::string address = recover::address_to_join(data); !address.empty())
+  if (std::string address = recover::read_join_target(data).gossip_address; !address.empty())
     options.config.retry_join.push_back(std::move(address));
   auto server = start_server(loop, options, addresses);
   if (!server) return fail(server.error());

@@ -155,7 +155,7 @@ class ServerDaemon final : public Daemon {
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,
         writes_->for_forwarded(), writes_->for_clients(), core_.own_runs(), *founder_,
-        parts_->hand_over, recovery_->guard, core_.timings(),
+        parts_->hand_over, recovery_->guard, recovery_->join_target, core_.timings(),
         [this] { return core_.max_cluster_version(); },
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
     metrics_.emplace(

@@ -55,7 +55,8 @@ recover::EpochGuard::Services guard_services(const ServerRecovery::Services& ser
 }  // namespace
 
 ServerRecovery::ServerRecovery(const Services& services)
-    : guard(guard_services(services, *this)),
+    : join_target(recover::read_join_target(services.core.config().data_dir)),
+      guard(guard_services(services, *this)),
       online({services.core, services.replica.store(), [this] { return guard.standing(); },
               [this, &core = services.core] { return survey_targets(core, guard); },
               [this] { return guard.fenced_servers(); }, [] { return std::nullopt; },

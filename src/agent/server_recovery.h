@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/online_recovery.h"
+#include "recover/join_mark.h"
 #include "recover/online/epoch_guard.h"
 #include "server/replica.h"
 
@@ -27,6 +28,7 @@ struct ServerRecovery {
   // Empty unless this daemon is the result of an online recovery, which knows its followers.
   std::set<std::string> lost_servers(const Core& core) const;
 
+  const recover::JoinTarget join_target;
   recover::EpochGuard guard;
   OnlineRecovery online;
 };

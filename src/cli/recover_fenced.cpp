@@ -131,7 +131,7 @@ Result<int> rejoin_stopped(const Flags& flags) {
                 "an earlier change was interrupted. Start the server to complete it");
   }
   if (!is_rejoin_confirmed("this server", flags)) return 1;
-  const auto backup = recover::reset(*data, {});
+  const auto backup = recover::reset(*data, {}, fence && *fence ? (*fence)->epoch : 0);
   if (!backup) return failed(backup.error());
   print_line("This server was reset. The previous data is kept in " + backup->string() +
              "\nStart the server now.");

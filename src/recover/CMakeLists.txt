@@ -1,6 +1,6 @@
 dkron_library(recover
   SOURCES apart.cpp apply.cpp committed_state.cpp describe_plan.cpp fence.cpp formats.cpp
-          full_report.cpp ingest.cpp inspect.cpp json_members.cpp left_behind.cpp
+          full_report.cpp ingest.cpp inspect.cpp join_mark.cpp json_members.cpp left_behind.cpp
           outdated_mark.cpp outlook.cpp peers_file.cpp plan.cpp recovery.cpp replay.cpp report.cpp
           state_source.cpp online/coordinator.cpp online/epoch_guard.cpp online/epoch_watch.cpp
           online/group_search.cpp online/job_diff.cpp online/live_group.cpp online/online_plan.cpp

@@ -118,8 +118,10 @@ Result<Applied> apply(const Plan& plan, const Path& data, const ApplyOptions& op
     return fail(ErrorCode::InvalidArgument, "--paused has an effect only on " + plan.chosen.node +
                                                 ", the server that the plan chose");
   }
-  auto prepared =
-      applied.leads ? prepare_to_lead(plan, data, options, clock, &applied) : prepare_empty(data);
+  // If the server is fenced, the plan undoes the recovery that fenced it.
+  const JoinTarget target{{}, plan.cluster_id, found->fenced_by == 0 ? 0 : found->fenced_by + 1};
+  auto prepared = applied.leads ? prepare_to_lead(plan, data, options, clock, &applied)
+                                : prepare_empty(data, target);
   if (!prepared || options.is_trial) {
     auto removed = give_up(data);
     if (!prepared) return fail(prepared.error());

@@ -26,9 +26,6 @@ namespace {
 
 // Nobody calls it there: a server alone tells its own address when it starts.
 constexpr const char* kAnyAddress = "127.0.0.1:6868";
-constexpr const char* kJoinsOnly = "joins-only";
-constexpr std::string_view kJoinsOnlyText = "until a leader has taken it in\n";
-constexpr std::size_t kJoinsOnlyLimitBytes = 1024;
 constexpr const char* kBackupPrefix = "recovery.backup-";
 
 Path making(const Path& data) {
@@ -331,31 +328,21 @@ Result<Report> prepare(const Order& order, const Clock& clock) {
   return fail(with_advice(std::move(report.error()), order.data_directory));
 }
 
-Result<void> prepare_empty(const Path& data, const std::string& gossip_address) {
+Result<void> prepare_empty(const Path& data, const JoinTarget& target) {
   if (auto begun = begin(data); !begun) return begun;
   for (const char* part : {"raft", "store"}) {
     if (auto made = make_directories(making(data) / part); !made) return made;
   }
-  return write_file_durably(making(data) / kJoinsOnly,
-                            std::string(kJoinsOnlyText) + gossip_address);
+  return write_join_mark(making(data), target);
 }
 
-std::string address_to_join(const Path& data) {
-  if (!joins_only(data)) return {};
-  const std::string text = read_file(data / kJoinsOnly, kJoinsOnlyLimitBytes).value_or("");
-  return text.starts_with(kJoinsOnlyText) ? text.substr(kJoinsOnlyText.size()) : "";
-}
-
-Result<Path> reset(const Path& data, const std::string& gossip_address) {
-  if (auto prepared = prepare_empty(data, gossip_address); !prepared) return fail(prepared.error());
+Result<Path> reset(const Path& data, const std::string& gossip_address, std::uint64_t min_epoch) {
+  const auto stored = raft::read_identity(data / "raft");
+  const std::uint64_t cluster_id = stored && *stored ? (*stored)->identity.cluster_id : 0;
+  if (auto prepared = prepare_empty(data, {gossip_address, cluster_id, min_epoch}); !prepared)
+    return fail(prepared.error());
   if (auto decided = decide(data); !decided) return fail(decided.error());
   return finish(data);
-}
-
-bool joins_only(const Path& data) {
-  std::error_code error;
-  return std::filesystem::exists(data / kJoinsOnly, error) &&
-         !std::filesystem::exists(data / "identity.json", error);
 }
 
 Result<void> decide(const Path& data) {

@@ -27,6 +27,7 @@
 #include "base/file.h"
 #include "raft/node.h"
 #include "raft/offline_log.h"
+#include "recover/join_mark.h"
 
 namespace dkron::recover {
 
@@ -89,12 +90,7 @@ Path preparation(const Path& data_directory);
 // The state that was prepared: a directory for store::Store::open().
 Path prepared_state(const Path& data_directory);
 // For a server that does not go on with its own data: none, and the mark that it only joins.
-// `gossip_address` is a member of that cluster, if one is known.
-Result<void> prepare_empty(const Path& data_directory, const std::string& gossip_address = {});
-// The address that was given there, while the mark holds; otherwise empty.
-std::string address_to_join(const Path& data_directory);
-// Whether that mark holds: nobody has taken the server into a group yet.
-bool joins_only(const Path& data_directory);
+Result<void> prepare_empty(const Path& data_directory, const JoinTarget& target = {});
 // Throws away what was prepared.
 Result<void> give_up(const Path& data_directory);
 
@@ -111,7 +107,9 @@ Result<void> check_finished(const Path& data_directory);
 Result<Path> finish(const Path& data_directory);
 
 // Moves the data to a backup, and leaves an empty server that only joins. Returns the backup.
-Result<Path> reset(const Path& data_directory, const std::string& gossip_address);
+// The server joins no recovery epoch of its cluster before `min_epoch`.
+Result<Path> reset(const Path& data_directory, const std::string& gossip_address,
+                   std::uint64_t min_epoch);
 
 // The newest directory with old files that a recovery has left; empty: there is none.
 std::string find_backup(const Path& data_directory);

@@ -246,6 +246,17 @@ TEST_F(RecoveryTest, a_server_that_begins_empty_only_joins) {
   EXPECT_TRUE(joins_only(data_));
 }
 
+TEST_F(RecoveryTest, a_reset_server_refuses_earlier_epochs_of_its_cluster) {
+  write({"one"});
+  const std::uint64_t cluster_id = inspect(data_).value().cluster_id;
+  ASSERT_TRUE(reset(data_, "10.0.0.1:8946", 7));
+  const JoinTarget target = read_join_target(data_);
+  EXPECT_EQ(target.gossip_address, "10.0.0.1:8946");
+  EXPECT_FALSE(target.check_leader(cluster_id, 6));
+  EXPECT_TRUE(target.check_leader(cluster_id, 7));
+  EXPECT_TRUE(target.check_leader(cluster_id + 1, 0));
+}
+
 TEST_F(RecoveryTest, a_lost_state_is_made_anew_from_the_log_or_from_the_snapshot) {
   write({"one", "two"});
   lose_state();

@@ -158,6 +158,9 @@ rpc::RaftConfiguration RpcService::raft_configuration() {
 
 void RpcService::adopt(rpc::Adoption adoption, OnDone done) {
   if (!adoption.voters.empty()) return services_.founder.accept(adoption, std::move(done));
+  const auto is_wanted =
+      services_.join_target.check_leader(adoption.cluster_id, adoption.recovery_epoch);
+  if (!is_wanted) return done(is_wanted);
   services_.raft.adopt(
       adoption.cluster_id, adoption.recovery_epoch,
       [adoption, done = std::move(done)](const Result<void>& adopted) {

@@ -14,6 +14,7 @@
 #include "cluster/leave_queue.h"
 #include "leader/leader.h"
 #include "node/own_runs.h"
+#include "recover/join_mark.h"
 #include "recover/online/epoch_guard.h"
 #include "rpc/calls.h"
 #include "server/leader_locator.h"
@@ -36,6 +37,7 @@ class RpcService final : public rpc::ServerService {
     cluster::Founder& founder;
     cluster::HandOver& hand_over;
     recover::EpochGuard& epoch_guard;
+    const recover::JoinTarget& join_target;
     const telemetry::Timings& timings;
     std::function<state::ClusterVersion()> max_cluster_version;          // As advertised.
     std::function<Result<void>(const std::string& name)> forget_member;  // Gossip's force-leave.

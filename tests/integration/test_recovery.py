@@ -423,7 +423,11 @@ class MajorityLost(ClusterTest):
         for node in others:
             applied = self.apply(node, plan)
             self.assertEqual(applied.returncode, 0, applied.stderr)
-        start_together(others)
+        # The server that was reset starts first, and must not join the side that is about to be fenced.
+        chosen = cluster[json.loads(plan.read_text())["chosen"]["node"]]
+        next(node for node in others if node is not chosen).start()
+        survivor.wait_log(r"failed to reconcile.*waits for a later recovery")
+        chosen.start()
         wait_fenced([survivor])
         self.assertEqual(cluster.wait_leader(others).call("GET", "/v1/jobs/since59").status, 200)
 

@@ -50,7 +50,7 @@ Result<void> carry_out(const Transition& transition, const Path& data_directory,
     return recover_from_own_data(*order, data_directory, rpc_address);
   const auto* wanted = std::get_if<Reset>(&transition);
   if (wanted == nullptr) return {};
-  const auto backup = reset(data_directory, wanted->gossip_address);
+  const auto backup = reset(data_directory, wanted->gossip_address, wanted->fence.epoch);
   if (!backup) return fail(backup.error());
   log::warning("recovery: Reset this server; it will resync from the recovered cluster",
                {{"backup", backup->string()}});
