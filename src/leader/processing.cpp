@@ -68,7 +68,10 @@ void Processing::process(std::uint64_t uid, model::Execution execution, OnProces
 // On a thread of the lanes.
 void Processing::start(const Key& key, const ExecutionPtr& execution) {
   const auto found = state::find_job(store_.reader(), key.second.uid);
-  const model::Job job = found && *found ? **found : model::Job();
+  // Otherwise a node could send any text to the processors of any job.
+  const bool is_awaited =
+      state::awaits_result(store_.reader(), key.second, key.first).value_or(false);
+  const model::Job job = is_awaited && found && *found ? **found : model::Job();
   processors_.process(
       job.processors, execution, lanes_,
       [failures = failures_, name = execution->job_name](const std::string& processor,

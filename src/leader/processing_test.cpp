@@ -40,6 +40,7 @@ class ProcessingTest : public testing::Test {
     *job.mutable_definition() = job_named("a");
     (*job.mutable_definition()->mutable_processors())["keeper"];
     bench_.apply(state::Kind::SetJob, job);
+    bench_.launch("a", 7, {"n1", "n2"});
     Processing::ProcessorList all;
     all.push_back(std::make_unique<Keeper>(&begun_, release_.get_future().share()));
     thread_.run([&] {
@@ -57,6 +58,7 @@ class ProcessingTest : public testing::Test {
       run.job_name = "a";
       run.node_name = node;
       run.group = 7;
+      run.attempt = 1;
       run.finished_at = system_clock().wall();
       processing_->process(bench_.definition("a").uid(), run,
                            [output](const model::Execution& e) { output->set_value(e.output); });
@@ -81,6 +83,17 @@ TEST_F(ProcessingTest, a_result_that_is_reported_again_joins_the_one_on_its_way)
     outputs.erase(outputs.begin());
   }
   EXPECT_EQ(begun_, 2);
+}
+
+TEST_F(ProcessingTest, only_a_result_that_will_be_recorded_is_processed) {
+  release_.set_value();
+  bench_.apply(state::Kind::Done, bench_.done_of("a", 7, true, "n1"));
+  store::DoneCommand lost = bench_.done_of("a", 7, false, "n2");
+  lost.set_lost(true);
+  bench_.apply(state::Kind::Done, lost);
+  EXPECT_EQ(process("n1").get(), "");
+  EXPECT_EQ(process("n2").get(), "note of n2");
+  EXPECT_EQ(process("n3").get(), "");
 }
 
 }  // namespace

@@ -28,7 +28,6 @@ void ResultRecorder::record_start(const model::Execution& execution, rpc::OnDone
   record_start(*uid, execution, std::move(done));
 }
 
-// A result that is delivered again after its commit passes through the processors again.
 void ResultRecorder::record_result(rpc::RunResult result, OnRecorded done) {
   const auto uid = result.uid != 0 ? result.uid : find_uid(result.execution.job_name);
   if (!uid) return done(fail(uid.error()));

@@ -253,6 +253,23 @@ Result<std::string> why_unwanted(const store::Reader& reader, const model::RunKe
   return std::string(*replaced ? model::kReplacedText : "");
 }
 
+Result<bool> awaits_result(const store::Reader& reader, const model::RunKey& run,
+                           const std::string& node) {
+  const auto open = reader.get(keys::group(run.uid, run.group));
+  if (!open) return fail(open.error());
+  const auto is_open = [&](const store::Target& target) {
+    return target.node() == node && target.attempt() == run.attempt &&
+           target.phase() == store::Target::OPEN;
+  };
+  if (store::OpenGroup group;
+      *open && group.ParseFromString(**open) && std::ranges::any_of(group.targets(), is_open))
+    return true;
+  const auto row = reader.get(keys::execution(run.uid, run.group, node, run.attempt));
+  if (!row) return fail(row.error());
+  store::Execution execution;
+  return *row && execution.ParseFromString(**row) && execution.lost();
+}
+
 Result<bool> has_run(const store::Reader& reader, std::uint64_t uid, std::int64_t group) {
   const auto open = reader.get(keys::group(uid, group));
   if (!open) return fail(open.error());

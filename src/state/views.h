@@ -48,6 +48,9 @@ Result<bool> has_run(const store::Reader& reader, std::uint64_t uid, std::int64_
 // only as lost. Empty: it is wanted, or not known.
 Result<std::string> why_unwanted(const store::Reader& reader, const model::RunKey& run,
                                  const std::string& node);
+// Whether a result of this attempt would be recorded: the attempt is open, or was recorded as lost.
+Result<bool> awaits_result(const store::Reader& reader, const model::RunKey& run,
+                           const std::string& node);
 // Jobs with a run that is not over, also when it only waits for its retry; on `node`, if one is
 // named.
 Result<std::set<std::string>> find_busy_jobs(const store::Reader& reader, std::string_view node);
