@@ -80,6 +80,21 @@ class Package(unittest.TestCase):
         before = runs()
         eventually(lambda: runs() >= before + count, f"{count} more runs", 60)
 
+    def test_an_upgrade_keeps_a_configuration_from_before_the_loopback_defaults(self):
+        system = self.systems[0]
+        system.run("sh", "-ec", f"""dpkg-deb -R /srv/dkron.deb /srv/old
+            sed -i -E '/^(bind|advertise|http)-addr:/d' /srv/old{CONFIGURATION}
+            dpkg-deb -Znone -b /srv/old /srv/old.deb
+            apt-get install -y /srv/old.deb""")
+        before = system.run("cat", CONFIGURATION)
+        system.run("dpkg", "-i", "/srv/dkron.deb")
+        self.assertEqual(system.run("cat", CONFIGURATION), before)
+
+        # An edit between the two steps of an installation is kept too.
+        system.run("sh", "-ec", f"""dpkg --purge dkron; dpkg -i /srv/old.deb; dpkg --unpack /srv/dkron.deb
+            echo 'log-level: debug' >> {CONFIGURATION}; dpkg --force-confold --configure dkron""")
+        self.assertEqual(system.run("cat", CONFIGURATION), before + "log-level: debug\n")
+
     def test_a_cluster_is_installed_restarted_upgraded_and_removed(self):
         for system in self.systems:
             self.set_up(system)
