@@ -120,6 +120,8 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
     std::string& list = tags[std::string(cluster::kExecutorsTag)] = allowed->empty() ? "none" : "";
     for (const std::string& name : *allowed) list.append(list.empty() ? "" : ",").append(name);
   }
+  if (config.security.requires_authentication())
+    tags[std::string(cluster::kAuthenticationTag)] = "1";
   tags["rpc_addr"] = addresses.rpc();
   tags["port"] = std::to_string(addresses.rpc_port);
   return tags;

@@ -313,6 +313,7 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
           addresses->rpc() + " for RPC"};
   if (config.server)
     lines.push_back("API: " + config::join_host_port(addresses->http.host, addresses->http.port));
+  lines.push_back("security: " + describe_security(config));
   if (auto level = read_level(loaded->values); !level)
     lines.push_back("warning: " + level.error().message);
   for (const std::string& warning : loaded->warnings) lines.push_back("warning: " + warning);

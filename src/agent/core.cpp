@@ -117,11 +117,8 @@ Result<void> Core::open_executors() {
 rpc::Client::Options::Tls Core::client_tls() const {
   if (tls_ == nullptr) return {};
   net::TlsTexts texts = tls_->texts();
-  return {std::move(texts.trusted),
-          std::move(texts.certificate),
-          std::move(texts.key),
-          {},
-          trust_settings().needs_roles()};
+  return {std::move(texts.trusted),       std::move(texts.certificate), std::move(texts.key), {},
+          trust_settings().needs_roles(), std::move(texts.revoked)};
 }
 
 rpc::TrustSettings Core::trust_settings() const {

@@ -104,7 +104,7 @@ Result<void> FencedDaemon::open_api() {
   services.ui_enabled = config.ui;
   services.data_directory = config.data_dir;
   services.recovery = &recovery_->coordinator();
-  api_.emplace(std::move(services), core_.security().api_access());
+  api_.emplace(std::move(services), core_.security().api_access(core_.peers()));
   return listen_for_api(core_, *api_).map([this](auto http) { http_ = std::move(http); });
 }
 

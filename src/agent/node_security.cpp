@@ -77,6 +77,14 @@ std::vector<std::string> node_security_warnings(const config::Config& config,
                        exposure.what);
   }
   const auto own = own_certificate(config);
+  const bool checks_callers =
+      config.security.requires_authentication() ||
+      (own && (config.tls.verify_clients || own->role != net::CertificateRole::None));
+  if (!config.server && !checks_callers && !is_loopback_host(addresses.bind.host)) {
+    warnings.push_back("the agent " + config.node_name +
+                       " accepts runs from anyone who can reach its RPC port. Give it a "
+                       "certificate from `dkron tls cert create --agent`");
+  }
   if (!own) return warnings;
   if (own->role == net::CertificateRole::None && config.security.requires_authentication()) {
     warnings.push_back("the certificate of " + config.node_name +

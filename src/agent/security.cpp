@@ -30,7 +30,28 @@ std::vector<std::string> api_warnings(const config::Config& config, const Addres
   return {api + " does not use TLS, so tokens and passwords cross the network unencrypted"};
 }
 
+void warn_of_open_nodes(const cluster::PeerTable& peers, std::vector<std::string>* warnings) {
+  constexpr std::size_t kNamesLimit = 10;
+  std::size_t count = 0;
+  std::string names;
+  for (const auto& [name, peer] : peers.all()) {
+    if (!peer.is_alive() || !cluster::tag_of(peer.tags, cluster::kAuthenticationTag).empty())
+      continue;
+    if (++count <= kNamesLimit) names.append(names.empty() ? "" : ", ").append(name);
+  }
+  if (count > kNamesLimit) names += " and " + std::to_string(count - kNamesLimit) + " more";
+  if (count > 0)
+    warnings->push_back("authentication is off on " + names + ". Turn it on for every node");
+}
+
 }  // namespace
+
+std::string describe_security(const config::Config& config) {
+  const auto state = [](bool is_on) { return std::string(is_on ? "on" : "off"); };
+  return "authentication " + state(config.security.requires_authentication()) + ", TLS " +
+         state(config.tls.is_on()) + ", gossip encryption " + state(!config.encrypt.empty()) +
+         ", executors-allow " + state(config.allowed_executors.has_value());
+}
 
 std::vector<std::string> security_warnings(const config::Config& config,
                                            const Addresses& addresses) {
@@ -72,9 +93,9 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
     if (const auto loaded = load(replica.store().reader()); !loaded)
       log::error("acl: Could not load the tokens and policies", {{"error", loaded.error()}});
   });
-  authenticator_.set_catch_up([&control, &status](const Task& done) {
-    if (control.is_leader() || control.leader_name().empty()) return done();
-    status.catch_up([done](const Result<void>&) { done(); });
+  authenticator_.set_catch_up([&control, &status](const auto& done) {
+    if (control.is_leader() || control.leader_name().empty()) return done({});
+    status.catch_up(done);
   });
   audit_.replicate_with([&control, &replica](std::string payload, const auto& done) {
     if (replica.cluster_version() < 5 || control.leader_name().empty()) return done(false);
@@ -85,9 +106,10 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
   return load(replica.store().reader());
 }
 
-std::vector<std::string> Security::warnings() const {
+std::vector<std::string> Security::warnings(const cluster::PeerTable& peers) const {
   std::vector<std::string> all = setting_warnings_;
   secrets_.add_warnings(&all);
+  if (authenticator_.is_required()) warn_of_open_nodes(peers, &all);
   if (authenticator_.is_acl_enabled() && !authenticator_.has_password() &&
       authenticator_.table().bootstraps() == 0) {
     all.emplace_back(
@@ -97,8 +119,8 @@ std::vector<std::string> Security::warnings() const {
   return all;
 }
 
-api::Access Security::api_access() {
-  return {authenticator_, audit_, browsers_, [this] { return warnings(); }, login_};
+api::Access Security::api_access(const cluster::PeerTable& peers) {
+  return {authenticator_, audit_, browsers_, [this, &peers] { return warnings(peers); }, login_};
 }
 
 }  // namespace dkron::agent

@@ -11,6 +11,7 @@
 #include "agent/addresses.h"
 #include "agent/secret_store.h"
 #include "api/guard.h"
+#include "cluster/peer_table.h"
 #include "oidc/service.h"
 #include "server/replica.h"
 #include "state/control.h"
@@ -24,6 +25,8 @@ namespace dkron::agent {
 // What is insecure about a node with these settings.
 std::vector<std::string> security_warnings(const config::Config& config,
                                            const Addresses& addresses);
+// Which protections are on, so that a misspelled setting stands out.
+std::string describe_security(const config::Config& config);
 
 class Security {
  public:
@@ -39,10 +42,10 @@ class Security {
   auth::Authenticator& authenticator() { return authenticator_; }
   auth::AuditLog& audit() { return audit_; }
   SecretStore& secrets() { return secrets_; }
-  api::Access api_access();
+  api::Access api_access(const cluster::PeerTable& peers);
 
  private:
-  std::vector<std::string> warnings() const;
+  std::vector<std::string> warnings(const cluster::PeerTable& peers) const;
 
   const api::BrowserPolicy browsers_;
   const std::vector<std::string> setting_warnings_;

@@ -203,7 +203,7 @@ class ServerDaemon final : public Daemon {
                                 [this] { return parts_->snapshots.is_failing(); }},
                                &recovery_->online.coordinator(),
                                &core_.security().secrets().vault()},
-                 core_.security().api_access());
+                 core_.security().api_access(core_.peers()));
     auto http =
         core_.security().follow(*replica_, writes_->for_clients(), *backend_).and_then([this] {
           return listen_for_api(core_, *api_);

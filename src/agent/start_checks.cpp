@@ -1,7 +1,10 @@
 #include "agent/start_checks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include "agent/node_security.h"
 #include "agent/secret_store.h"
@@ -26,6 +29,23 @@ Result<void> check_certificate_files(const config::Tls& files, std::vector<std::
   if (auto fault = net::find_certificate_fault((*tls)->texts()))
     warnings->push_back(std::move(*fault));
   return {};
+}
+
+// These files are first used after the start, or at the first login.
+Result<void> check_security_files(const config::Config& config) {
+  std::error_code error;
+  for (const auto& [setting, file] : {std::pair("oidc-ca-file", Path(config.login.oidc.ca_file)),
+                                      std::pair("jwt-ca-file", Path(config.login.jwt.ca_file))}) {
+    if (!file.empty() && !std::filesystem::is_regular_file(file, error))
+      return invalid(
+          fmt::format("config: cannot use {}: {} is not a file", setting, file.string()));
+  }
+  const Path directory = Path(config.security.audit_file).parent_path();
+  if (directory.empty() || std::filesystem::is_directory(directory, error) ||
+      error == std::errc::permission_denied ||
+      (directory / "").lexically_normal() == (config.data_dir / "").lexically_normal())
+    return {};
+  return invalid("config: cannot use audit-file: " + directory.string() + " is not a directory");
 }
 
 // Permissions are not checked, because the service usually runs as another user.
@@ -93,6 +113,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   auto checked = check_certificate_files(config.tls, warnings);
   if (checked) checked = check_node_security(config, addresses);
   if (checked) checked = read_secrets_keys(config, warnings).map([](const auto&) {});
+  if (checked && config.server) checked = check_security_files(config);
   if (checked) checked = check_data_path(config.data_dir);
   if (checked) checked = check_stored_node(config, warnings);
   if (checked) checked = check_listener_ports(config, addresses);

@@ -92,9 +92,13 @@ Result<void> BrowserPolicy::check(const net::Request& request, bool is_page) con
     return {};
   if (origin.empty())
     return fail(ErrorCode::Forbidden, "requests from other sites are not allowed");
-  return fail(ErrorCode::Forbidden, "requests from the origin " +
-                                        go::quote(origin.substr(0, kQuotedHeaderLimitBytes)) +
-                                        " are not allowed; add it to cors-allowed-origins");
+  std::string text = "requests from the origin " +
+                     go::quote(origin.substr(0, kQuotedHeaderLimitBytes)) +
+                     " are not allowed; add it to cors-allowed-origins";
+  // Without that header, the server's own pages are recognized only by the host.
+  if (net::find_header(request.headers, "Sec-Fetch-Site").empty())
+    text += ". If it is a proxy for this server, make it pass on Host or X-Forwarded-Host instead";
+  return fail(ErrorCode::Forbidden, std::move(text));
 }
 
 std::string BrowserPolicy::cors_origin(const net::Request& request) const {

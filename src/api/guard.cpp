@@ -47,7 +47,7 @@ void Guard::admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Act
   const auto credentials = read_credentials(exchange->request());
   if (!credentials) return exchange->error(credentials.error());
   authenticator.authenticate(
-      *credentials, exchange->request().remote,
+      rule, *credentials, exchange->request().remote,
       [exchange, rule, action = std::move(action),
        proceed = std::move(proceed)](const Result<auth::PrincipalPtr>& principal) {
         if (!principal) return exchange->error(principal.error());

@@ -6,6 +6,7 @@
 // target comes from a request.
 #include <boost/json.hpp>
 #include <charconv>
+#include <memory>
 
 #include "api/json_fields.h"
 #include "api/sessions.h"
@@ -161,16 +162,26 @@ class OidcRoutes {
 
   void redeem(const ExchangePtr& exchange, const std::string& code, const std::string& verifier,
               state::AccessAdmin::OnToken done) const {
+    const std::string host(auth::host_of(exchange->request().remote));
+    if (bad_codes_->is_exhausted(host, system_clock().steady()))
+      return done(fail(auth::too_many_failures()));
     options_.code_flow->finish(
         code, verifier,
-        [exchange, sessions = sessions_, done = std::move(done)](const auto& identity) {
-          if (!identity) return done(fail(sessions.count(*exchange, identity.error())));
+        [exchange, host, bad_codes = bad_codes_, sessions = sessions_,
+         done = std::move(done)](const auto& identity) {
+          if (!identity && identity.error().code == ErrorCode::Unauthenticated) {
+            const Duration now = system_clock().steady();
+            bad_codes->of(host, now).take(now);
+          }
+          if (!identity) return done(fail(identity.error()));
           sessions.create(exchange, *identity, done);
         });
   }
 
   const LoginOptions& options_;
   const Sessions sessions_;
+  // Each code costs a request to the provider. Copies of this object share the limits.
+  const std::shared_ptr<auth::LoginLimits> bad_codes_ = std::make_shared<auth::LoginLimits>();
 };
 
 }  // namespace
@@ -181,12 +192,12 @@ std::string oidc_start_url(const LoginOptions& options) {
 
 void add_oidc_routes(Router& router, const LoginOptions& options, const Sessions& sessions) {
   using net::Method;
+  const OidcRoutes routes(options, sessions);
   const auto add = [&](Method method, const std::string& name, auto step, auth::AuditKind kind) {
     RouteOptions route = kLoginRoute;
     route.audit_kind = kind;
     if (method == Method::Get) route.audience = RouteOptions::Audience::Page;
-    const auto handle = [&options, step,
-                         routes = OidcRoutes(options, sessions)](const ExchangePtr& exchange) {
+    const auto handle = [&options, step, routes](const ExchangePtr& exchange) {
       if (options.code_flow == nullptr)
         return exchange->error(409, "single sign-on is off on this server; set oidc-issuer");
       exchange->add_header("Cache-Control", "no-store");

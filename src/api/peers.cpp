@@ -50,18 +50,18 @@ ClusterBackend::OnDone respond_when_done(const ExchangePtr& exchange) {
 }  // namespace
 
 void Api::add_peer_routes() {
+  constexpr auth::Rule kChange = auth::with_current_token(auth::kByPath);
   router_.add(net::Method::Get, "/v1/peers", auth::kByPath, [this](const ExchangePtr& exchange) {
     services_.cluster.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
   });
 
-  router_.add(
-      net::Method::Delete, "/v1/peers/:id", auth::kByPath, [this](const ExchangePtr& exchange) {
-        const auto force = read_only_force(*exchange);
-        if (!force) return exchange->error(force.error());
-        services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
-      });
+  router_.add(net::Method::Delete, "/v1/peers/:id", kChange, [this](const ExchangePtr& exchange) {
+    const auto force = read_only_force(*exchange);
+    if (!force) return exchange->error(force.error());
+    services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
+  });
 
-  router_.add(net::Method::Delete, "/v1/members/:name", auth::kByPath,
+  router_.add(net::Method::Delete, "/v1/members/:name", kChange,
               [this](const ExchangePtr& exchange) {
                 const auto force = read_only_force(*exchange);
                 if (!force) return exchange->error(force.error());
@@ -69,7 +69,7 @@ void Api::add_peer_routes() {
                                                      respond_when_done(exchange));
               });
 
-  router_.add(net::Method::Post, "/v1/leader/transfer", auth::kByPath,
+  router_.add(net::Method::Post, "/v1/leader/transfer", kChange,
               [this](const ExchangePtr& exchange) {
                 if (auto checked = check_only_parameter(*exchange, "to"); !checked)
                   return exchange->error(checked.error());

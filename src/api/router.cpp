@@ -177,25 +177,37 @@ std::vector<std::pair<net::Method, std::string>> Router::routes() const {
 auth::Action Router::action_of(const Route& route, const std::vector<std::string>& parameters) {
   auth::Action action{route.rule, route.options.other_verbs};
   action.verbs |= verbs_of(route.method, route.segments.back().starts_with(':'));
+  action.path.reserve(route.pattern.size() + (parameters.empty() ? 0 : parameters.front().size()));
   std::size_t next = 0;
   for (const std::string& segment : route.segments) {
     if (segment.empty()) continue;
     action.path += '/';
-    if (segment == ":job") action.job = parameters.at(next);
-    for (const char c : segment.starts_with(':') ? parameters.at(next++) : segment) {
-      const bool is_separator = c == '/' && segment != ":secret";  // Secrets are named like paths.
-      action.path += is_separator ? "%2F" : std::string(1, c);
-    }
+    const std::string& text = segment.starts_with(':') ? parameters.at(next++) : segment;
+    if (segment == ":job") action.job = text;
+    // Secrets are named like paths.
+    action.path += segment == ":secret" ? text : auth::as_one_segment(text);
   }
   return action;
 }
 
 std::vector<std::string> Router::routes_allowed_to(const auth::PrincipalPtr& principal) const {
+  // A pattern matches its own text, so it is an example of the paths that it allows.
+  std::vector<std::vector<std::string_view>> examples;
+  for (const auth::PolicyPtr& policy : principal->policies) {
+    for (const auth::PathRule& rule : policy->paths) {
+      for (const auto& one : rule.path.alternatives()) examples.push_back(split(one.pattern));
+    }
+  }
   std::vector<std::string> allowed_routes;
   for (const Route& route : routes_) {
-    auth::Action action = action_of(route, std::vector<std::string>(route.segments.size(), "*"));
+    std::vector<std::string> parameters(route.segments.size(), "*");
+    auth::Action action = action_of(route, parameters);
     if (action.rule.kind == auth::Rule::Kind::Job) action.rule.kind = auth::Rule::Kind::SomeJobs;
-    if (auth::authorize(principal, action))
+    const auto is_allowed = [&](const std::vector<std::string_view>& example) {
+      return !route.is_tree && match_segments(route, example, &parameters) &&
+             auth::authorize(principal, action_of(route, parameters));
+    };
+    if (auth::authorize(principal, action) || std::ranges::any_of(examples, is_allowed))
       allowed_routes.push_back(std::string(net::to_string(route.method)) + " " + route.pattern);
   }
   return allowed_routes;

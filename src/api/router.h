@@ -75,7 +75,7 @@ class Router {
   // Methods and patterns, in the order of their coming.
   std::vector<std::pair<net::Method, std::string>> routes() const;
   // The routes that the principal may call, as "GET /v1/members". One with parameters is listed if
-  // its rule allows it for some job, or for any value of another parameter.
+  // its rule allows it for some job, or for some value of another parameter.
   std::vector<std::string> routes_allowed_to(const auth::PrincipalPtr& principal) const;
   std::size_t body_limit(net::Method method, std::string_view path) const;
 

@@ -1,5 +1,5 @@
 // /v1/secrets. A value is encrypted here, so it reaches neither another server nor the log in
-// plain.
+// plain text.
 #include <boost/json.hpp>
 
 #include "api/api.h"
@@ -55,7 +55,7 @@ void set_secret(const Services& services, const ExchangePtr& exchange) {
 void delete_secret(const Services& services, const ExchangePtr& exchange) {
   store::DeleteSecretCommand command;
   command.set_name(exchange->parameter(0));
-  // The answer is empty.
+  // The response is empty.
   submit_and_respond<store::Secret>(services, exchange, state::Kind::DeleteSecret, command,
                                     [exchange](const auto&) { exchange->json(200, "{}"); });
 }

@@ -1,6 +1,7 @@
 #include "api/sessions.h"
 
 #include "api/write_options.h"
+#include "base/log.h"
 
 namespace dkron::api {
 
@@ -18,6 +19,10 @@ void Sessions::create(const ExchangePtr& exchange, const auth::Identity& identit
                       state::AccessAdmin::OnToken done) const {
   exchange->set_grant(auth::Grant(std::make_shared<const auth::Principal>(
       auth::Principal{.kind = auth::Principal::Kind::Session, .name = identity.name})));
+  for (const std::string& policy : identity.policies) {
+    if (access_.authenticator.table().find_policy(policy) == nullptr)
+      log::warning("acl: A group is mapped to a policy that does not exist", {{"policy", policy}});
+  }
   auth::Token token{.name = identity.name,
                     .policies = identity.policies,
                     .expires_at = clock_.wall() + access_.login.session_ttl,
@@ -27,8 +32,9 @@ void Sessions::create(const ExchangePtr& exchange, const auth::Identity& identit
                       if (issued) {
                         exchange->audit().target = issued->token.accessor;
                       } else {
-                        issued.error().message.insert(
-                            0, "cannot create a session (logging in with a token needs none): ");
+                        std::string& text = issued.error().message;
+                        text = "cannot create a session: " + text +
+                               ". You can still log in with a token";
                       }
                       done(std::move(issued));
                     });

@@ -104,7 +104,9 @@ void Api::send_snapshot(const ExchangePtr& exchange) {
 void Api::add_restore_routes() {
   using Kind = state::RestoreStep::Kind;
   const auto add = [this](net::Method method, const std::string& pattern, Kind kind) {
-    router_.add(method, pattern, auth::kAdmin, [this, kind](const ExchangePtr& exchange) {
+    const bool is_decisive = kind == Kind::Begin || kind == Kind::Finish;
+    const auth::Rule rule = is_decisive ? auth::with_current_token(auth::kAdmin) : auth::kAdmin;
+    router_.add(method, pattern, rule, [this, kind](const ExchangePtr& exchange) {
       state::RestoreStep step;
       step.kind = kind;
       step.id = read_number(exchange->parameter(0));

@@ -1,6 +1,7 @@
 #include "auth/access_table.h"
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -10,17 +11,29 @@
 
 namespace dkron::auth {
 
+std::size_t AccessTable::FirstBytes::operator()(const Hash& hash) const noexcept {
+  std::size_t first = 0;
+  std::memcpy(&first, hash.data(), sizeof first);
+  return first;
+}
+
+AccessTable::Hash AccessTable::key_of(std::string_view secret_hash) {
+  Hash key{};
+  secret_hash.copy(key.data(), key.size());
+  return key;
+}
+
 void AccessTable::set_token(Token token) {
   erase_token(token.accessor);
-  accessors_by_hash_[token.secret_hash] = token.accessor;
+  logins_[key_of(token.secret_hash)] = {.accessor = token.accessor};
   const std::string accessor = token.accessor;
-  tokens_.emplace(accessor, Entry{std::move(token)});
+  tokens_.emplace(accessor, std::move(token));
 }
 
 void AccessTable::erase_token(const std::string& accessor) {
   const auto found = tokens_.find(accessor);
   if (found == tokens_.end()) return;
-  accessors_by_hash_.erase(found->second.token.secret_hash);
+  logins_.erase(key_of(found->second.secret_hash));
   tokens_.erase(found);
 }
 
@@ -38,13 +51,13 @@ void AccessTable::set_policy(const std::string& name, const std::string& rules) 
 
 const Token* AccessTable::find_token(const std::string& accessor) const {
   const auto found = tokens_.find(accessor);
-  return found == tokens_.end() ? nullptr : &found->second.token;
+  return found == tokens_.end() ? nullptr : &found->second;
 }
 
 std::vector<const Token*> AccessTable::tokens() const {
   std::vector<const Token*> all;
   all.reserve(tokens_.size());
-  for (const auto& [accessor, entry] : tokens_) all.push_back(&entry.token);
+  for (const auto& [accessor, token] : tokens_) all.push_back(&token);
   std::ranges::sort(all, [](const Token* a, const Token* b) {
     return std::tie(a->created_at, a->accessor) < std::tie(b->created_at, b->accessor);
   });
@@ -72,18 +85,20 @@ std::vector<std::string> AccessTable::policy_names() const {
 
 // The time of the look-up depends only on the hash, which reveals nothing about a stored secret.
 PrincipalPtr AccessTable::principal_of_secret(std::string_view secret) const {
-  const auto found = accessors_by_hash_.find(hash_secret(secret));
-  return found == accessors_by_hash_.end() ? nullptr : principal_of_accessor(found->second);
+  return principal_of_hash(hash_secret(secret));
 }
 
 PrincipalPtr AccessTable::principal_of_accessor(const std::string& accessor) const {
-  const auto found = tokens_.find(accessor);
-  return found == tokens_.end() ? nullptr : principal_of(found->second);
+  const Token* token = find_token(accessor);
+  return token == nullptr ? nullptr : principal_of_hash(token->secret_hash);
 }
 
-PrincipalPtr AccessTable::principal_of(const Entry& entry) const {
+PrincipalPtr AccessTable::principal_of_hash(std::string_view secret_hash) const {
+  const auto found = logins_.find(key_of(secret_hash));
+  if (found == logins_.end()) return nullptr;
+  const Login& entry = found->second;
   if (entry.principal != nullptr && entry.policy_changes == policy_changes_) return entry.principal;
-  const Token& token = entry.token;
+  const Token& token = tokens_.at(entry.accessor);
   Principal principal =
       with_policies({.kind = token.is_session ? Principal::Kind::Session : Principal::Kind::Token,
                      .name = token.name,

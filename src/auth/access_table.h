@@ -4,6 +4,8 @@
 // loop's thread.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -41,16 +43,22 @@ class AccessTable {
   bool confirms(std::string_view proof) const;
 
  private:
-  struct Entry {
-    Token token;
+  // Every request looks one up, so it takes as few cache misses as possible.
+  using Hash = std::array<char, kSecretHashBytes>;
+  struct FirstBytes {
+    std::size_t operator()(const Hash& hash) const noexcept;
+  };
+  struct Login {
     // Built on first use, and again after a policy has changed.
     mutable PrincipalPtr principal{};
     mutable std::uint64_t policy_changes = 0;
+    std::string accessor{};
   };
-  PrincipalPtr principal_of(const Entry& entry) const;
+  static Hash key_of(std::string_view secret_hash);
+  PrincipalPtr principal_of_hash(std::string_view secret_hash) const;
 
-  std::unordered_map<std::string, Entry> tokens_;  // By accessor.
-  std::unordered_map<std::string, std::string> accessors_by_hash_;
+  std::unordered_map<std::string, Token> tokens_;  // By accessor.
+  std::unordered_map<Hash, Login, FirstBytes> logins_;
   std::map<std::string, PolicyPtr, std::less<>> policies_;
   std::uint64_t policy_changes_ = 0;
   std::uint64_t bootstraps_ = 0;

@@ -7,10 +7,6 @@ tl::unexpected<Error> unauthenticated(std::string message) {
   return fail(ErrorCode::Unauthenticated, std::move(message));
 }
 
-Error too_many_failures() {
-  return {ErrorCode::RateLimited, "too many failed logins from this address; try again shortly"};
-}
-
 }  // namespace
 
 void Authenticator::authenticate(const Credentials& credentials, std::string_view address,
@@ -24,6 +20,20 @@ void Authenticator::authenticate(const Credentials& credentials, std::string_vie
   if (credentials.secret.find('.') != std::string::npos)
     return check_jwt(credentials.secret, std::string(address), std::move(done));
   check_token(credentials.secret, std::string(address), true, std::move(done));
+}
+
+void Authenticator::authenticate_after_catch_up(const Credentials& credentials,
+                                                std::string_view address, OnPrincipal done) {
+  authenticate(credentials, address,
+               [this, credentials, from = std::string(address),
+                done = std::move(done)](Result<PrincipalPtr> principal) {
+                 if (!principal || (*principal)->proof.empty() || !catch_up_)
+                   return done(std::move(principal));
+                 catch_up_([this, credentials, from, done](const Result<void>& caught_up) {
+                   if (!caught_up) return done(fail(caught_up.error()));
+                   authenticate(credentials, from, done);
+                 });
+               });
 }
 
 Result<PrincipalPtr> Authenticator::check_password(const std::string& pair,
@@ -50,7 +60,7 @@ void Authenticator::check_token(const std::string& secret, const std::string& ad
   }
   if (may_catch_up && catch_up_ &&
       !token_failures_.is_exhausted(host_of(address), clock_.steady())) {
-    return catch_up_([this, secret, address, done = std::move(done)] {
+    return catch_up_([this, secret, address, done = std::move(done)](const Result<void>&) {
       check_token(secret, address, false, done);
     });
   }

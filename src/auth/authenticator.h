@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "auth/access_table.h"
+#include "auth/authorize.h"
 #include "auth/rate_limit.h"
 #include "base/clock.h"
 #include "base/executor.h"
@@ -43,8 +44,9 @@ class Authenticator {
   const AccessTable& table() const { return table_; }
 
   // Called for a token that this server does not know, because another server may just have created
-  // it. It calls back when this server has caught up with the leader, or cannot.
-  using CatchUp = std::function<void(Task done)>;
+  // it. It calls back when this server has caught up with the leader, or has failed to. Without a
+  // leader it succeeds at once.
+  using CatchUp = std::function<void(std::function<void(Result<void>)> done)>;
   void set_catch_up(CatchUp catch_up) { catch_up_ = std::move(catch_up); }
   // Called for bearer tokens that contain a period. It may respond at once.
   using VerifyJwt = std::function<void(const std::string&, std::function<void(Result<Identity>)>)>;
@@ -55,6 +57,17 @@ class Authenticator {
   // RateLimited, or those of the JWT verifier.
   using OnPrincipal = std::function<void(Result<PrincipalPtr>)>;
   void authenticate(const Credentials& credentials, std::string_view address, OnPrincipal done);
+  // Also refuses a token that the leader has revoked, and fails if a known leader cannot be
+  // reached.
+  void authenticate_after_catch_up(const Credentials& credentials, std::string_view address,
+                                   OnPrincipal done);
+  // Whichever of the two the rule needs.
+  void authenticate(const Rule& rule, const Credentials& credentials, std::string_view address,
+                    OnPrincipal done) {
+    if (rule.needs_current_token)
+      return authenticate_after_catch_up(credentials, address, std::move(done));
+    authenticate(credentials, address, std::move(done));
+  }
 
   // Counts a failed login that was checked elsewhere. Returns `error`, or RateLimited.
   Error count_failure(std::string_view address, Error error);

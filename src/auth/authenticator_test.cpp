@@ -1,6 +1,7 @@
 #include "auth/authenticator.h"
 
 #include <gmock/gmock.h>
+#include <utility>
 
 namespace dkron::auth {
 namespace {
@@ -59,14 +60,33 @@ TEST_F(AuthenticatorTest, a_proof_holds_until_the_permissions_change) {
 TEST_F(AuthenticatorTest, catches_up_once_for_an_unknown_token) {
   int catch_ups = 0;
   authenticator_.table().erase_token("acc");
-  authenticator_.set_catch_up([&](const Task& done) {
+  authenticator_.set_catch_up([&](const auto& done) {
     ++catch_ups;
     authenticator_.table().set_token(token_);
-    done();
+    done({});
   });
   EXPECT_TRUE(try_token("secret"));
   EXPECT_FALSE(try_token("other"));
   EXPECT_EQ(catch_ups, 2);
+}
+
+TEST_F(AuthenticatorTest, a_cluster_change_needs_a_token_that_the_leader_still_has) {
+  std::function<void(Result<void>)> finish_catch_up;
+  authenticator_.set_catch_up([&](auto done) { finish_catch_up = std::move(done); });
+  std::vector<ErrorCode> codes;
+  const auto attempt = [&](const Result<void>& caught_up, bool is_revoked) {
+    authenticator_.authenticate_after_catch_up(
+        {Credentials::Kind::Bearer, "secret"}, "10.0.0.1:1", [&](const auto& principal) {
+          codes.push_back(principal ? ErrorCode::Ok : principal.error().code);
+        });
+    if (is_revoked) authenticator_.table().erase_token("acc");
+    while (finish_catch_up) std::exchange(finish_catch_up, nullptr)(caught_up);
+  };
+  attempt({}, false);
+  attempt(fail(ErrorCode::Timeout, "too slow"), false);
+  attempt({}, true);
+  EXPECT_THAT(codes,
+              testing::ElementsAre(ErrorCode::Ok, ErrorCode::Timeout, ErrorCode::Unauthenticated));
 }
 
 TEST_F(AuthenticatorTest, guessing_a_password_locks_out_that_network_for_a_while) {

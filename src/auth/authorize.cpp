@@ -126,6 +126,12 @@ Result<Grant> authorize_jobs(const PrincipalPtr& principal, const Action& action
 
 }  // namespace
 
+std::string as_one_segment(std::string parameter) {
+  for (std::size_t at = 0; (at = parameter.find('/', at)) != std::string::npos;)
+    parameter.replace(at, 1, "%2F");
+  return parameter;
+}
+
 Result<Grant> authorize(const PrincipalPtr& principal, const Action& action) {
   if (principal->is_admin || action.rule.kind == Rule::Kind::Open) return Grant(principal);
   if (principal->kind == Principal::Kind::Anonymous)

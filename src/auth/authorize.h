@@ -29,11 +29,17 @@ struct Rule {
   };
   Kind kind;
   Capability capability = Capability::Read;
+  // For changes that reach the leader without the caller's proof; see
+  // Authenticator::authenticate_after_catch_up().
+  bool needs_current_token = false;
 };
 inline constexpr Rule kOpen{Rule::Kind::Open};
 inline constexpr Rule kAuthenticated{Rule::Kind::Authenticated};
 inline constexpr Rule kByPath{Rule::Kind::Path};
 inline constexpr Rule kAdmin{Rule::Kind::Admin};
+constexpr Rule with_current_token(Rule rule) {
+  return {rule.kind, rule.capability, true};
+}
 constexpr Rule on_job(Capability capability) {
   return {Rule::Kind::Job, capability};
 }
@@ -50,6 +56,8 @@ struct Action {
   std::string path{};  // Decoded. A slash within a parameter stays encoded.
   std::string job{};   // For Rule::Kind::Job.
 };
+// The parameter as Action::path has it.
+std::string as_one_segment(std::string parameter);
 
 // The permission for one request.
 class Grant {

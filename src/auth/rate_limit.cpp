@@ -40,6 +40,10 @@ bool LoginLimits::is_exhausted(std::string_view host, Duration now) const {
   return limits_.size() >= kAddressLimit && overflow_.is_exhausted(now);
 }
 
+Error too_many_failures() {
+  return {ErrorCode::RateLimited, "too many failed logins from this address; try again shortly"};
+}
+
 std::string_view host_of(std::string_view address) {
   return address.ends_with(']') ? address : address.substr(0, address.rfind(':'));
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/error.h"
 #include "base/time.h"
 
 namespace dkron::auth {
@@ -42,6 +43,8 @@ class LoginLimits {
   RateLimit overflow_{kBurst, kInterval};
   Duration swept_at_{0};
 };
+
+Error too_many_failures();
 
 // "10.0.0.1" of "10.0.0.1:51234", and "[::1]" of "[::1]:51234".
 std::string_view host_of(std::string_view address);

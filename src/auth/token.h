@@ -31,6 +31,7 @@ struct Token {
 
 // A version 4 UUID from the kernel's generator, for accessors and secrets.
 std::string random_uuid();
+inline constexpr std::size_t kSecretHashBytes = 32;
 // Secrets are random, so a fast hash without a salt is enough.
 std::string hash_secret(std::string_view secret);
 // For a secret that a gRPC client has chosen.

@@ -153,7 +153,13 @@ Result<int> create_acl_token(const Flags& flags) {
   if (!expiry->is_zero()) model::set_wire_time(token.mutable_expire_time(), *expiry);
   if (flags.has("policy") && type != "client")
     return usage_error("--policy is only for client tokens; a management token may do everything");
-  if (!flags.has("policy") && type == "client") token.add_policies("default");
+  if (!flags.has("policy") && type == "client") {
+    token.add_policies("default");
+    std::fputs(
+        "warning: without --policy the token gets the policy \"default\". Unless you have replaced "
+        "it, that allows writing any job and using any secret\n",
+        stderr);
+  }
   for (const std::string& name : list_values(flags, "policy")) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
@@ -179,7 +185,11 @@ Result<int> show_acl_token(const Flags& flags) {
 Result<int> delete_acl_token(const Flags& flags) {
   const auto accessor = acl_subject(flags, kAccessor);
   if (!accessor) return fail(accessor.error());
-  if (auto done = request_token_deletion(flags, *accessor); !done) return fail(done.error());
+  if (auto done = request_token_deletion(flags, *accessor); !done) {
+    if (done.error().message.find("token not found") != std::string::npos)
+      done.error().message += "; use an accessor ID from `dkron acl token list`";
+    return fail(done.error());
+  }
   print_line("Deleted token " + *accessor);
   return 0;
 }

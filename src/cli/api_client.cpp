@@ -23,6 +23,18 @@ std::string describe_failure(const std::string& base_url, const Error& cause) {
          " was used; dkron listens on 8080 by default)";
 }
 
+// Empty unless the failure suggests that the TLS settings of client and server differ.
+std::string_view tls_advice(const std::string& base_url, const Error& cause) {
+  const auto mentions = [&cause](std::string_view text) {
+    return cause.message.find(text) != std::string::npos;
+  };
+  if (mentions("unknown authority"))
+    return "Set --trusted-ca-file or DKRON_TRUSTED_CA_FILE to the certificate of the server's CA";
+  if (base_url.starts_with("http://") && (mentions("connection reset") || mentions("EOF")))
+    return "If the server uses TLS, start the address with https://";
+  return {};
+}
+
 // A server also responds with 503 to a write that may have been committed. The text of that
 // response never starts with these words.
 bool is_refused_without_effect(const net::FetchResult& response) {
@@ -187,8 +199,9 @@ Response ApiClient::send(net::FetchOptions request) const {
   if (base_urls_.size() > 1) return Failover(*this, std::move(request)).run();
   Response response = send_to(0, std::move(request));
   if (response) return response;
-  return fail(ErrorCode::Unavailable,
-              describe_failure(base_url(), response.error()) + ". " + advice_);
+  const std::string advice(tls_advice(base_url(), response.error()));
+  return fail(ErrorCode::Unavailable, describe_failure(base_url(), response.error()) + ". " +
+                                          (advice.empty() ? advice_ : advice));
 }
 
 Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const {

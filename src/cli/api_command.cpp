@@ -32,8 +32,9 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
   const bool uses_tls = address.find("https://") != std::string::npos;
   auto settings = read_client_settings(flags);
   if (!settings) {
-    if (uses_tls || flags.has("config")) {
-      std::fprintf(stderr, "warning: continuing without the configured TLS certificates: %s\n",
+    if (uses_tls || flags.has("config") || std::getenv("DKRON_CONFIG") != nullptr) {
+      std::fprintf(stderr,
+                   "warning: continuing without the configured certificates and credentials: %s\n",
                    settings.error().message.c_str());
     }
     settings = read_client_settings(flags, false).value_or(ClientSettings());

@@ -24,7 +24,8 @@ inline constexpr std::array kCredentialOptions{
 
 // Follows the error for a request that needs credentials, or whose credentials are wrong.
 inline constexpr const char* kCredentialsAdvice =
-    "Pass a valid token with --token or DKRON_TOKEN, or set DKRON_USERNAME and DKRON_PASSWORD";
+    "Pass a valid token with --token or DKRON_TOKEN, set DKRON_USERNAME and DKRON_PASSWORD, or "
+    "run `dkron login`";
 
 struct ClientSettings {
   std::string certificate_file{};

@@ -122,6 +122,16 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
   }
 }
 
+// True if the server does not say, as one of an earlier release.
+bool may_read_logs(const ApiClient& client, const std::string& name) {
+  const auto self =
+      client.call("GET", "/v1/acl/self?job=" + net::encode_query(name)).and_then(parse);
+  json::error_code error;
+  const json::value* capabilities = self ? self->find_pointer("/jobs/" + name, error) : nullptr;
+  return capabilities == nullptr || !capabilities->is_array() ||
+         std::ranges::count(capabilities->get_array(), json::value("logs")) > 0;
+}
+
 // So that `dkron job logs` in the next line of a script finds this run, not the one before.
 void await_record(const ApiClient& client, const std::string& name, const std::string& group) {
   const auto is_ours = [&group](const json::value& execution) {
@@ -153,7 +163,8 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
   if (!waits) {
-    await_record(client, name, group);
+    // A refused request would be audited as a denial.
+    if (may_read_logs(client, name)) await_record(client, name, group);
     return 0;
   }
   if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));

@@ -2,15 +2,18 @@
 #include <fcntl.h>
 #include <spawn.h>
 #include <unistd.h>
+#include <map>
 
 #include <boost/json.hpp>
 #include <cstdio>
 #include <cstdlib>
+#include <vector>
 
 #include "auth/token.h"
 #include "cli/api_addresses.h"
 #include "cli/api_command.h"
 #include "cli/commands.h"
+#include "cli/credentials.h"
 #include "cli/saved_token.h"
 #include "config/login_settings.h"
 #include "net/http_server.h"
@@ -140,26 +143,44 @@ Result<int> run_login(const Flags& flags) {
   }
   print_line("Logged in as " + text_of(*session, "name") + " until " +
              text_of(*session, "expire_time"));
-  if (const char* token = std::getenv("DKRON_TOKEN"); token != nullptr && *token != '\0')
-    std::fputs("warning: DKRON_TOKEN is set, and takes precedence over this login\n", stderr);
+  if (const auto other = read_client_settings(flags);
+      other && !(other->token.empty() && other->username.empty()))
+    std::fputs("warning: a token or password is set, and takes precedence over this login\n",
+               stderr);
   return 0;
+}
+
+// Any one of the servers can do it.
+Result<void> revoke_session(const ApiClient& client, const std::string& secret,
+                            const std::vector<std::string>& urls) {
+  Result<void> revoked;
+  for (const std::string& url : urls) {
+    ApiClient server = client.pinned_to(url);
+    server.set_authorization([&secret](const std::string&) { return "Bearer " + secret; });
+    revoked = server.call("POST", "/v1/auth/logout").map([](const auto&) {});
+    if (revoked) break;
+  }
+  return revoked;
 }
 
 // The token stays on disk if it cannot be revoked, so that the command can be repeated.
 Result<int> run_logout(const Flags& flags) {
+  if (flags.has("token"))
+    return usage_error("--token is not supported; revoke a token with `dkron acl token delete`");
   const ApiClient client = client_of(flags);
-  bool was_logged_in = false;
+  std::map<std::string, std::vector<std::string>> urls_by_secret;
   for (const std::string& url : client.base_urls()) {
     const auto secret = find_saved_token(url);
     if (!secret) return fail(secret.error());
-    if (secret->empty()) continue;
-    ApiClient server = client.pinned_to(url);
-    server.set_authorization([&secret](const std::string&) { return "Bearer " + *secret; });
-    const auto revoked = server.call("POST", "/v1/auth/logout");
-    if (!revoked) return fail(revoked.error());
-    if (auto erased = erase_saved_token(url); !erased) return fail(erased.error());
-    was_logged_in = true;
+    if (!secret->empty()) urls_by_secret[*secret].push_back(url);
   }
+  for (const auto& [secret, urls] : urls_by_secret) {
+    if (auto revoked = revoke_session(client, secret, urls); !revoked) return fail(revoked.error());
+    for (const std::string& url : urls) {
+      if (auto erased = erase_saved_token(url); !erased) return fail(erased.error());
+    }
+  }
+  const bool was_logged_in = !urls_by_secret.empty();
   print_line(was_logged_in ? "Logged out"
                            : "Not logged in to " + without_credentials(client.base_url()));
   return 0;

@@ -55,10 +55,19 @@ bool is_connection_failure(const Error& error) {
           mentions("errors resolving") || mentions("Socket closed"));
 }
 
+// The node accepted the connection and closed it, or the handshake failed.
+std::string rpc_tls_hint(const Error& error) {
+  for (const char* sign : {"Socket closed", "reset by peer", "handshake"}) {
+    if (error.message.find(sign) != std::string::npos)
+      return ". If the node uses TLS, check --trusted-ca-file";
+  }
+  return {};
+}
+
 std::string plain_failure(const Error& error, const std::string& address) {
   if (!is_connection_failure(error)) return error.message;
   return "cannot reach the node at " + address + ": " + error.message +
-         ". Check that it is running, or set another address with --rpc-addr";
+         ". Check that it is running, or set another address with --rpc-addr" + rpc_tls_hint(error);
 }
 
 // Advice for an error that Dkron 4 also reports. Empty for any other error.
@@ -74,7 +83,7 @@ std::string log_dkron4_failure(const Error& error, const char* method, const std
     log::error("grpc: error dialing.",
                {{"method", method}, {"server_addr", address}, {"error", "node unreachable"}});
     return error.message + " (hint: check that a node is running at " + address +
-           ", or set another address with --rpc-addr)";
+           ", or set another address with --rpc-addr" + rpc_tls_hint(error) + ")";
   }
   const std::string_view hint = dkron4_hint(error.message);
   if (hint.empty()) {

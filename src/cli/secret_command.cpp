@@ -74,7 +74,7 @@ Result<int> rotate_secrets(const Flags& flags) {
   const json::value* skipped = result != nullptr ? result->if_contains("undecryptable") : nullptr;
   if (skipped == nullptr || !skipped->is_array())
     return fail(ErrorCode::Corrupt, "the server's response is not the result of a rotation");
-  print_line("secrets encrypted again with key " + text_of(*result, "key_id") + ": " +
+  print_line("secrets re-encrypted with key " + text_of(*result, "key_id") + ": " +
              text_of(*result, "rotated"));
   if (skipped->get_array().empty()) return 0;
   return fail(ErrorCode::Conflict,

@@ -19,6 +19,13 @@ constexpr std::size_t kTerminalLineBytes = 4'096;
 // The lines of a paste follow each other within this time.
 constexpr int kPasteGapMs = 50;
 
+// At the prompt, Ctrl-C ends the line instead of the process, which can then turn the echo back on.
+termios without_echo(termios mode) {
+  mode.c_lflag = (mode.c_lflag & ~tcflag_t{ECHO | ISIG}) | ICANON;
+  mode.c_cc[VEOL] = mode.c_cc[VINTR];
+  return mode;
+}
+
 Result<std::string> read_hidden_line() {
   std::array<char, kTerminalLineBytes> line{};
   const ssize_t size = ::read(STDIN_FILENO, line.data(), line.size());
@@ -46,14 +53,15 @@ Result<std::string> secret_from_text(std::string text) {
 Result<std::string> read_secret_input(const std::string& name) {
   termios shown{};
   if (::tcgetattr(STDIN_FILENO, &shown) != 0) return read_input("-");
-  termios hidden = shown;
-  hidden.c_lflag = (hidden.c_lflag & ~tcflag_t{ECHO}) | ICANON;
+  const termios hidden = without_echo(shown);
   if (::tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden) != 0)
     return fail_errno("cannot turn off the terminal's echo", errno);
   std::fprintf(stderr, "Value of %s (not shown): ", name.c_str());
   auto line = read_hidden_line();
   ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &shown);  // The rest of a paste must not reach the shell.
   std::fputc('\n', stderr);
+  if (line && line->ends_with(static_cast<char>(shown.c_cc[VINTR])))
+    return invalid("interrupted; nothing was changed");
   return line;
 }
 

@@ -1,4 +1,4 @@
-// `dkron tls ...`: creates a certificate authority, and certificates for nodes and clients.
+// `dkron tls ...`: creates a certificate authority, and creates and revokes certificates.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -18,6 +18,12 @@ constexpr std::size_t kAuthorityFileLimitBytes = std::size_t{1024} * 1024;
 constexpr Option kTlsDirectory{"dir", Type::String, ".", "Directory for the new files"};
 constexpr std::array kAuthorityOptions{
     kTlsDirectory, Option{"days", Type::Int, "3650", "Number of days that the CA is valid"}};
+constexpr Option kAuthorityFile{"ca-file", Type::String, "",
+                                "CA certificate. Defaults to dkron-ca.pem in --dir."};
+constexpr Option kAuthorityKeyFile{"ca-key-file", Type::String, "",
+                                   "CA key. Defaults to dkron-ca-key.pem in --dir."};
+constexpr std::array kRevokeOptions{Option{"dir", Type::String, ".", "Directory of dkron-crl.pem"},
+                                    kAuthorityFile, kAuthorityKeyFile};
 constexpr std::array kCertificateOptions{
     kTlsDirectory,
     Option{"server", Type::Bool, "", "Create a certificate for a server"},
@@ -28,8 +34,8 @@ constexpr std::array kCertificateOptions{
     Option{"ip", Type::Strings, "", "IP address at which clients reach the API. Can be repeated."},
     Option{"dns", Type::Strings, "", "DNS name at which clients reach the API. Can be repeated."},
     Option{"days", Type::Int, "365", "Number of days that the certificate is valid"},
-    Option{"ca-file", Type::String, "", "CA certificate. Defaults to dkron-ca.pem in --dir."},
-    Option{"ca-key-file", Type::String, "", "CA key. Defaults to dkron-ca-key.pem in --dir."}};
+    kAuthorityFile,
+    kAuthorityKeyFile};
 
 struct PairFiles {
   PairFiles(const Path& directory, const std::string& stem)
@@ -101,6 +107,20 @@ Result<std::string> read_authority_file(const Path& path) {
   return text;
 }
 
+PairFiles authority_files(const Flags& flags, const Path& directory) {
+  PairFiles files(directory, "dkron-ca");
+  if (flags.has("ca-file")) files.certificate = flags.get("ca-file", {});
+  if (flags.has("ca-key-file")) files.key = flags.get("ca-key-file", {});
+  return files;
+}
+
+Result<net::KeyPair> read_authority(const PairFiles& files) {
+  const auto certificate = read_authority_file(files.certificate);
+  const auto key = read_authority_file(files.key);
+  if (!certificate || !key) return fail(certificate ? key.error() : certificate.error());
+  return net::KeyPair{*certificate, *key};
+}
+
 void print_tls_settings(const net::CertificateHolder& holder, const PairFiles& files,
                         const Path& authority) {
   const bool is_node = holder.role != net::CertificateRole::Cli;
@@ -112,7 +132,8 @@ void print_tls_settings(const net::CertificateHolder& holder, const PairFiles& f
   };
   if (is_node) {
     print_line("Copy them and " + authority.string() +
-               " to /etc/dkron on the node, and add these settings to dkron.yml:\n\n  node-name: " +
+               " to the node, install them with\n`sudo install -g dkron -m 640 FILE... "
+               "/etc/dkron/`, and add these settings to dkron.yml:\n\n  node-name: " +
                json::serialize(json::value(holder.name)));
   } else {
     print_line("Save these settings in a file for --config, or pass them as flags:\n\n");
@@ -126,18 +147,33 @@ Result<int> create_tls_certificate(const Flags& flags) {
   const auto request = read_certificate_request(flags);
   if (!request) return fail(request.error());
   const Path directory = flags.get("dir", kCertificateOptions);
-  PairFiles authority(directory, "dkron-ca");
-  if (flags.has("ca-file")) authority.certificate = flags.get("ca-file", {});
-  if (flags.has("ca-key-file")) authority.key = flags.get("ca-key-file", {});
-  const auto certificate = read_authority_file(authority.certificate);
-  const auto key = read_authority_file(authority.key);
-  if (!certificate || !key) return fail(certificate ? key.error() : certificate.error());
-  const auto pair = net::issue_certificate({*certificate, *key}, *request);
+  const PairFiles authority = authority_files(flags, directory);
+  const auto signer = read_authority(authority);
+  if (!signer) return fail(signer.error());
+  const auto pair = net::issue_certificate(*signer, *request);
   if (!pair) return fail(pair.error());
   const net::CertificateHolder& holder = request->holder;
   const PairFiles files(directory, std::string(to_string(holder.role)) + "-" + holder.name);
   if (auto saved = save_key_pair(files, *pair); !saved) return fail(saved.error());
   print_tls_settings(holder, files, authority.certificate);
+  return 0;
+}
+
+Result<int> revoke_tls_certificate(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("the certificate's file is required");
+  const Path directory = flags.get("dir", kRevokeOptions);
+  const Path file = (directory / "dkron-crl.pem").lexically_normal();
+  const auto signer = read_authority(authority_files(flags, directory));
+  if (!signer) return fail(signer.error());
+  const auto certificate = read_file(flags.positional.front(), kAuthorityFileLimitBytes);
+  if (!certificate) return fail(certificate.error());
+  const auto previous = read_file(file, kAuthorityFileLimitBytes);
+  if (!previous && previous.error().code != ErrorCode::NotFound) return fail(previous.error());
+  const auto list = net::revoke_certificate(*signer, previous.value_or(""), *certificate);
+  if (!list) return fail(list.error());
+  if (auto written = write_file_durably(file, *list, 0644); !written) return fail(written.error());
+  print_line("Added the certificate to " + file.string() +
+             "\nCopy that file to every node, set client-crl-file to it, and restart the nodes.");
   return 0;
 }
 
@@ -169,12 +205,20 @@ Command tls_command() {
   certificate.argument_advice = "Name the node with --node-name";
   certificate.rules = {{"ip", FlagRule::Kind::Excludes, "cli"},
                        {"dns", FlagRule::Kind::Excludes, "cli"}};
+  Command revoke{"revoke",
+                 "Revoke a certificate",
+                 "Adds the certificate in FILE to dkron-crl.pem, the file for client-crl-file.",
+                 "FILE",
+                 kRevokeOptions,
+                 revoke_tls_certificate,
+                 {}};
+  revoke.reads_config = false;
   Command group{"tls", "Create certificates for mutual TLS", "", "", {}, nullptr, {}};
   group.description =
       "Creates certificates for mutual TLS. Run `dkron tls ca create` once, and then\n"
       "`dkron tls cert create` for each node.";
   group.commands = {{"ca", "Manage the certificate authority", "", "", {}, nullptr, {authority}},
-                    {"cert", "Manage certificates", "", "", {}, nullptr, {certificate}}};
+                    {"cert", "Manage certificates", "", "", {}, nullptr, {certificate, revoke}}};
   group.is_ours = true;
   return group;
 }

@@ -43,6 +43,8 @@ inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
 
 // The node's executors-allow setting, separated by commas, or "none"; absent: all.
 inline constexpr std::string_view kExecutorsTag = "dkron:executors";
+// Present if the node requires authentication.
+inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags);
 

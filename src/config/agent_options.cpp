@@ -51,8 +51,8 @@ constexpr std::array kOptions = {
     Option{"client-cert-auth", Type::Bool, "",
            "Require clients to present a certificate signed by a CA in trusted-ca-file"},
     Option{"client-crl-file", Type::String, "",
-           "Revocation list for client certificates. Requires client-cert-auth,\n"
-           "or TLS with authentication."},
+           "Revocation lists for the certificates of clients and nodes. Requires\n"
+           "client-cert-auth, or TLS with authentication."},
     Option{"config", Type::String, "", "Configuration file (.yaml, .yml, .toml, .json, .env)"},
     Option{"cors-allowed-origins", Type::Strings, "",
            "Origin of web pages that may call the API, such as https://app.example.com.\n"

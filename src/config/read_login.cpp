@@ -38,7 +38,7 @@ Result<std::string> read_login_url(const Settings& settings, const std::string& 
 // The policy comes first because it cannot contain a colon. So a group may contain anything, and
 // one that was split at a comma by mistake is noticed.
 Result<void> read_policy_groups(const Settings& settings, const std::string& name, Issuer* issuer) {
-  static const RE2 kEntry(R"((?s)([^:\s,=]{1,128}):(.+))");
+  static const RE2 kEntry(R"((?s)([\w-][\w.-]{0,127}):(.+))");
   const auto malformed = [&name](const std::string& entry) {
     return invalid("config: " + name + ": " + go::quote(entry) +
                    " is not of the form POLICY:GROUP. If the group contains a comma, put the "

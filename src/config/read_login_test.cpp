@@ -33,6 +33,7 @@ TEST(ReadLogin, refuses_settings_that_cannot_work) {
       {{{"oidc-client-id", {""}}}, "requires oidc-client-id"},
       {{{"oidc-redirect-url", {"https://example.com/"}}}, "/v1/auth/oidc/callback"},
       {{{"oidc-policy-groups", {"admin:cn=ops", "dc=example"}}}, "in double quotes"},
+      {{{"oidc-policy-groups", {"ops@example.com:admin"}}}, "POLICY:GROUP"},
       {{{"oidc-policy-groups", {}}}, "every login would be refused"},
       {{{"jwt-audience", {"ci"}}}, "jwt-audience requires jwt-issuer"},
       {{{"jwt-issuer", {"https://ci.example.com"}}}, "requires jwt-audience"},

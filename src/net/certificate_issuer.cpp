@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
+#include <memory>
 
 #include <algorithm>
 #include <utility>
@@ -135,6 +136,38 @@ Result<void> check_signer(const Signer& signer, std::int64_t days) {
                  " days, before the certificate would; request fewer days, or create a new CA");
 }
 
+pem::KeyPtr read_authority_key(const std::string& text) {
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
+  return {::PEM_read_bio_PrivateKey(pem::open_text(text).get(), nullptr, no_passphrase, nullptr),
+          &::EVP_PKEY_free};
+}
+
+// Takes the entries of the previous list, if that is the signer's only.
+Result<void> copy_revocations(const std::string& previous, const Signer& signer, X509_CRL* list) {
+  if (previous.empty()) return {};
+  const pem::BioPtr text = pem::open_text(previous);
+  const pem::RevocationListPtr old = pem::read_revocation_list(text.get());
+  if (old == nullptr || ::X509_CRL_verify(old.get(), signer.key) != 1 ||
+      pem::read_revocation_list(text.get()) != nullptr)
+    return invalid("the existing file is not a single revocation list of this CA");
+  const auto* entries = ::X509_CRL_get_REVOKED(old.get());
+  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
+    X509_REVOKED* copy = ::X509_REVOKED_dup(sk_X509_REVOKED_value(entries, i));
+    if (copy == nullptr || ::X509_CRL_add0_revoked(list, copy) != 1)
+      return fail(ErrorCode::Internal, "OpenSSL could not copy the revocation list");
+  }
+  return {};
+}
+
+bool add_revocation(X509* certificate, ASN1_TIME* time, X509_CRL* list) {
+  X509_REVOKED* entry = nullptr;
+  if (::X509_CRL_get0_by_cert(list, &entry, certificate) == 1) return true;
+  entry = ::X509_REVOKED_new();
+  return entry != nullptr && ::X509_CRL_add0_revoked(list, entry) == 1 &&
+         ::X509_REVOKED_set_serialNumber(entry, ::X509_get_serialNumber(certificate)) == 1 &&
+         ::X509_REVOKED_set_revocationDate(entry, time) == 1;
+}
+
 }  // namespace
 
 // The names of two authorities differ, so that a node can trust both while one replaces the other.
@@ -153,10 +186,7 @@ Result<KeyPair> issue_certificate(const KeyPair& authority, const CertificateReq
   auto names = alternative_names(request);
   if (!names) return fail(names.error());
   const pem::CertificatePtr certificate = pem::read_certificate(authority.certificate);
-  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
-  const pem::KeyPtr key(::PEM_read_bio_PrivateKey(pem::open_text(authority.key).get(), nullptr,
-                                                  no_passphrase, nullptr),
-                        &::EVP_PKEY_free);
+  const pem::KeyPtr key = read_authority_key(authority.key);
   const Signer signer{certificate.get(), key.get()};
   if (auto usable = check_signer(signer, request.days); !usable) return fail(usable.error());
   const bool is_node = request.holder.role != CertificateRole::Cli;
@@ -166,6 +196,36 @@ Result<KeyPair> issue_certificate(const KeyPair& authority, const CertificateReq
                        {NID_ext_key_usage, is_node ? "serverAuth,clientAuth" : "clientAuth"},
                        {NID_subject_alt_name, std::move(*names)}},
                       signer);
+}
+
+Result<std::string> revoke_certificate(const KeyPair& authority, const std::string& previous_list,
+                                       const std::string& certificate) {
+  const pem::CertificatePtr issuer = pem::read_certificate(authority.certificate);
+  const pem::KeyPtr key = read_authority_key(authority.key);
+  const Signer signer{issuer.get(), key.get()};
+  if (auto usable = check_signer(signer, 0); !usable) return fail(usable.error());
+  const pem::CertificatePtr revoked = pem::read_certificate(certificate);
+  if (revoked == nullptr || ::X509_verify(revoked.get(), signer.key) != 1 ||
+      ::X509_cmp(revoked.get(), signer.certificate) == 0)
+    return invalid("the file does not start with a PEM certificate that this CA has issued");
+  const pem::RevocationListPtr owner(::X509_CRL_new(), &::X509_CRL_free);
+  X509_CRL* list = owner.get();
+  const std::unique_ptr<ASN1_TIME, decltype(&::ASN1_TIME_free)> now(
+      ::X509_gmtime_adj(nullptr, -kBackdateSeconds), &::ASN1_TIME_free);
+  const Error failure{ErrorCode::Internal, "OpenSSL could not create the revocation list"};
+  if (list == nullptr || now == nullptr) return fail(failure);
+  if (auto copied = copy_revocations(previous_list, signer, list); !copied)
+    return fail(copied.error());
+  const bool is_signed =
+      ::X509_CRL_set_issuer_name(list, ::X509_get_subject_name(signer.certificate)) == 1 &&
+      ::X509_CRL_set1_lastUpdate(list, now.get()) == 1 &&
+      ::X509_CRL_set1_nextUpdate(list, ::X509_get0_notAfter(signer.certificate)) == 1 &&
+      add_revocation(revoked.get(), now.get(), list) && ::X509_CRL_sort(list) == 1 &&
+      ::X509_CRL_sign(list, signer.key, ::EVP_sha256()) > 0;
+  std::string text =
+      is_signed ? write_pem([list](BIO* bio) { return ::PEM_write_bio_X509_CRL(bio, list); }) : "";
+  if (text.empty()) return fail(failure);
+  return text;
 }
 
 }  // namespace dkron::net

@@ -33,4 +33,9 @@ struct CertificateRequest {
 // Refuses a certificate that would outlive its authority.
 Result<KeyPair> issue_certificate(const KeyPair& authority, const CertificateRequest& request);
 
+// A revocation list (PEM) with the certificate and the entries of `previous_list`, which may be
+// empty. It is valid for as long as the authority.
+Result<std::string> revoke_certificate(const KeyPair& authority, const std::string& previous_list,
+                                       const std::string& certificate);
+
 }  // namespace dkron::net

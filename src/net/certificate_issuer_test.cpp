@@ -47,6 +47,29 @@ TEST_F(CertificateIssuer, a_role_replaces_the_address) {
   EXPECT_FALSE(check_node(issue(CertificateRole::Cli), {"127.0.0.1", false, false}));
 }
 
+TEST_F(CertificateIssuer, an_agent_must_have_the_expected_name) {
+  EXPECT_TRUE(check_node(issue(CertificateRole::Agent), {"10.0.0.1", false, true, "n1"}));
+  EXPECT_FALSE(check_node(issue(CertificateRole::Agent), {"10.0.0.1", false, true, "n2"}));
+}
+
+TEST_F(CertificateIssuer, a_revocation_list_keeps_its_entries) {
+  const std::string first = issue(CertificateRole::Server);
+  const std::string second = issue(CertificateRole::Server);
+  ExpectedNode expected{.revoked = revoke_certificate(authority_, "", first).value()};
+  EXPECT_TRUE(check_node(second, expected));
+  for (int i = 0; i < 2; ++i)
+    expected.revoked = revoke_certificate(authority_, expected.revoked, second).value();
+  EXPECT_FALSE(check_node(first, expected));
+  EXPECT_FALSE(check_node(second, expected));
+
+  const KeyPair other = create_authority(30).value();
+  const std::string foreign =
+      issue_certificate(other, {{CertificateRole::Cli, "a"}, 1})->certificate;
+  EXPECT_FALSE(revoke_certificate(authority_, "", foreign));
+  EXPECT_FALSE(revoke_certificate(other, expected.revoked, foreign));
+  EXPECT_FALSE(revoke_certificate(authority_, "", authority_.certificate));
+}
+
 TEST_F(CertificateIssuer, a_certificate_without_a_role_needs_the_address) {
   const test::Authority other;
   const std::string plain = other.issue("IP:10.0.0.1,DNS:*.dkron").certificate;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+struct X509_crl_st;
 struct bio_st;
 struct evp_pkey_st;
 struct x509_st;
@@ -13,10 +14,13 @@ namespace dkron::net::pem {
 using BioPtr = std::unique_ptr<bio_st, int (*)(bio_st*)>;
 using CertificatePtr = std::unique_ptr<x509_st, void (*)(x509_st*)>;
 using KeyPtr = std::unique_ptr<evp_pkey_st, void (*)(evp_pkey_st*)>;
+using RevocationListPtr = std::unique_ptr<X509_crl_st, void (*)(X509_crl_st*)>;
 
 // `text` must outlive the result.
 BioPtr open_text(const std::string& text);
 // The first one; null if there is none.
 CertificatePtr read_certificate(const std::string& text);
+// The next one; null if there is none.
+RevocationListPtr read_revocation_list(bio_st* text);
 
 }  // namespace dkron::net::pem

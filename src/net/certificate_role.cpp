@@ -35,6 +35,15 @@ Result<void> check_certificate_host(X509* certificate, const std::string& host) 
   return reject_certificate("hostname mismatch");
 }
 
+bool is_revoked(X509* certificate, const std::string& lists) {
+  const pem::BioPtr text = pem::open_text(lists);
+  while (const pem::RevocationListPtr list = pem::read_revocation_list(text.get())) {
+    X509_REVOKED* entry = nullptr;
+    if (::X509_CRL_get0_by_cert(list.get(), &entry, certificate) == 1) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::string_view to_string(CertificateRole role) {
@@ -66,13 +75,18 @@ CertificateHolder holder_of(const std::string& pem) {
 
 Result<void> check_node(X509* certificate, const ExpectedNode& expected) {
   if (certificate == nullptr) return reject_certificate("the peer sent none");
+  if (is_revoked(certificate, expected.revoked)) return reject_certificate("it is revoked");
   const CertificateHolder holder = holder_of(certificate);
   if (holder.role == CertificateRole::None) {
     if (!expected.needs_role) return check_certificate_host(certificate, expected.host);
     return reject_certificate("it has no role; create one with `dkron tls cert create`");
   }
   if (holder.role == CertificateRole::Server) return {};
-  if (holder.role == CertificateRole::Agent && !expected.is_server) return {};
+  if (holder.role == CertificateRole::Agent && !expected.is_server) {
+    if (expected.name.empty() || holder.name == expected.name) return {};
+    return reject_certificate("it is for the agent " + go::quote(holder.name) + ", not for " +
+                              go::quote(expected.name));
+  }
   return reject_certificate(go::quote(holder.name) + " has the role " +
                             std::string(to_string(holder.role)) + ", so it is not a " +
                             (expected.is_server ? "server" : "node"));

@@ -45,6 +45,8 @@ struct ExpectedNode {
   std::string host{};  // A name or an IP address.
   bool is_server = false;
   bool needs_role = false;
+  std::string name{};     // An agent's certificate must have it, unless it is empty.
+  std::string revoked{};  // Revocation lists (PEM), which are trusted as they are.
 };
 Result<void> check_node(x509_st* certificate, const ExpectedNode& expected);
 Result<void> check_node(const std::string& pem, const ExpectedNode& expected);

@@ -124,8 +124,9 @@ class Dial final : public std::enable_shared_from_this<Dial> {
     UniqueFd fd(socket_.release(error));
     if (error) return finish(fail(ErrorCode::Io, "dial tcp: " + error.message()));
     if (options_.tls == nullptr) return finish(std::move(fd));
-    handshake_ = start_tls(loop_, *options_.tls, std::move(fd),
-                           {false, nullptr, {options_.server_name, true, options_.needs_role}},
+    const ExpectedNode server{
+        options_.server_name, true, options_.needs_role, {}, options_.tls->texts().revoked};
+    handshake_ = start_tls(loop_, *options_.tls, std::move(fd), {false, nullptr, server},
                            [self = shared_from_this()](Result<UniqueFd> plain) {
                              self->on_handshake(std::move(plain));
                            });

@@ -26,6 +26,15 @@ tl::unexpected<Error> unusable_file(const Path& file, const std::string& cause) 
   return fail(ErrorCode::InvalidArgument, "tls: " + file.string() + ": " + cause);
 }
 
+// For a file that should hold certificates.
+std::string certificate_fault(const std::string& text) {
+  const std::string cause = last_cause();
+  if (text.find("CERTIFICATE-----") != std::string::npos) return cause;
+  return text.find("PRIVATE KEY-----") == std::string::npos
+             ? "it contains no PEM certificate"
+             : "it contains a private key, but no certificate";
+}
+
 Result<std::string> read_text(const Path& file) {
   if (file.empty()) return std::string();
   auto text = read_file(file, kFileLimitBytes);
@@ -47,7 +56,7 @@ Result<void> use_certificate(SSL_CTX* context, const Path& file, const std::stri
   const Bio bio = bio_of(text);
   const Certificate own = next_certificate(bio.get());
   if (own == nullptr || ::SSL_CTX_use_certificate(context, own.get()) != 1)
-    return unusable_file(file, last_cause());
+    return unusable_file(file, certificate_fault(text));
   while (const Certificate issuer = next_certificate(bio.get())) {
     if (::SSL_CTX_add1_chain_cert(context, issuer.get()) != 1)
       return unusable_file(file, last_cause());
@@ -84,7 +93,7 @@ Result<void> trust(SSL_CTX* context, const Path& file, const std::string& text) 
     ::X509_STORE_add_cert(::SSL_CTX_get_cert_store(context), certificate.get());
     ::SSL_CTX_add_client_CA(context, certificate.get());
   }
-  if (count == 0) return unusable_file(file, last_cause());
+  if (count == 0) return unusable_file(file, certificate_fault(text));
   ::ERR_clear_error();
   return {};
 }
@@ -160,7 +169,7 @@ Result<Loaded> load(const TlsFiles& files) {
   for (const auto* text : {&certificate, &key, &trusted, &revoked}) {
     if (!*text) return fail(text->error());
   }
-  Loaded loaded{{std::move(*certificate), std::move(*key), std::move(*trusted)},
+  Loaded loaded{{std::move(*certificate), std::move(*key), std::move(*trusted), *revoked},
                 new_context(::TLS_server_method()),
                 new_context(::TLS_client_method())};
   for (const Context& context : {loaded.server, loaded.client}) {

@@ -22,7 +22,7 @@ struct TlsFiles {
   Path certificate;
   Path key;
   Path trusted;                 // CA certificates; needed to verify anybody.
-  Path revoked;                 // CRLs of clients; empty: none. All of `trusted` need one then.
+  Path revoked;                 // CRLs; empty: none. All of `trusted` need one then.
   bool verify_clients = false;  // Mutual: clients without a trusted certificate are refused.
 };
 
@@ -30,6 +30,7 @@ struct TlsTexts {  // PEM
   std::string certificate;
   std::string key;
   std::string trusted;
+  std::string revoked{};
 };
 
 class Tls {

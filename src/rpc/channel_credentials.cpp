@@ -40,7 +40,8 @@ std::string host_in(const std::string& address) {
 
 std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client::Options::Tls& tls,
                                                                    const std::string& address,
-                                                                   bool needs_server) {
+                                                                   bool needs_server,
+                                                                   const std::string& node_name) {
   if (tls.trusted.empty()) return grpc::InsecureChannelCredentials();
   std::vector<grpc_tls::IdentityKeyCertPair> own;
   if (!tls.certificate.empty()) own.push_back({tls.key, tls.certificate});
@@ -53,7 +54,7 @@ std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client:
   options.set_check_call_host(false);
   options.set_certificate_verifier(grpc_tls::ExternalCertificateVerifier::Create<NodeVerifier>(
       net::ExpectedNode{tls.server_name.empty() ? host_in(address) : tls.server_name, needs_server,
-                        tls.needs_role}));
+                        tls.needs_role, node_name, tls.revoked}));
   return grpc_tls::TlsCredentials(options);
 }
 

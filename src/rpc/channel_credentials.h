@@ -15,6 +15,7 @@ namespace dkron::rpc {
 // gRPC verifies the certificate chain, and net::check_node() decides whether it is the right node.
 std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client::Options::Tls& tls,
                                                                    const std::string& address,
-                                                                   bool needs_server);
+                                                                   bool needs_server,
+                                                                   const std::string& node_name);
 
 }  // namespace dkron::rpc

@@ -38,22 +38,39 @@ void Channels::close() {
   sweep_timer_ = nullptr;
 }
 
-Result<Channels::Lease> Channels::lease(const std::string& address, Target target, bool is_ours) {
+Result<Channels::Peer*> Channels::find_or_add(const std::string& address) {
   if (!peers_.contains(address) && peers_.size() >= kAddressLimit)
     return fail(ErrorCode::Overloaded, "too many connections to other nodes are open");
-  Peer& peer = peers_[address];
+  return &peers_[address];
+}
+
+Result<Channels::Lease> Channels::lease_to_node(const std::string& address, const std::string& name,
+                                                bool is_ours) {
+  const auto found = find_or_add(address);
+  if (!found) return fail(found.error());
+  if (Peer& peer = **found; peer.name != name) {
+    peer.name = name;
+    peer.channels.at(static_cast<std::size_t>(Target::NamedNode)) = nullptr;
+  }
+  return lease(address, Target::NamedNode, is_ours);
+}
+
+Result<Channels::Lease> Channels::lease(const std::string& address, Target target, bool is_ours) {
+  const auto found = find_or_add(address);
+  if (!found) return fail(found.error());
+  Peer& peer = **found;
   peer.used_at = system_clock().steady();
   if (tls_.trusted.empty()) target = Target::AnyNode;
   std::shared_ptr<grpc::Channel>& channel = peer.channels.at(static_cast<std::size_t>(target));
   if (channel == nullptr) {
     peer.is_ours = peer.is_ours || is_ours;
-    channel = connect(address, target, peer.is_ours);
+    channel = connect(address, target, peer);
   }
   return Lease(channel, uri_of(address), peer.users);
 }
 
 std::shared_ptr<grpc::Channel> Channels::connect(const std::string& address, Target target,
-                                                 bool is_ours) const {
+                                                 const Peer& peer) const {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
@@ -64,12 +81,14 @@ std::shared_ptr<grpc::Channel> Channels::connect(const std::string& address, Tar
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstBackOffMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastBackOffMs);
   arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, to_ms(Client::kConnectLimit));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, is_ours ? kPingPauseOfOursMs : kPingPauseMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, peer.is_ours ? kPingPauseOfOursMs : kPingPauseMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingLimitMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetMaxReceiveMessageSize(kMessageLimitBytes);
   return grpc::CreateCustomChannel(
-      uri_of(address), make_channel_credentials(tls_, address, target == Target::Server),
+      uri_of(address),
+      make_channel_credentials(tls_, address, target == Target::Server,
+                               target == Target::NamedNode ? peer.name : ""),
       arguments);
 }
 

@@ -44,9 +44,11 @@ class Channels {
     std::shared_ptr<int> users_;  // Shared by all leases: its use count counts.
   };
   // Whose certificate the channel accepts. With TLS, each has its own connection.
-  enum class Target : std::uint8_t { AnyNode, Server };
+  enum class Target : std::uint8_t { AnyNode, Server, NamedNode };
   // `is_ours`: the caller knows that a node of ours answers there; else the first answer tells.
   Result<Lease> lease(const std::string& address, Target target, bool is_ours = false);
+  // For runs, which carry secrets: an agent's certificate must have the name.
+  Result<Lease> lease_to_node(const std::string& address, const std::string& name, bool is_ours);
 
   // Unless it is connected, the next call to this address makes a new connection attempt at once.
   void reconnect(const std::string& address);
@@ -59,14 +61,16 @@ class Channels {
 
  private:
   struct Peer {
-    std::array<std::shared_ptr<grpc::Channel>, 2> channels;  // By Target. Null: not in use.
+    std::array<std::shared_ptr<grpc::Channel>, 3> channels;  // By Target. Null: not in use.
+    std::string name;                                        // For Target::NamedNode.
     std::shared_ptr<int> users = std::make_shared<int>(0);
     Duration used_at{0};
     Duration old_family_until{0};
     bool is_ours = false;
   };
   std::shared_ptr<grpc::Channel> connect(const std::string& address, Target target,
-                                         bool is_ours) const;
+                                         const Peer& peer) const;
+  Result<Peer*> find_or_add(const std::string& address);
   void sweep();
 
   Client::Options::Tls tls_;

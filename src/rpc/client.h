@@ -68,6 +68,7 @@ class Client : public RunClient {
       std::string key;
       std::string server_name;  // Expected in the peer's certificate; "": the address.
       bool needs_role = false;  // Refuses a node whose certificate has none.
+      std::string revoked{};    // Revocation lists.
     } tls;
     std::string authorization{};  // Sent with every call, as the HTTP header is; empty: none.
   };

@@ -150,8 +150,8 @@ class Attempt final : public Activity,
 
 void OrderedRun::start(bool is_old, bool is_second) {
   // Nobody else has a run journal.
-  auto lease =
-      core->channels().lease(address, Channels::Target::AnyNode, message.launch().journal() != 0);
+  auto lease = core->channels().lease_to_node(address, message.execution().node_name(),
+                                              message.launch().journal() != 0);
   if (!lease) {
     core->post([run = shared_from_this(), why = lease.error().message] {
       run->end(fail(ErrorCode::Unavailable, why));

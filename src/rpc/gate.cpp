@@ -28,9 +28,7 @@ auth::Action action_of(const MethodRule& rule, const std::string& target) {
     if (rule.verb == auth::Verb::Read) action.verbs |= auth::bit(auth::Verb::List);
     return action;
   }
-  std::string segment;
-  for (const char c : target) segment.append(c == '/' ? "%2F" : std::string(1, c));
-  action.path.replace(at, 2, segment);
+  action.path.replace(at, 2, auth::as_one_segment(target));
   return action;
 }
 
@@ -76,7 +74,7 @@ class Gate::Checker : public std::enable_shared_from_this<Checker> {
                                                                   : Result<auth::Credentials>();
     if (!credentials) return request.call->fail(credentials.error());
     access_.authenticator->authenticate(
-        *credentials, peer.identity.address,
+        request.method.rule.route, *credentials, peer.identity.address,
         [self = shared_from_this(), request](const Result<auth::PrincipalPtr>& principal) {
           if (self->is_closed_) return;
           if (!principal) return request.call->fail(principal.error());

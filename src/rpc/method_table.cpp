@@ -54,6 +54,8 @@ constexpr MethodRule like_job_route(Capability capability, Verb verb, std::strin
   return like_route(auth::on_job(capability), verb, path, kJobIn<Request>);
 }
 
+constexpr auth::Rule kMembershipChange = auth::with_current_token(auth::kByPath);
+
 constexpr std::array kDkronMethods{
     MethodRow{"GetJob", &Handlers::get_job,
               like_job_route<wire::GetJobRequest>(Capability::Read, Verb::Read, "/v1/jobs/{}")},
@@ -89,7 +91,7 @@ constexpr std::array kDkronMethods{
     MethodRow{
         "RaftRemovePeerByID", &Handlers::remove_peer,
         like_route(
-            auth::kByPath, Verb::Delete, "/v1/peers/{}",
+            kMembershipChange, Verb::Delete, "/v1/peers/{}",
             &target_in<wire::RaftRemovePeerByIDRequest, &wire::RaftRemovePeerByIDRequest::id>)},
     MethodRow{"GetActiveExecutions", &Handlers::active_executions,
               like_route(auth::on_some_jobs(Capability::Read), Verb::Read, "/v1/busy")},
@@ -123,10 +125,10 @@ constexpr std::array kClusterMethods{
     MethodRow{"RequestLeave", &Handlers::request_leave, kServersOnly},
     MethodRow{"SetPaused", &Handlers::set_paused, kServersOnly},
     MethodRow{"TransferLeadership", &Handlers::transfer_leadership,
-              like_route(auth::kByPath, Verb::Create, "/v1/leader/transfer",
+              like_route(kMembershipChange, Verb::Create, "/v1/leader/transfer",
                          kNodeIn<dkron::v1::TransferLeadershipRequest>)},
     MethodRow{"ForceLeave", &Handlers::force_leave,
-              like_route(auth::kByPath, Verb::Delete, "/v1/members/{}",
+              like_route(kMembershipChange, Verb::Delete, "/v1/members/{}",
                          kNodeIn<dkron::v1::ForceLeaveRequest>)},
     MethodRow{"ReadIndex", &Handlers::read_index, kServersOnly},
     // Agents call it for a Survey, and `dkron recover` does. Only a server's request is believed.

@@ -36,10 +36,11 @@ LoadResult load(const ServerProcess& server, int clients, std::uint64_t requests
   return result;
 }
 
-// Half of the jobs belong to the team of the tokens.
+// Half of the jobs belong to the team of the tokens. Without an owner, each token would become it,
+// and only the secured server would have a change to store.
 std::string post_team_job(std::uint64_t number) {
   return make_post("/v1/jobs", R"({"schedule":"0 0 3 1 1 *","executor":"shell",)"
-                               R"("executor_config":{"command":"true"},"name":")" +
+                               R"("executor_config":{"command":"true"},"owner":"me","name":")" +
                                    std::string(number % 2 == 0 ? "billing-" : "other-") +
                                    std::to_string(number) + "\"}");
 }
@@ -70,14 +71,16 @@ class AccessBench {
     load(secured_, kClients, to - from, 120, [&](auto i) { return with_token(post(i), admin_); });
   }
 
-  // Each request uses another token.
+  // Both servers get the same requests, each with another token.
   void compare(const std::string& name, const MakeRequest& request) {
+    const auto rate = [&](const ServerProcess& server) {
+      const auto next = [&](auto i) { return with_token(request(i), secrets_[i % kTokens]); };
+      return load(server, kClients, UINT32_MAX, kTurnSeconds, next).rate();
+    };
     std::vector<double> shares;
     for (int turn = 0; turn < kTurns; ++turn) {
-      const double open = load(open_, kClients, UINT32_MAX, kTurnSeconds, request).rate();
-      const double secured = load(secured_, kClients, UINT32_MAX, kTurnSeconds, [&](auto i) {
-                               return with_token(request(i), secrets_[i % kTokens]);
-                             }).rate();
+      const double open = rate(open_);
+      const double secured = rate(secured_);
       shares.push_back(100 * secured / open);
     }
     report(name + " with 10,000 tokens, share of open", median_of(shares), "%", 90, 1);

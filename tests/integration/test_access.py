@@ -203,6 +203,11 @@ class JobRules(AccessTest):
         events.wait_over()
         self.assertNotIn("hr-", str(events.events))
 
+    def test_a_team_is_offered_the_routes_that_it_may_use_for_some_name(self):
+        team = self.admin.grant("keys", {"path": {"/v1/secrets/billing/*": {"capabilities": ["delete"]}}})
+        self.assertEqual([route for route in team.ok("GET", "/v1/acl/self")["routes"] if "secrets" in route],
+                         ["DELETE /v1/secrets/:secret"])
+
     def test_a_team_cannot_reach_other_jobs_through_a_body(self):
         self.admin.ok("POST", "/v1/jobs", job("hr-b", concurrency="forbid", concurrency_key="billing-taken"))
         for body, reason in ((job("hr-a"), '"hr-a"'),
@@ -228,8 +233,10 @@ class JobRules(AccessTest):
             self.assert_denied(ci.call("POST", "/v1/jobs/billing-a/run", inputs), "declares none")
             self.assertEqual(ci.call("POST", "/v1/jobs/deploy/run", inputs).status, 400)
         self.assertEqual(ci.dkron("job", "run", "billing-a", "--wait").returncode, 0)
+        self.assertEqual(ci.dkron("job", "run", "billing-a").returncode, 0)
         failed = ci.dkron("job", "run", "deploy", "--env", "VERSION=2", "--wait")
         self.assertEqual((failed.returncode, failed.stdout.splitlines()[-1]), (1, "job deploy: failed"))
+        self.assertEqual([r for r in self.admin.ok("GET", "/v1/audit?result=denied") if "GET" in r["action"]], [])
         writer = self.admin.grant("writer", {"job": {"*": {"capabilities": ["write"]}}})
         self.assert_denied(writer.call("POST", "/v1/jobs?runoncreate", job("b")), '"run"')
 

@@ -2,13 +2,14 @@
 
 import concurrent.futures
 import re
+import signal
 import socket
 
 import cases
 from access_table import CALLERS, GRPC, REST, by_name
 from cluster import ClusterTest
 from harness import DEADLINE_S, ROOT, eventually, run_dkron
-from secured import Client, Secured
+from secured import Client, Secured, checked_dkron
 
 SCOPED = {"job": {"team-*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}}}
 # These make the administrator's calls fail after the permission check, where success would disturb the cluster.
@@ -134,7 +135,71 @@ class Matrix(ClusterTest):
             return False
 
 
+class Agents(ClusterTest):
+    def setUp(self):
+        self.nodes = self.cluster(servers=1, agents=1)
+        self.agent = self.nodes["agent1"]
+        self.agent.arguments.append("--tag=kind=worker")
+        self.secured = Secured(self.nodes)
+
+    def save(self, leader, **fields):
+        self.secured.admin.ok(leader, "POST", "/v1/jobs", {
+            "name": "a", "schedule": "@manually", "executor": "shell", "tags": {"kind": "worker"},
+            "executor_config": {"command": "echo real"}, **fields})
+
+    def test_a_result_that_nobody_awaits_reaches_no_processor(self):
+        leader, logs = self.secured.start(), self.nodes.directory / "logs"
+        self.save(leader, processors={"files": {"log_dir": str(logs)}})
+        made_up = field(1, field(1, "a") + field(3, "made up") + field(4, "agent1"))
+        client = Client(self.secured.authority, certificate=self.secured.certificate(self.agent))
+        self.assertEqual(client.grpc(leader, "/types.v1.Dkron/ExecutionDone", made_up)[0], "OK")
+        self.secured.admin.ok(leader, "POST", "/v1/jobs/a/run?wait=true")
+        self.assertEqual([file.read_text() for file in logs.iterdir()], ["real\n"])
+
+    def test_live_output_needs_the_logs_capability(self):
+        leader, admin = self.secured.start(), self.secured.admin
+        self.save(leader, executor_config={"command": "sh -c 'echo visible; exec tail -f /dev/null'"})
+        admin.ok(leader, "POST", "/v1/jobs/a/run")
+        eventually(lambda: [run for run in admin.ok(leader, "GET", "/v1/busy") if run.get("output")], "there is output")
+        admin.ok(leader, "POST", "/v1/acl/policies/reader", {"job": {"a": {"capabilities": ["read"]}}})
+        reader = self.secured.client(leader, policies=["reader"])
+        self.assertEqual([run.get("output", "") for run in reader.ok(leader, "GET", "/v1/busy")], [""])
+
+    def test_the_status_names_a_node_without_authentication_and_errors_point_to_tls(self):
+        self.agent.arguments.remove("--acl-enabled")
+        leader, admin = self.secured.start(), self.secured.admin
+        self.assertIn("Warning: authentication is off on agent1.",
+                      self.secured.dkron(admin, "status", f"--api-addr=https://{leader.ip}:8080").stdout)
+        for arguments, advice in ((["status", f"--api-addr=https://{leader.ip}:8080"], "--trusted-ca-file"),
+                                  (["status", f"--api-addr={leader.ip}:8080"], "https://"),
+                                  (["raft", "list-peers", f"--rpc-addr={leader.rpc}"], "--trusted-ca-file")):
+            self.assertIn(advice, run_dkron(*arguments).stderr)
+
+    def test_a_revoked_agent_gets_no_runs(self):
+        directory = self.secured.directory
+        checked_dkron("tls", "cert", "create", "--cli", "--node-name=lost", f"--dir={directory}")
+        checked_dkron("tls", "cert", "revoke", str(directory / "cli-lost.pem"), f"--dir={directory}")
+        self.nodes["server1"].arguments += [f"--client-crl-file={directory}/dkron-crl.pem",
+                                            "--agent-run-max-retries=0"]
+        leader, admin = self.secured.start(), self.secured.admin
+        self.save(leader)
+        self.assertEqual(admin.ok(leader, "POST", "/v1/jobs/a/run?wait=true")["success_count"], 1)
+
+        checked_dkron("tls", "cert", "revoke", self.secured.certificate(self.agent)[0], f"--dir={directory}")
+        leader.process.send_signal(signal.SIGHUP)
+        leader.wait_log("Reloading configuration")
+        self.assertEqual(admin.ok(leader, "POST", "/v1/jobs/a/run?wait=true")["error_count"], 1)
+        lost = Client(self.secured.authority, admin.token,
+                      (str(directory / "cli-lost.pem"), str(directory / "cli-lost-key.pem")))
+        self.assertNotEqual(lost.grpc(leader, "/types.v1.Dkron/GetJob", field(1, "a"))[0], "OK")
+
+
 class TurningItOn(ClusterTest):
+    def test_an_agent_whose_rpc_port_is_open_says_so(self):
+        settings = ["agent", "--check-config", "--retry-join=127.0.0.1", "--advertise-addr=127.0.0.1:8946"]
+        self.assertIn("accepts runs from anyone", run_dkron(*settings, "--bind-addr=0.0.0.0:8946").stdout)
+        self.assertNotIn("accepts runs", run_dkron(*settings, "--bind-addr=127.0.0.1:8946").stdout)
+
     def test_a_node_refuses_to_start_while_its_other_ports_are_open(self):
         settings = ["agent", "--server", "--check-config", "--acl-enabled", "--bind-addr=0.0.0.0:8946",
                     "--advertise-addr=127.0.0.1:8946"]

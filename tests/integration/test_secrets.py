@@ -8,7 +8,9 @@ import pathlib
 import pty
 import signal
 import subprocess
+import termios
 import threading
+import urllib.parse
 import unittest
 
 from cluster import ClusterTest, start_together
@@ -139,6 +141,10 @@ class Secrets(ClusterTest):
         echo.may_finish.set()
         self.assertEqual((self.result(server, "http")["output"], echo.passwords), ("*** is ***.", [SECRET]))
 
+        self.ask(server, "PUT", "/v1/secrets/login", url.replace("//", f"//me:{urllib.parse.quote(SECRET, safe='')}@"))
+        self.save(server, "login", "http", {"method": "GET"}, secrets={"config": {"url": "login"}})
+        self.assertEqual(self.output_of_run(server, "login"), "Basic *** is ***.")
+
         # An error message and the debug output quote the URL. Nothing listens on this port of the server's address.
         self.ask(server, "PUT", "/v1/secrets/hook", f"http://me:pw@{server.ip}:1/{SECRET}")
         self.save(server, "error", "http", {"method": "GET", "debug": "true"}, secrets={"config": {"url": "hook"}})
@@ -237,12 +243,14 @@ class Secrets(ClusterTest):
 
         terminal, device = pty.openpty()
         self.addCleanup(os.close, terminal)
-        with subprocess.Popen([BINARY, "secret", "set", "s", f"--api-addr={server.address}"],
-                              stdin=device, stdout=device, stderr=device) as process:
-            self.assertIn(b"Value of s", os.read(terminal, 100))
-            os.write(terminal, b"typed\n")
-            self.assertEqual(process.wait(DEADLINE_S), 0)
-        self.assertNotIn(b"typed", os.read(terminal, 1000))
+        for keys, status in ((b"typed\n", 0), (b"half\x03", 1)):
+            with subprocess.Popen([BINARY, "secret", "set", "s", f"--api-addr={server.address}"],
+                                  stdin=device, stdout=device, stderr=device) as process:
+                self.assertIn(b"Value of s", os.read(terminal, 100))
+                os.write(terminal, keys)
+                self.assertEqual(process.wait(DEADLINE_S), status)
+            self.assertNotIn(keys[:-1], os.read(terminal, 1000))
+            self.assertTrue(termios.tcgetattr(device)[3] & termios.ECHO)
         os.close(device)
         self.assertEqual(bytes.fromhex(self.output_of_run(server, "hex")), b"typed")
 
@@ -263,6 +271,8 @@ class Secrets(ClusterTest):
                 ([with_key, f"--snapshot-dir={directory}"], 0, "is in snapshot-dir"),
                 ([with_key, f"--encrypt={key.strip()}"], 0, "contains the gossip key"),
                 ([with_key + ".missing"], 1, "cannot use secrets-key-file"),
+                ([f"--audit-file={directory}/missing/audit"], 1, "cannot use audit-file"),
+                (["--acl-enabled"], 0, "security: authentication on, TLS off"),
                 (["--executors-allow=http,shel"], 1, 'unknown executor "shel"'),
                 (["--executors-allow=none,http"], 1, "together with an executor"),
                 (["--executors-allow="], 1, "executors-allow is empty")):

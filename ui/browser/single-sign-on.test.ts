@@ -160,6 +160,14 @@ test('after a key rotation, logins work and the withdrawn key does not', async (
   await page.getByRole('button', { name: 'Signed in as dev@example.com' }).waitFor();
 });
 
+test('an address that keeps sending wrong codes no longer reaches the provider', async () => {
+  const body = JSON.stringify({ code: 'wrong', code_verifier: 'v'.repeat(43) });
+  const statuses = [];
+  while (statuses.length < 60 && statuses.at(-1) !== 429)
+    statuses.push((await fetch(`${first.address}/v1/auth/oidc/token`, { method: 'POST', body })).status);
+  expect(new Set(statuses)).toEqual(new Set([401, 429]));
+});
+
 test('without a leader, an administrator signs in with a token and reaches the outage page', async () => {
   await second.kill();
   const page = await openLogin('/cluster');

@@ -1,6 +1,8 @@
 // What the http executor masks beyond the values of a run's secrets.
+#include "base/base64.h"
 #include "base/go_text.h"
 #include "executor/http/http_config.h"
+#include "net/http.h"
 #include "process/masker.h"
 
 namespace dkron::executor {
@@ -28,10 +30,18 @@ std::vector<std::string> http_mask_patterns(const SecretValues& secrets, const H
       if (name == "Authorization") add_credentials(value);
     }
   }
-  if (config.contains("url")) {
+  if (config.contains("url") && config.at("url").find("//") != std::string::npos) {
     const std::string_view url = config.at("url");
-    const std::size_t path = url.find_first_of("/?", url.find("//") + 2);
+    const std::size_t start = url.find("//") + 2;
+    const std::size_t path = url.find_first_of("/?", start);
     if (path != url.npos) add_part(url.substr(path));
+    const std::string_view authority = url.substr(start, path - start);
+    if (const std::size_t at = authority.rfind('@'); at != url.npos) {
+      std::string login;
+      net::decode_segment(authority.substr(0, at), &login);
+      add_part(std::string_view(login).substr(login.find(':') + 1));
+      add_part(encode_base64(login.find(':') == url.npos ? login + ":" : login));
+    }
   }
   return process::mask_patterns(values);
 }
