@@ -5,13 +5,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
+#include "model/job.h"
 #include "state/job_index.h"
 #include "store/store.h"
 
@@ -25,19 +28,23 @@ class JobCache {
 
   // The JSON of each job, read and rendered when it is not there; jobs deleted meanwhile are left
   // out. Worker threads.
+  // `redact` is called for each job with dependents, and may return what to show in its place.
+  using Redact = std::function<std::optional<model::Job>(const model::Job&)>;
   Result<std::vector<Rendered>> get(const store::Reader& reader,
-                                    const std::vector<state::JobRef>& jobs);
+                                    const std::vector<state::JobRef>& jobs,
+                                    const Redact& redact = nullptr);
 
  private:
   struct Entry {
     std::uint64_t uid = 0;
     std::uint64_t version = 0;
     Rendered json;
+    bool has_dependents = false;
   };
   using Entries = std::list<Entry>;
 
-  Rendered find_locked(const state::JobRef& job);
-  void put_locked(std::uint64_t uid, std::uint64_t version, Rendered json);
+  const Entry* find_locked(const state::JobRef& job);
+  void put_locked(const model::Job& job, Rendered json);
 
   std::mutex mutex_;
   Entries entries_;  // Most recently used first.
