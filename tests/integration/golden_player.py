@@ -20,6 +20,8 @@ from harness import Answer, Server, eventually, http as send_simple
 
 COMPUTED = {"success_count", "error_count", "last_success", "last_error", "status"}
 KNOWN_WAIT_S = 2  # For what is not to come.
+# Dkron 4 runs siblings one after the other, so its recording waits only for the last. Here they run concurrently.
+EXTRA_WAITS = {"dep.child_fails_siblings_run": {"path": "/v1/jobs/k1", "until": {"/error_count": 1}}}
 
 
 def send(address, request):
@@ -199,3 +201,5 @@ class Play:
         what = f"{self.entry['name']}: {wish}"
         is_vain = find_line(self.entry["name"], "wait", Difference("entry", "played", what)) is not None
         eventually(fulfilled, what, KNOWN_WAIT_S if is_vain else wish.get("timeout_s", 20))
+        if (extra := EXTRA_WAITS.get(self.entry["name"], wish)) is not wish:
+            self.wait_for(extra)
