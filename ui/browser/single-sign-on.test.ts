@@ -161,7 +161,7 @@ test('after a key rotation, logins work and the withdrawn key does not', async (
 });
 
 test('an address that keeps sending wrong codes no longer reaches the provider', async () => {
-  const body = JSON.stringify({ code: 'wrong', code_verifier: 'v'.repeat(43) });
+  const body = JSON.stringify({ code: 'wrong', code_verifier: 'A'.repeat(43) });
   const statuses = [];
   while (statuses.length < 60 && statuses.at(-1) !== 429)
     statuses.push((await fetch(`${first.address}/v1/auth/oidc/token`, { method: 'POST', body })).status);
