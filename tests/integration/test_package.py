@@ -29,9 +29,10 @@ class Package(unittest.TestCase):
         self.addCleanup(switch.close)
         ip("address", "add", HERE, "dev", "side0")
         directory = pathlib.Path(os.environ["DKRON_TEST_SYSTEMS"])
+        layers = pathlib.Path(tempfile.mkdtemp(dir=directory))
         self.systems = []
         for number in range(1, SYSTEMS + 1):
-            self.systems.append(System(directory / "base", directory, number))
+            self.systems.append(System(directory / "base", layers, number))
             self.addCleanup(self.systems[-1].close)
 
     def get(self, system, path):
