@@ -15,6 +15,7 @@
 //   4        recurring calendars, extended schedule syntax, and runs that outlive an edit or a
 //            deletion of their job
 //   5        tokens, policies, secrets and the audit log
+//   6        plugins, the executors beyond shell and http, and imported history
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -36,7 +37,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 5;
+inline constexpr ClusterVersion kMaxClusterVersion = 6;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

@@ -12,7 +12,7 @@ from harness import eventually, run_dkron
 
 HOLD = "--max-cluster-version=1"
 
-HIGHEST = 5
+HIGHEST = 6
 
 
 def version_at(server):
@@ -34,7 +34,7 @@ class ClusterVersion(ClusterTest):
         for server in cluster.servers:
             refused = run_dkron("snapshot", "restore", archive, "--yes", "--api-addr", server.address)
             self.assertNotEqual(refused.returncode, 0)
-            self.assertRegex(refused.stderr, r"requires cluster version 5.*Upgrade these servers.*: server2\.")
+            self.assertRegex(refused.stderr, rf"requires cluster version {HIGHEST}.*Upgrade these servers.*: server2\.")
             self.assertEqual(version_at(server), 1)
             for safety_copy in source.directory.glob("saved.snap.before-*"):
                 safety_copy.unlink()
@@ -58,7 +58,7 @@ class ClusterVersion(ClusterTest):
         cluster.add("worker", False, arguments=[HOLD, "--tag=kind=worker"]).start()
 
         reason = eventually(lambda: leader.members().get("old", {}).get("refused"), "the server is refused")
-        self.assertIn("supports only cluster version 1, but the cluster is at version 5", reason)
+        self.assertIn(f"supports only cluster version 1, but the cluster is at version {HIGHEST}", reason)
         old.wait_log("supports only cluster version 1")
         self.assertEqual(set(leader.peers()), {"server1"})
         eventually(lambda: "worker" in leader.members(), "the agent joins")
