@@ -1,5 +1,5 @@
 dkron_library(agent
-  SOURCES addresses.cpp agent.cpp agent_daemon.cpp api_listener.cpp core.cpp daemon.cpp
+  SOURCES addresses.cpp advertised_plugins.cpp agent.cpp agent_daemon.cpp api_listener.cpp core.cpp daemon.cpp
           executors.cpp fenced_daemon.cpp ignored_plugins.cpp leader_parts.cpp node_security.cpp online_recovery.cpp
           security.cpp
           secret_store.cpp

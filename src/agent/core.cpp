@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/advertised_plugins.h"
 #include "agent/executors.h"
 #include "agent/node_security.h"
 #include "base/log.h"
@@ -294,6 +295,7 @@ std::map<std::string, std::string> Core::tags() const {
   tags[std::string(cluster::kMaxVersionTag)] = std::to_string(max_cluster_version());
   // A draining node gets no runs anyway; see check_tags_fit().
   if (is_stalled_ && !is_draining_) tags[std::string(cluster::kStalledTag)] = "true";
+  add_plugins_tag(executors_, &tags);
   // A Dkron 4 leader must find the user's tags under their own names.
   const bool serves_dkron4 = has_dkron4_servers_ && !config().server &&
                              !tags.contains(std::string(cluster::kClusterIdTag));

@@ -75,17 +75,22 @@ bool matches(const Peer& peer, const Wish& wish) {
   });
 }
 
+bool is_listed(const std::string& list, std::string_view name) {
+  return ("," + list + ",").find("," + std::string(name) + ",") != std::string::npos;
+}
+
 std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
-                         const std::string& executor) {
+                         const ExecutorNeed& executor) {
   for (const auto& [name, wanted] : wish.tags) {
     const auto own = find_tag(peer.tags, name);
     if (own == peer.tags.end()) return "has no tag " + go::quote(name);
     if (own->second != wanted)
       return "has " + go::quote(name + "=" + own->second) + ", not " + go::quote(wanted);
   }
-  if (!peer.allows(executor))
-    return "does not allow the executor " + go::quote(executor.substr(0, 64)) +
-           " (executors-allow)";
+  const std::string quoted = go::quote(executor.name.substr(0, 64));
+  if (!peer.allows(executor.name))
+    return "does not allow the executor " + quoted + " (executors-allow)";
+  if (executor.is_plugin && !peer.may_have(executor)) return "has no executor plugin " + quoted;
   if (!peer.is_alive()) return "is not alive";
   if (peer.is_draining) return "is shutting down";
   if (is_drained) return "is drained";
@@ -125,15 +130,47 @@ state::ClusterVersion max_version_of(const gossip::Tags& tags) {
 bool Peer::allows(std::string_view executor) const {
   const auto allowed = tags.find(std::string(kExecutorsTag));
   if (allowed == tags.end()) return true;
-  return allowed->second != "none" &&
-         ("," + allowed->second + ",").find("," + std::string(executor) + ",") != std::string::npos;
+  return allowed->second != "none" && is_listed(allowed->second, executor);
+}
+
+bool Peer::may_have(const ExecutorNeed& executor) const {
+  if (!has_journal()) return true;
+  if (!executor.is_plugin) return max_version >= executor.since;
+  const std::string plugins = tag_of(tags, kPluginsTag);
+  return plugins == "*" || is_listed(plugins, executor.name);
+}
+
+void PeerTable::erase(const std::string& name) {
+  peers_.erase(name);
+  const std::lock_guard lock(hosts_mutex_);
+  plugin_hosts_.erase(name);
+}
+
+bool PeerTable::has_plugin(const model::StringMap& tags, std::string_view name) const {
+  const Wish wish = read_wish(tags);
+  const std::lock_guard lock(hosts_mutex_);
+  return std::ranges::any_of(plugin_hosts_, [&](const auto& host) {
+    const Peer& peer = host.second;
+    if (is_listed(tag_of(peer.tags, kPluginsTag), name)) return true;
+    return peer.is_alive() && peer.may_have({.name = name, .is_plugin = true}) &&
+           matches(peer, wish);
+  });
+}
+
+std::string PeerTable::find_dkron4_agent(const model::StringMap& tags) const {
+  const Wish wish = read_wish(tags);
+  const std::lock_guard lock(hosts_mutex_);
+  for (const auto& [name, peer] : plugin_hosts_) {
+    if (!peer.has_journal() && peer.is_alive() && matches(peer, wish)) return name;
+  }
+  return {};
 }
 
 void PeerTable::apply(const gossip::MemberEvent& event) {
   for (const gossip::Member& member : event.members) {
     if (event.type == gossip::MemberEvent::Type::Reap) {
       on_change();
-      peers_.erase(member.name);
+      erase(member.name);
       outsiders_.erase(member.name);
     } else {
       apply(member);
@@ -147,7 +184,7 @@ void PeerTable::apply(const gossip::Member& member) {
   // A name that is no text could not be stored with a run.
   if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
       !model::is_valid_utf8(member.name)) {
-    peers_.erase(member.name);
+    erase(member.name);
     outsiders_[member.name] =
         tag_of(tags, "role") != "dkron"
             ? "has the role " + go::quote(tag_of(tags, "role")) + ", not \"dkron\""
@@ -166,6 +203,12 @@ void PeerTable::apply(const gossip::Member& member) {
   if (!peer.is_alive()) {
     const bool was_gone = before != nullptr && !before->is_alive();
     peer.gone_since = was_gone ? before->gone_since : clock_.steady();
+  }
+  {
+    const std::lock_guard lock(hosts_mutex_);
+    plugin_hosts_.erase(member.name);
+    if (peer.has_journal() ? peer.tags.contains(std::string(kPluginsTag)) : !peer.is_server)
+      plugin_hosts_[member.name] = peer;
   }
   peers_[member.name] = std::move(peer);
 }
@@ -187,8 +230,8 @@ bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags
 }
 
 const std::string& PeerTable::explain_no_match(const model::StringMap& tags,
-                                               const std::string& executor) const {
-  std::string& explanation = match_of(tags).explanations[executor];
+                                               const ExecutorNeed& executor) const {
+  std::string& explanation = match_of(tags).explanations[std::string(executor.name)];
   if (!explanation.empty()) return explanation;
   const Wish wish = read_wish(tags);
   if (wish.count == 0) return explanation = "a tag of the job asks for 0 nodes";
@@ -280,12 +323,14 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
     const std::function<Fitness(const std::string&)>& fitness_of, state::ClusterVersion min_version,
-    std::string_view executor) const {
+    const ExecutorNeed& executor) const {
   auto& [peers, count, has_drained, explanations] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
-    if (peers[i]->max_version < min_version || !peers[i]->allows(executor)) continue;
+    if (peers[i]->max_version < min_version || !peers[i]->allows(executor.name) ||
+        !peers[i]->may_have(executor))
+      continue;
     const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
     drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -43,6 +44,8 @@ inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
 
 // The node's executors-allow setting, separated by commas, or "none"; absent: all.
 inline constexpr std::string_view kExecutorsTag = "dkron:executors";
+// The node's executor plugins, separated by commas. It is "*" if the list does not fit in the tags.
+inline constexpr std::string_view kPluginsTag = "dkron:plugins";
 // Present if the node requires authentication.
 inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
 
@@ -50,6 +53,12 @@ state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
 // Empty when there is no such tag.
 std::string tag_of(const gossip::Tags& tags, std::string_view key);
+
+struct ExecutorNeed {
+  std::string_view name{};
+  state::ClusterVersion since = state::kFirstClusterVersion;  // Of a built-in executor.
+  bool is_plugin = false;
+};
 
 struct Peer {
   std::string name;
@@ -72,6 +81,8 @@ struct Peer {
 
   bool is_dkron4_server() const { return is_server && !has_journal(); }
   bool allows(std::string_view executor) const;
+  // A Dkron 4 node does not report its plugins, so it may have any executor.
+  bool may_have(const ExecutorNeed& executor) const;
   bool has_journal() const { return journal != 0; }
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
@@ -99,7 +110,7 @@ class PeerTable {
 
   // What keeps each member from running a job with these tags, for a select() that found none.
   const std::string& explain_no_match(const model::StringMap& tags,
-                                      const std::string& executor = {}) const;
+                                      const ExecutorNeed& executor = {}) const;
 
   // Grows with each change, for who keeps what follows from the table.
   std::uint64_t revision() const { return revision_; }
@@ -118,12 +129,18 @@ class PeerTable {
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
   // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
   // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
-  // all nodes. Nodes that do not support `min_version` or allow `executor` are never drawn.
+  // all nodes. Nodes that do not support `min_version` or cannot run `executor` are never drawn.
   std::vector<std::string> select(
       const std::optional<model::StringMap>& tags, Random& random,
       const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
       state::ClusterVersion min_version = state::kFirstClusterVersion,
-      std::string_view executor = {}) const;
+      const ExecutorNeed& executor = {}) const;
+
+  // These two are thread-safe, unlike the rest.
+  // Whether any member reports the plugin, or a live one with these tags may have it unreported.
+  bool has_plugin(const model::StringMap& tags, std::string_view name) const;
+  // A live Dkron 4 agent with these tags; empty if there is none.
+  std::string find_dkron4_agent(const model::StringMap& tags) const;
 
  private:
   static constexpr std::size_t kKeptMatches = 4'096;
@@ -139,6 +156,7 @@ class PeerTable {
   static constexpr Duration kMergeWindow = seconds(2);
 
   void on_change();
+  void erase(const std::string& name);
   // When the first of the live Dkron 4 servers appeared; nullopt if there is none.
   std::optional<Duration> dkron4_cluster_since() const;
   Match& match_of(const model::StringMap& tags) const;
@@ -147,6 +165,8 @@ class PeerTable {
   const std::string region_;
   std::map<std::string, Peer> peers_;
   std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
+  mutable std::mutex hosts_mutex_;
+  std::map<std::string, Peer> plugin_hosts_;  // Copies of the peers that may have plugins.
   std::set<std::string> drained_;
   std::uint64_t revision_ = 0;
   mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.

@@ -59,6 +59,7 @@ struct Descriptor {
   Config secret_examples{};
   // The cluster version that introduced it. Its runs go only to nodes that support that version.
   std::uint64_t since = 1;
+  bool is_plugin = false;  // Other nodes have it only if they say so.
   // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
   std::function<void(Config*)> simplify = [](Config*) {};
 

@@ -44,8 +44,9 @@ class ClusterNodes final : public runner::Nodes {
       return waits.waiting >= kLongBacklog ? cluster::Fitness::Behind : cluster::Fitness::Ready;
     };
     std::vector<state::RunTarget> targets;
-    for (std::string& node : peers_.select(
-             tags, random_, fitness_of, run_requirement(job, executors_).version, job.executor)) {
+    for (std::string& node :
+         peers_.select(tags, random_, fitness_of, state::requirement_to_run(job).version,
+                       executor_need(job, executors_, peers_))) {
       const std::uint64_t journal = journal_of(node);
       targets.push_back({std::move(node), journal});
     }
@@ -57,7 +58,8 @@ class ClusterNodes final : public runner::Nodes {
     return peers_.matches_drained_node(job.tags);
   }
   std::string explain_no_match(const model::Job& job) const override {
-    return peers_.explain_no_match(job.tags.value_or(model::StringMap()), job.executor);
+    return peers_.explain_no_match(job.tags.value_or(model::StringMap()),
+                                   executor_need(job, executors_, peers_));
   }
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);

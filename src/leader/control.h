@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/peer_table.h"
 #include "executor/registry.h"
 #include "leader/restorer.h"
 #include "leader/run_waiters.h"
@@ -43,6 +44,7 @@ class LeaderControl final : public state::Control {
     runner::Services runner;
     runner::GroupIds& groups;
     const executor::Registry& executors;
+    const cluster::PeerTable& peers;
     std::function<bool()> is_leader;  // Has taken office.
     std::function<std::string()> leader_name;
     // What of a job's settings for a processor will not work.

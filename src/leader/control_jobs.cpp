@@ -1,7 +1,7 @@
 // What clients ask about definitions (see control.h).
-#include "executor/config_warnings.h"
 #include "executor/secret_settings.h"
 #include "leader/control.h"
+#include "leader/executor_warnings.h"
 #include "model/job_warnings.h"
 #include "model/rows.h"
 #include "scheduler/plan.h"
@@ -59,8 +59,7 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
 }
 
 std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
-  std::vector<std::string> warnings = executor::config_warnings(
-      services_.executors, job.executor, executor::config_with_examples(services_.executors, job));
+  std::vector<std::string> warnings = executor_warnings(job, services_.executors, services_.peers);
   for (std::string& warning :
        model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall()))
     warnings.push_back(std::move(warning));

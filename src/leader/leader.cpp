@@ -21,7 +21,7 @@ Leader::Leader(Services services)
       runner_(runner_services_, groups_),
       office_({services_.raft, runner_services_, launcher_, runner_, [this] { start_duties(); },
                [this] { stop_duties(); }, &services_.timings, services_.recall_runs}),
-      control_({runner_services_, groups_, services_.executors,
+      control_({runner_services_, groups_, services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor}),
       results_(runner_services_, services_.node_name, services_.process_output),
@@ -45,7 +45,9 @@ RemoteRuns::Services Leader::remote_services() {
           .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
           .offers = services_.dispatch_retries,
           .requirement =
-              [this](const model::Job& job) { return run_requirement(job, services_.executors); },
+              [this](const model::Job& job, const cluster::Peer& node) {
+                return run_requirement(job, services_.executors, node);
+              },
           .adapt =
               [this](model::Job* job, state::ClusterVersion node_version) {
                 adapt_to_node(job, node_version, services_.executors);

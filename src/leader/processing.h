@@ -36,7 +36,7 @@ class Processing {
   static constexpr Duration kLimitOfOld = milliseconds(50);
 
   using ProcessorList = std::vector<std::unique_ptr<processor::Processor>>;
-  // Those that every server has.
+  // Those that need no configuration.
   static ProcessorList make_processors();
 
   Processing(net::Loop& loop, const store::Store& store, telemetry::Metrics& metrics,

@@ -117,7 +117,7 @@ void RemoteRuns::order(Attempt& attempt) {
     return;
   }
   // The job was edited or the node was rolled back after the node had been chosen.
-  const state::Requirement needed = services_.requirement(*attempt.opened.job);
+  const state::Requirement needed = services_.requirement(*attempt.opened.job, *peer);
   if (peer->max_version < needed.version) {
     const std::string why = needed.feature + " needs a newer dkron on this node; upgrade it";
     return attempt.may_run ? give_up(attempt, why) : fail_unbegun(attempt, why);
@@ -188,6 +188,12 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
   execution.attempt = key.attempt;
   execution.scheduled_at = attempt->last.scheduled_at;
   const bool is_news = attempt->last.started_at.is_zero() && !execution.started_at.is_zero();
+  // Dkron 4 sends only what is new, and nobody can ask it for the rest.
+  const cluster::Peer* peer = services_.peers.find(node);
+  if (execution.finished_at.is_zero() && peer != nullptr && !peer->has_journal()) {
+    execution.output_bytes = attempt->last.output_bytes + execution.output.size();
+    execution.output.insert(0, attempt->last.output);
+  }
   if (execution.finished_at.is_zero() && execution.output.size() > kTailBytes) {
     execution.output.erase(0, execution.output.size() - kTailBytes);
   }

@@ -73,9 +73,8 @@ class RemoteRuns {
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
     config::RunOffers offers{};
-    std::function<state::Requirement(const model::Job&)> requirement = [](const model::Job&) {
-      return state::Requirement();
-    };
+    std::function<state::Requirement(const model::Job&, const cluster::Peer&)> requirement =
+        [](const model::Job&, const cluster::Peer&) { return state::Requirement(); };
     std::function<void(model::Job*, state::ClusterVersion)> adapt = [](model::Job*,
                                                                        state::ClusterVersion) {};
     // Null: runs get no secrets, so those that need some fail.

@@ -78,7 +78,7 @@ class RemoteRunsTest : public testing::Test {
                       unbegun_.push_back(a.group);
                       stays_ = std::move(stays);
                     },
-                    config::RunOffers{}, [this](const model::Job&) { return needed_; }}};
+                    config::RunOffers{}, [this](const auto&, const auto&) { return needed_; }}};
 };
 
 TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committed) {
@@ -169,6 +169,19 @@ TEST_F(RemoteRunsTest, tells_the_start_of_long_runs_only) {
   ASSERT_EQ(started_.size(), 1U);
   EXPECT_EQ(started_[0].execution.group, 200);
   EXPECT_EQ(started_[0].execution.node_name, "n1");
+}
+
+TEST_F(RemoteRunsTest, joins_the_chunks_that_a_dkron4_agent_streams) {
+  peers_.apply(without_tag(member("n1"), cluster::kLedgerTag));
+  runs_.dispatch(first_order());
+  model::Execution chunk = told(clock_.wall());
+  for (const std::string& text : {std::string(RemoteRuns::kTailBytes, 'a'), std::string("bc")}) {
+    chunk.output = text;
+    last_run().handlers.on_message(chunk);
+  }
+  const model::Execution running = runs_.running().at(0);
+  EXPECT_EQ(running.output, std::string(RemoteRuns::kTailBytes - 2, 'a') + "bc");
+  EXPECT_EQ(running.output_bytes, RemoteRuns::kTailBytes + 2);
 }
 
 TEST_F(RemoteRunsTest, takes_the_last_message_of_a_node_of_the_original_as_the_result) {

@@ -1,18 +1,32 @@
 // What a job needs of the node that runs it: the newest of its fields and its executor.
 #pragma once
 
+#include "cluster/peer_table.h"
 #include "executor/registry.h"
 #include "state/features.h"
 
 namespace dkron::leader {
 
 inline state::Requirement run_requirement(const model::Job& job,
-                                          const executor::Registry& executors) {
+                                          const executor::Registry& executors,
+                                          const cluster::Peer& node) {
   state::Requirement highest = state::requirement_to_run(job);
+  if (!node.has_journal()) return highest;  // Dkron 4 has these executors as plugins.
   const executor::Descriptor* executor = executors.find(job.executor);
   if (executor != nullptr && executor->since > highest.version)
     highest = {executor->since, "the " + executor->name + " executor"};
   return highest;
+}
+
+// An executor that no member has is no reason to pass over a node: the run then fails on the node
+// with "executor is not present", as it does in Dkron 4.
+inline cluster::ExecutorNeed executor_need(const model::Job& job,
+                                           const executor::Registry& executors,
+                                           const cluster::PeerTable& peers) {
+  const executor::Descriptor* executor = executors.find(job.executor);
+  if (executor != nullptr && !executor->is_plugin) return {job.executor, executor->since};
+  return {.name = job.executor,
+          .is_plugin = peers.has_plugin(job.tags.value_or(model::StringMap()), job.executor)};
 }
 
 // Rewrites the job's executor settings for a node that supports only `node_version`.

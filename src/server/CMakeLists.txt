@@ -4,5 +4,5 @@ dkron_library(server
   DEPS dkron_api dkron_config dkron_leader)
 dkron_test(server
   SOURCES consistent_reads_test.cpp forwarding_control_test.cpp leader_locator_test.cpp
-          process_variables_test.cpp
+          process_variables_test.cpp streamed_output_test.cpp
   DEPS dkron_server dkron_memory_store)

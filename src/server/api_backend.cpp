@@ -5,6 +5,7 @@
 
 #include "config/secrets.h"
 #include "server/process_variables.h"
+#include "server/streamed_output.h"
 
 namespace dkron::server {
 namespace {
@@ -95,7 +96,12 @@ void ApiBackend::read_output(const std::string& node, const model::RunKey& run,
   const cluster::Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty())
     return done(fail(ErrorCode::Unavailable, "node " + node + " is unreachable"));
-  services_.client.read_output(peer->rpc_address, run, offset, newest_bytes, std::move(done));
+  if (peer->has_journal())
+    return services_.client.read_output(peer->rpc_address, run, offset, newest_bytes,
+                                        std::move(done));
+  busy([node, run, offset, done = std::move(done)](const api::Busy& runs) {
+    done(find_streamed_output(runs.executions, node, run, offset));
+  });
 }
 
 void ApiBackend::cancel_jobless(const std::string& job, const std::string& by,

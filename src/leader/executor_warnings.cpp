@@ -1,0 +1,82 @@
+#include "leader/executor_warnings.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "base/go_text.h"
+#include "executor/config_text.h"
+#include "executor/config_warnings.h"
+#include "executor/secret_settings.h"
+#include "state/features.h"
+
+namespace dkron::leader {
+namespace {
+
+// The settings that the executors of Dkron 4 read.
+constexpr auto kDkron4Settings = std::to_array<std::pair<std::string_view, std::string_view>>(
+    {{"shell", "command shell env cwd payload timeout mem_limit su"},
+     {"http",
+      "url method headers body timeout expectCode expectBody debug tlsNoVerifyPeer "
+      "tlsCertificateFile tlsCertificateKeyFile tlsRootCAsFile"},
+     {"kafka",
+      "brokerAddress topic key message tlsEnable tlsInsecureSkipVerify saslUsername saslPassword "
+      "saslMechanism debug"},
+     {"nats", "url subject message userName password debug"},
+     {"rabbitmq",
+      "url queue.name queue.create queue.durable queue.auto_delete queue.exclusive exchange "
+      "message.content_type message.delivery_mode message.messageId message.body "
+      "message.base64Body"}});
+
+std::vector<std::string> ignored_by_dkron4(const model::Job& job,
+                                           const executor::Descriptor* descriptor) {
+  std::vector<std::string> ignored;
+  const executor::Config config = job.executor_config.value_or(executor::Config());
+  const auto* const row =
+      std::ranges::find(kDkron4Settings, job.executor, [](const auto& one) { return one.first; });
+  if (descriptor != nullptr && row != kDkron4Settings.end()) {
+    const auto known = go::fields(row->second);
+    for (const executor::Setting& setting : descriptor->settings) {
+      const std::string_view value = executor::find_value(config, setting.name);
+      // Dkron 4 behaves as the default says, and strict is checked when the job is saved.
+      if (value.empty() || value == setting.default_value || setting.name == "strict") continue;
+      if (std::ranges::count(known, setting.name) == 0) ignored.emplace_back(setting.name);
+    }
+  }
+  if (job.executor == "shell" &&
+      go::trim_space(executor::find_value(config, "env")).starts_with('{'))
+    ignored.emplace_back("env as JSON");
+  // Both would have to stop a run.
+  if (job.concurrency == "replace") ignored.emplace_back("concurrency replace");
+  if (job.max_run_time > Duration(0)) ignored.emplace_back("max_run_time");
+  return ignored;
+}
+
+}  // namespace
+
+std::vector<std::string> executor_warnings(const model::Job& job,
+                                           const executor::Registry& executors,
+                                           const cluster::PeerTable& peers) {
+  const model::StringMap tags = job.tags.value_or(model::StringMap());
+  const executor::Descriptor* descriptor = executors.find(job.executor);
+  std::vector<std::string> warnings;
+  if (descriptor != nullptr || job.executor.empty() || !peers.has_plugin(tags, job.executor)) {
+    warnings = executor::config_warnings(executors, job.executor,
+                                         executor::config_with_examples(executors, job));
+  }
+  // A job that needs a newer node is never sent to Dkron 4.
+  if (state::requirement_to_run(job).version > state::kFirstClusterVersion) return warnings;
+  const std::string agent = peers.find_dkron4_agent(tags);
+  if (agent.empty()) return warnings;
+  if (const auto ignored = ignored_by_dkron4(job, descriptor); !ignored.empty()) {
+    warnings.push_back(fmt::format("the job can run on {}, a Dkron 4 agent, which ignores {}",
+                                   go::quote(agent), fmt::join(ignored, ", ")));
+  }
+  return warnings;
+}
+
+}  // namespace dkron::leader
