@@ -55,10 +55,22 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
   };
 }
 
+leader::Processing::ProcessorList all_processors(const Core& core,
+                                                 const processor::EntriesPtr& entries) {
+  leader::Processing::ProcessorList all = leader::Processing::make_processors();
+  all.push_back(processor::make_elasticsearch_processor(entries, core.config().node_name));
+  all.push_back(processor::make_email_processor(entries, core.config().node_name));
+  all.push_back(processor::make_slack_processor(entries));
+  return all;
+}
+
 }  // namespace
 
 LeaderParts::LeaderParts(const Services& services)
-    : processing(services.core.loop(), services.replica.store(), services.core.metrics()),
+    : processor_entries(
+          std::make_shared<processor::Entries>(services.core.config().processor_files)),
+      processing(services.core.loop(), services.replica.store(), services.core.metrics(),
+                 all_processors(services.core, processor_entries)),
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
                     services.core.config().node_name, services.core.config().notifications),
       leader(leader_services(services, *this)),
@@ -106,6 +118,12 @@ LeaderParts::LeaderParts(const Services& services)
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));
   leader.add_duty({.stop = [this] { recall.stop(); }});
+}
+
+void LeaderParts::reload(const config::Config& config) {
+  processor_entries->set(config.processor_files);
+  notifications.set(config.notifications);
+  leader.remote_runs().set_offers(config.run_offers);
 }
 
 }  // namespace dkron::agent

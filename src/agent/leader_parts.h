@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 
 #include "agent/core.h"
 #include "agent/metrics/instruments.h"
@@ -15,6 +16,7 @@
 #include "leader/run_news.h"
 #include "leader/run_recall.h"
 #include "leader/snapshot_schedule.h"
+#include "processor/pro_processors.h"
 #include "recover/online/epoch_guard.h"
 #include "runner/zone_watch.h"
 #include "server/replica.h"
@@ -33,6 +35,9 @@ struct LeaderParts {
   };
   explicit LeaderParts(const Services& services);
 
+  void reload(const config::Config& config);
+
+  const std::shared_ptr<processor::Entries> processor_entries;
   leader::Processing processing;
   leader::RunNews notifications;
   leader::Leader leader;

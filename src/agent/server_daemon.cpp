@@ -57,8 +57,7 @@ class ServerDaemon final : public Daemon {
   }
   Result<void> reload(const config::Config& config) override {
     auto reloaded = core_.reload(config);
-    if (reloaded) parts_->notifications.set(config.notifications);
-    if (reloaded) parts_->leader.remote_runs().set_offers(config.run_offers);
+    if (reloaded) parts_->reload(config);
     return reloaded;
   }
   void dump_metrics() override { core_.dump_metrics(); }

@@ -440,6 +440,10 @@ Result<Loaded> load(const Sources& sources, const ConfigCheck& check) {
   const auto load_checked = [&](const FileValues& values) -> Result<Loaded> {
     auto loaded = load_settings(sources, values, start);
     if (!loaded) return loaded;
+    if (loaded->config.server) {
+      loaded->config.processor_files = read_processor_files(
+          given_file(sources), sources.home, sources.working_directory, &loaded->warnings);
+    }
     if (auto checked = check(loaded->config); !checked) return fail(checked.error());
     return loaded;
   };

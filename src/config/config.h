@@ -21,6 +21,7 @@
 #include "config/flags.h"
 #include "config/login_settings.h"
 #include "config/option.h"
+#include "config/processor_files.h"
 #include "config/security_settings.h"
 
 namespace dkron::config {
@@ -130,6 +131,7 @@ struct Config {
   Snapshots snapshots;
   KeptOutputs kept_outputs;
   Notifications notifications;
+  ProcessorFiles processor_files;  // Only on servers.
   Shell shell;
 
   bool ui = true;

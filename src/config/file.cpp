@@ -137,9 +137,12 @@ Result<ConfigFile> read_config_file(const Path& path) {
   return parse_config(path, *bytes);
 }
 
+std::vector<Path> config_directories(const Path& home, const Path& working_directory) {
+  return {"/etc/dkron", home / ".dkron", working_directory / "config"};
+}
+
 std::optional<Path> find_config_file(const Path& home, const Path& working_directory) {
-  for (const Path& directory :
-       {Path("/etc/dkron"), home / ".dkron", working_directory / "config"}) {
+  for (const Path& directory : config_directories(home, working_directory)) {
     for (const char* extension : {"json", "toml", "yaml", "yml", "dotenv", "env"}) {
       const Path path = directory / (std::string("dkron.") + extension);
       std::error_code error;

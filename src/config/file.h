@@ -45,7 +45,9 @@ struct ConfigFile {
 Result<ConfigFile> read_config_file(const Path& path);
 Result<ConfigFile> parse_config(const Path& name, std::string_view bytes);
 
-// The file that is used when none is named: `dkron.<ext>` in /etc/dkron, $HOME/.dkron, ./config.
+// /etc/dkron, $HOME/.dkron and ./config.
+std::vector<Path> config_directories(const Path& home, const Path& working_directory);
+// The file that is used when none is named: the first `dkron.<ext>` in those directories.
 std::optional<Path> find_config_file(const Path& home, const Path& working_directory);
 
 }  // namespace dkron::config

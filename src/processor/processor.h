@@ -4,6 +4,7 @@
 // A job names them with their settings. Each gets the original output, in the order of its setting
 // `order` (100 when not given), then of the names. What is recorded is the note of the last one
 // that does not `forward`, else the output. A processor that fails changes nothing of the record.
+// One that does not exist adds a line to it.
 //
 // Each works in the lane of its destination, so that one that hangs holds up no other's runs. A
 // destination that failed or took longer than kPatience still gets all outputs, but no result waits
@@ -40,6 +41,8 @@ class Processor {
   virtual std::vector<std::string_view> setting_names() const { return {}; }
   // The values among these settings that it cannot use as written.
   virtual std::vector<std::string> warnings(const Settings& /*settings*/) const { return {}; }
+  // If not, the result passes it by unchanged.
+  virtual bool wants(const model::Execution&, const Settings&) const { return true; }
   // Blocks.
   // Answers the note that stands for the output when it is not forwarded.
   virtual Result<std::string> process(const model::Execution& execution,

@@ -84,7 +84,8 @@ TEST_F(ProcessorsTest, each_gets_the_output_and_the_last_note_is_recorded) {
 }
 
 TEST_F(ProcessorsTest, one_that_fails_or_is_unknown_changes_nothing) {
-  EXPECT_EQ(process({{"a", {{"broken", ""}}}, {"nonsense", {}}}), "out");
+  EXPECT_EQ(process({{"a", {{"broken", ""}}}, {"nonsense", {}}}),
+            "out\ndkron: the processor \"nonsense\" is not available on the leader\n");
   EXPECT_EQ(failures_, (std::vector<std::string>{"a: broken", "nonsense: no such processor"}));
 }
 

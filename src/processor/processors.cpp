@@ -73,6 +73,8 @@ class Destinations {
 namespace {
 
 constexpr std::int64_t kUsualOrder = 100;
+constexpr std::size_t kMissingNameBytes = 64;
+constexpr std::size_t kMissingTextLimitBytes = 1'000;
 
 struct Step {
   std::int64_t order = kUsualOrder;
@@ -99,6 +101,11 @@ class Course : public std::enable_shared_from_this<Course> {
       const Step& step = steps_[next_++];
       if (step.processor == nullptr) {
         on_failure_(step.name, {ErrorCode::NotFound, "no such processor"});
+        if (missing_.size() < kMissingTextLimitBytes) {
+          missing_.append("dkron: the processor ")
+              .append(go::quote(step.name.substr(0, kMissingNameBytes)))
+              .append(" is not available on the leader\n");
+        }
         continue;
       }
       const std::string lane = step.name + " " + step.processor->destination(step.settings);
@@ -115,6 +122,10 @@ class Course : public std::enable_shared_from_this<Course> {
       } else if (is_awaited) {
         return;
       }
+    }
+    if (!missing_.empty()) {
+      const std::string text = note_.value_or(execution_->output);
+      note_ = text + (text.empty() || text.ends_with('\n') ? "" : "\n") + missing_;
     }
     done_(std::move(note_));
   }
@@ -136,6 +147,7 @@ class Course : public std::enable_shared_from_this<Course> {
   const Processors::OnFailure on_failure_;
   const Processors::OnNote done_;
   std::optional<std::string> note_;
+  std::string missing_;  // One line for each processor that does not exist.
 };
 
 // Whether this result is one that the setting `only` lets through.
@@ -175,6 +187,7 @@ void Processors::process(const std::map<std::string, Settings>& wanted,
     if (!is_wanted(settings, *execution)) continue;
     const auto order = go::parse_int(setting(settings, "order"));
     const auto found = processors_.find(name);
+    if (found != processors_.end() && !found->second->wants(*execution, settings)) continue;
     steps.push_back({order.value_or(kUsualOrder), name, settings,
                      found == processors_.end() ? nullptr : found->second.get()});
   }

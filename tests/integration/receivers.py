@@ -40,7 +40,7 @@ class Web(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.end_headers()
 
-    do_GET = do_POST = answer
+    do_GET = do_POST = do_PUT = answer
 
     def log_message(self, *args):
         pass

@@ -67,8 +67,10 @@ class News(ServerTest):
         s.set_job("files", command="echo out", processors={"files": {"log_dir": "logs"}, "nonsense": {}})
         s.run("files")
         execution = s.executions("files")[0]
-        self.assertEqual(execution["output"], f"logs/{execution['id']}.log")
-        self.assertEqual((s.directory / execution["output"]).read_text(), "out\n")
+        path = f"logs/{execution['id']}.log"
+        self.assertEqual(execution["output"].splitlines(),
+                         [path, 'dkron: the processor "nonsense" is not available on the leader'])
+        self.assertEqual((s.directory / path).read_text(), "out\n")
         s.set_job("log", command="echo out", processors={"log": {}})
         s.run("log")
         self.assertEqual(s.executions("log")[0]["output"], "Output in dkron log")

@@ -28,7 +28,7 @@ LAYERS = {
     "cli": 12,
 }
 # Folders of one layer that may see each other; the pairs are one-way.
-SAME_LAYER = {("process", "net")}
+SAME_LAYER = {("processor", "notify"), ("process", "net")}
 
 FILE_LINES = 600
 LINE_COLUMNS = 100
@@ -40,7 +40,7 @@ BANNED = [
     (re.compile(r"\b(TODO|FIXME|XXX)\b"), "a promise instead of code"),
 ]
 # A benchmark lets time pass. Otherwise only blocking code that polls another process may sleep.
-POLLERS = ("live_group.cpp", "recover_online.cpp")
+POLLERS = ("live_group.cpp", "recover_online.cpp", "http_delivery.cpp")
 SLEEP = re.compile(r"std::this_thread::sleep|\busleep\(|\bsleep_for\b")
 SCRIPT_SLEEP = re.compile(r"""time\.sleep|\[\s*["']sleep["']""")
 FORK = re.compile(r"(?<![_a-zA-Z])v?fork\(\)")

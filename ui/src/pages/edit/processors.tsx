@@ -4,7 +4,16 @@ import type { Draft, Put } from '../../lib/draft';
 import { PairsField, TextField } from '../../parts/fields';
 import { Icon } from '../../parts/icon';
 
-const KNOWN = ['log', 'files', 'syslog', 'fluent'];
+// The settings that the form suggests for each built-in processor.
+const KNOWN = new Map([
+  ['log', []],
+  ['files', ['log_dir']],
+  ['syslog', ['address']],
+  ['fluent', ['address', 'tag']],
+  ['elasticsearch', ['config']],
+  ['email', ['provider', 'emails', 'onSuccess']],
+  ['slack', ['team', 'channel', 'onSuccess']],
+]);
 
 export function Processors({ draft, put }: { draft: Draft; put: Put }) {
   const [name, setName] = useState('');
@@ -27,7 +36,7 @@ export function Processors({ draft, put }: { draft: Draft; put: Put }) {
           <PairsField
             label={processor}
             value={config}
-            names={['forward', 'log_dir']}
+            names={['forward', ...(KNOWN.get(processor) ?? [])]}
             onChange={(pairs) => put({ processors: { ...processors, [processor]: pairs ?? {} } })}
           />
           <button
@@ -44,7 +53,7 @@ export function Processors({ draft, put }: { draft: Draft; put: Put }) {
       <TextField
         label="Processor"
         value={name}
-        options={KNOWN.filter((known) => !(known in processors))}
+        options={[...KNOWN.keys()].filter((known) => !(known in processors))}
         onChange={setName}
         hint="Where to send the output. Set forward to true to also store it in the execution."
       />
