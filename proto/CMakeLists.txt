@@ -15,7 +15,7 @@ function(dkron_generate variable name suffix)
   set(${variable} ${${variable}} ${outputs} PARENT_SCOPE)
 endfunction()
 
-foreach(name store security secrets journal reaper cluster health otlp types/v1/dkron types/dkron
+foreach(name store security secrets journal reaper cluster health otlp plugin types/v1/dkron types/dkron
              types/v1/pro types/pro)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()

@@ -6,6 +6,7 @@ if(NOT DKRON_TESTS)
   return()
 endif()
 add_subdirectory(serf_peer)
+add_subdirectory(plugins)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # Static checks, and the tests of the tools. The labels are explained in docs/internals/testing.md.
@@ -54,6 +55,8 @@ dkron_integration_test(traces TIMEOUT 120 CORES 0.3 SECONDS 10)
 dkron_integration_test(recurrence TIMEOUT 180 CORES 1 SECONDS 10)
 dkron_integration_test(surprises TIMEOUT 180 CORES 0.3 SECONDS 20)
 dkron_integration_test(services TIMEOUT 120 CORES 0.3 SECONDS 10)
+dkron_integration_test(plugins TIMEOUT 180 CORES 0.4 SECONDS 20
+                       ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_CURRENT_BINARY_DIR}/plugins)
 dkron_integration_test(files TIMEOUT 180 CORES 0.5 SECONDS 20)
 dkron_integration_test(mistakes TIMEOUT 180 CORES 0.3 SECONDS 20)
 dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30)

@@ -13,8 +13,7 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
-#include "agent/executors.h"
-#include "agent/ignored_plugins.h"
+#include "agent/plugins.h"
 #include "agent/security.h"
 #include "agent/start_checks.h"
 #include "agent/stored_node.h"
@@ -40,7 +39,7 @@ Result<void> check_config(const config::Config& config) {
   }
   if (!model::is_valid_utf8(config.node_name))
     return invalid("config: node-name is not valid UTF-8");
-  if (auto known = check_allowed_executors(config); !known) return known;
+  if (auto known = check_plugin_settings(config); !known) return known;
   if (config.encrypt.empty()) return {};
   const auto key = decode_base64(config.encrypt);
   if (!key)
@@ -167,8 +166,6 @@ Result<int> Agent::run() {
   if (auto level = read_level(values_); !level)
     log::error("Error parsing log level, using: info", {{"error", level.error()}});
   for (const std::string& warning : loaded->warnings) log::warning("config: " + warning);
-  if (const std::string plugins = describe_ignored_plugins(loaded->file); !plugins.empty())
-    log::warning("agent: " + plugins);
   if (auto supported = process::check_kernel(); !supported) return fail(supported.error());
   const auto data_dir_lock = replace_unwritable_data_dir(sources_, &*loaded);
   if (!data_dir_lock) return fail(data_dir_lock.error());
@@ -314,6 +311,8 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   if (config.server)
     lines.push_back("API: " + config::join_host_port(addresses->http.host, addresses->http.port));
   lines.push_back("security: " + describe_security(config));
+  for (const plugin::PluginFile& file : find_plugins(config))
+    lines.push_back("plugin: " + file.path.string());
   if (auto level = read_level(loaded->values); !level)
     lines.push_back("warning: " + level.error().message);
   for (const std::string& warning : loaded->warnings) lines.push_back("warning: " + warning);
@@ -322,8 +321,6 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   for (const std::string& warning : addresses->warnings) lines.push_back("warning: " + warning);
   for (const std::string& warning : security_warnings(config, *addresses))
     lines.push_back("warning: " + warning);
-  if (const std::string plugins = describe_ignored_plugins(loaded->file); !plugins.empty())
-    lines.push_back("warning: " + plugins);
   return lines;
 }
 

@@ -4,6 +4,7 @@
 
 #include "agent/executors.h"
 #include "agent/node_security.h"
+#include "agent/plugins.h"
 #include "base/log.h"
 #include "cluster/server_tags.h"
 #include "net/certificate_check.h"
@@ -28,6 +29,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       workers_(kWorkers),
       gossip_instruments_(metrics_),
       job_instruments_(metrics_),
+      plugins_(find_plugins(config())),
       peers_(system_clock(), config().region),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
@@ -42,6 +44,7 @@ net::WorkerPool& Core::request_workers() {
 }
 
 void Core::stop_workers() {
+  plugins_.stop();  // Releases the threads that wait for a processor plugin.
   request_workers_.reset();
   workers_.reset();
 }
@@ -111,6 +114,7 @@ Result<void> Core::open_executors() {
   if (!connection) return fail(connection.error());
   spawner_.emplace(loop_, std::move(*connection), options_.on_reaper_lost);
   add_builtin_executors(config(), loop_, *spawner_, &executors_);
+  add_plugin_executors(plugins_, loop_, &executors_);
   return {};
 }
 
@@ -245,6 +249,7 @@ state::ClusterVersion Core::max_cluster_version() const {
 void Core::refresh_metrics() {
   gossip_instruments_.show(membership_->serf());
   job_instruments_.show(own_runs_->runs().processes());
+  show_plugins(plugins_, metrics_);
   if (network_.refresh_metrics) network_.refresh_metrics();
 }
 

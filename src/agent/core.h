@@ -28,6 +28,7 @@
 #include "net/worker_pool.h"
 #include "node/own_runs.h"
 #include "node/run_check.h"
+#include "plugin/host.h"
 #include "process/process.h"
 #include "rpc/client.h"
 #include "rpc/server.h"
@@ -109,6 +110,7 @@ class Core {
   const net::TlsPtr& tls() const { return tls_; }
   rpc::Client::Options::Tls client_tls() const;  // As the certificates are now.
   const executor::Registry& executors() const { return executors_; }
+  const plugin::Host& plugins() const { return plugins_; }
   // Connects to the raft side of another server; any thread.
   void dial(const std::string& node_name, const std::string& known_address,
             std::function<void(Result<UniqueFd>)> done);
@@ -143,6 +145,7 @@ class Core {
   JobInstruments job_instruments_;
   std::unique_ptr<rpc::TraceExporter> traces_;
   std::optional<process::Spawner> spawner_;
+  plugin::Host plugins_;
   executor::Registry executors_;
   cluster::PeerTable peers_;
   net::TlsPtr tls_;

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/plugins.h"
 #include "leader/cluster_nodes.h"
 
 namespace dkron::agent {
@@ -58,7 +59,9 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
 }  // namespace
 
 LeaderParts::LeaderParts(const Services& services)
-    : processing(services.core.loop(), services.replica.store(), services.core.metrics()),
+    : processing(services.core.loop(), services.replica.store(), services.core.metrics(),
+                 with_plugin_processors(leader::Processing::make_processors(),
+                                        services.core.plugins(), services.core.config().node_name)),
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
                     services.core.config().node_name, services.core.config().notifications),
       leader(leader_services(services, *this)),

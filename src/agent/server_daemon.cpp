@@ -202,12 +202,11 @@ class ServerDaemon final : public Daemon {
                                {config().snapshots.directory,
                                 [this] { return parts_->snapshots.is_failing(); }},
                                &recovery_->online.coordinator(),
-                               &core_.security().secrets().vault()},
+                               &core_.security().secrets().vault(),
+                               &core_.plugins()},
                  core_.security().api_access(core_.peers()));
-    auto http =
-        core_.security().follow(*replica_, writes_->for_clients(), *backend_).and_then([this] {
-          return listen_for_api(core_, *api_);
-        });
+    const auto followed = core_.security().follow(*replica_, writes_->for_clients(), *backend_);
+    auto http = followed.and_then([this] { return listen_for_api(core_, *api_); });
     if (!http) return fail(http.error());
     http_ = std::move(*http);
     log::info("agent: usage report client disabled");  // Dkron 4 logs both lines.

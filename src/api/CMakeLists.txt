@@ -8,10 +8,10 @@ dkron_library(api
           gossip_key.cpp graph.cpp health.cpp history.cpp job_cache.cpp
           job_list.cpp job_query.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
           login.cpp login_oidc.cpp online_recovery.cpp sessions.cpp
-          openapi.cpp output_feed.cpp paging.cpp peers.cpp preview.cpp recovery.cpp restore.cpp
+          openapi.cpp output_feed.cpp paging.cpp peers.cpp plugins.cpp preview.cpp recovery.cpp restore.cpp
           restore_file.cpp restore_report.cpp
           router.cpp secrets.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
-  DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_oidc dkron_recover dkron_runner dkron_state Boost::json)
+  DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_oidc dkron_plugin dkron_recover dkron_runner dkron_state Boost::json)
 set_source_files_properties(ui_files.S PROPERTIES
   COMPILE_OPTIONS "-I${CMAKE_BINARY_DIR}/ui" OBJECT_DEPENDS ${DKRON_UI_PACK})
 add_dependencies(dkron_api ui)

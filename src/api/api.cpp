@@ -45,6 +45,7 @@ Api::Api(Services services, Access access)
   add_scheduler_routes();
   add_node_routes();
   add_executor_routes();
+  add_plugin_routes();
   add_preview_routes();
   add_graph_routes();
   add_cluster_routes();

@@ -56,6 +56,7 @@ class Api {
   void add_scheduler_routes();       // scheduler_routes.cpp
   void add_node_routes();            // node_routes.cpp
   void add_executor_routes();        // executors.cpp
+  void add_plugin_routes();          // plugins.cpp
   void add_preview_routes();         // preview.cpp
   void add_graph_routes();           // graph.cpp
   void add_cluster_routes();         // cluster.cpp

@@ -4,6 +4,7 @@
 #include "api/api.h"
 #include "model/job_json.h"
 #include "net/gzip.h"
+#include "plugin/host.h"
 
 namespace dkron::api {
 namespace {
@@ -56,7 +57,8 @@ void Api::add_health_routes() {
   router_.add(
       net::Method::Get, "/health", auth::kOpen,
       [this](const ExchangePtr& exchange) {
-        const Health health = services_.status.health();
+        Health health = services_.status.health();
+        if (services_.plugins != nullptr) health.issues = services_.plugins->health_issues();
         std::string body = "{";
         if (!health.issues.empty()) {
           append_issues(&body, health.issues);

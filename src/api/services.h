@@ -18,6 +18,10 @@
 #include "state/job_index.h"
 #include "store/store.h"
 
+namespace dkron::plugin {
+class Host;
+}
+
 namespace dkron::recover {
 class Coordinator;
 }
@@ -54,6 +58,7 @@ struct Services {
   AutomaticSnapshots snapshots{};
   recover::Coordinator* recovery = nullptr;  // Null while a peers.json recovery is in progress.
   const secrets::Vault* vault = nullptr;     // Null then too. Main loop's thread.
+  const plugin::Host* plugins = nullptr;     // Null then too.
 };
 
 }  // namespace dkron::api

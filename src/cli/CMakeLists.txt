@@ -4,7 +4,7 @@ add_executable(dkron
   completion_scripts.cpp credentials.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
   job_run.cpp job_support.cpp job_upload.cpp keygen_command.cpp keys_command.cpp main.cpp raft_command.cpp
   recover_command.cpp recover_fenced.cpp recover_guide.cpp recover_online.cpp
-  login_command.cpp saved_token.cpp
+  login_command.cpp plugins_command.cpp saved_token.cpp
   recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
   api_addresses.cpp debug_collector.cpp debug_command.cpp node_command.cpp raft_calls.cpp scheduler_command.cpp
   secret_command.cpp secret_input.cpp

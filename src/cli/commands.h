@@ -28,6 +28,7 @@ Command login_command();
 Command logout_command();
 Command members_command();
 Command node_command();
+Command plugins_command();
 Command raft_command();
 Command recover_command();
 Command scheduler_command();

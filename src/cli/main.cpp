@@ -27,6 +27,7 @@ int main(int argc, char** argv) {
                    dkron::cli::logout_command(),
                    dkron::cli::members_command(),
                    dkron::cli::node_command(),
+                   dkron::cli::plugins_command(),
                    dkron::cli::raft_command(),
                    dkron::cli::recover_command(),
                    dkron::cli::scheduler_command(),

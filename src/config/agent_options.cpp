@@ -156,6 +156,10 @@ constexpr std::array kOptions = {
            "Disk space for the output kept by output-keep, in megabytes.\n"
            "The oldest output is deleted first."},
     Option{"password", Type::String, "", "Password for HTTP basic authentication"},
+    Option{"plugin-dir", Type::String, "",
+           "Directory with executor and processor plugins.\n"
+           "It is searched in addition to plugins/ next to the configuration file, and the\n"
+           "directory of the dkron program."},
     Option{"pre-webhook-endpoint", Type::String, "",
            "URL of the webhook to call when an attempt starts"},
     Option{"pre-webhook-headers", Type::Strings, "",

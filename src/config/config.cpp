@@ -389,6 +389,8 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_notifications(*settings, &config.notifications); !read)
     return fail(read.error());
   config.secrets_key_file = text("secrets-key-file");
+  config.config_dir = loaded.file ? loaded.file->parent_path() : Path("/etc/dkron");
+  config.plugin_dir = text("plugin-dir");
   auto executors = read_allowed_executors(sources, file);
   if (!executors) return fail(executors.error());
   config.allowed_executors = std::move(*executors);

@@ -115,6 +115,8 @@ struct Config {
   Login login;
   Path secrets_key_file;                                      // Empty: none.
   std::optional<std::vector<std::string>> allowed_executors;  // Not set: all.
+  Path config_dir;                      // Of the configuration file, or /etc/dkron.
+  Path plugin_dir;                      // Empty: none.
   std::vector<std::string> join;        // Tried once, when `retry_join` is empty.
   std::vector<std::string> retry_join;  // Tried until one answers.
   int retry_max = 0;                    // Attempts; 0: without end.

@@ -40,6 +40,7 @@ constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise
                                                                       "oidc-policy-groups",
                                                                       "oidc-redirect-url",
                                                                       "oidc-scopes",
+                                                                      "plugin-dir",
                                                                       "profile",
                                                                       "region",
                                                                       "retry-interval",

@@ -9,6 +9,7 @@ Result<void> check_secret_targets(const Descriptor& descriptor, const model::Job
     return invalid("secrets.env: the " + descriptor.name +
                    " executor has no environment variables; use secrets.config");
   }
+  if (descriptor.secret_examples.contains(kAnySetting)) return {};
   for (const auto& [key, name] : secrets.config) {
     if (descriptor.secret_examples.contains(key)) continue;
     std::string text = "secrets.config: the " + descriptor.name + " executor cannot take " +

@@ -8,6 +8,9 @@
 
 namespace dkron::executor {
 
+// As a key of Descriptor::secret_examples, it lets every setting come from a secret.
+inline constexpr const char* kAnySetting = "*";
+
 // Whether the executor can take these variables and settings from secrets.
 Result<void> check_secret_targets(const Descriptor& descriptor, const model::JobSecrets& secrets);
 

@@ -105,6 +105,7 @@ Result<Started> Launcher::start(const Prepared& prepared, int output, int errors
                 prepared.command.discard_stderr ? null_.get() : errors};
   if (prepared.identity) plan.identity = &*prepared.identity;
   if (open_files_) plan.open_files = &*open_files_;
+  if (prepared.ends_with_thread) plan.ends_with = ::getpid();
   pid_t pid = 0;
   if (const auto failure = start_process(plan, handshake_, &pid))
     return fail(ErrorCode::Io, explain_start_failure(prepared, *failure));

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -64,6 +65,10 @@ void reset_signals() {
   is_ready = is_ready && (plan.identity == nullptr || become(*plan.identity));
   if (is_ready) shared->step = StartStep::EnterDirectory;
   is_ready = is_ready && (plan.directory == nullptr || ::chdir(plan.directory) == 0);
+  if (is_ready && plan.ends_with != 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != plan.ends_with) ::_exit(kFailed);  // The parent has already died.
+  }
   if (is_ready) {
     shared->step = StartStep::Execute;
     reset_signals();

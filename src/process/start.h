@@ -26,6 +26,7 @@ struct StartPlan {
   std::array<int, 3> files{};       // For its descriptors 0 to 2.
   const Identity* identity = nullptr;
   const rlimit* open_files = nullptr;
+  pid_t ends_with = 0;  // This process, if the child must not outlive the starting thread.
 };
 
 enum class StartStep { Create, SwitchUser, EnterDirectory, Execute };

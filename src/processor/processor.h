@@ -38,6 +38,8 @@ class Processor {
   virtual std::string destination(const Settings& settings) const = 0;
   // The settings that it reads, apart from those that every processor has.
   virtual std::vector<std::string_view> setting_names() const { return {}; }
+  // True if its settings are not known, as for a plugin.
+  virtual bool accepts_any_setting() const { return false; }
   // The values among these settings that it cannot use as written.
   virtual std::vector<std::string> warnings(const Settings& /*settings*/) const { return {}; }
   // Blocks.

@@ -59,7 +59,7 @@ std::vector<std::string> Processors::warnings(const std::string& name,
   std::vector<std::string_view> known = found->second->setting_names();
   known.insert(known.end(), {"forward", "only", "order"});
   for (const auto& [key, value] : settings) {
-    if (std::ranges::find(known, key) == known.end())
+    if (!found->second->accepts_any_setting() && std::ranges::find(known, key) == known.end())
       all.push_back("unknown setting " + go::quote(key) + " is ignored" + suggestion(key, known));
   }
   for (std::string& own : found->second->warnings(settings)) all.push_back(std::move(own));

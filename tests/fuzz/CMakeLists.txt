@@ -23,6 +23,9 @@ dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
 dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 1000)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
+set(plugin ${PROJECT_SOURCE_DIR}/src/plugin)
+dkron_fuzz(plugin SOURCES plugin.cpp ${plugin}/discovery.cpp ${plugin}/gob.cpp ${plugin}/handshake.cpp
+           ${plugin}/net_rpc.cpp ${plugin}/yamux.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/plugin)
 dkron_fuzz(policy SOURCES policy.cpp DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/policy)
 dkron_fuzz(credentials SOURCES credentials.cpp ${api}/json_fields.cpp ${api}/token_request.cpp
            DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/credentials)

@@ -25,7 +25,7 @@ REST = {
     "uuffu.": """PUT /v1/calendars/:calendar, DELETE /v1/calendars/:calendar, POST /v1/pause, POST /v1/unpause,
         POST /v1/scheduler/pause, POST /v1/scheduler/resume, POST /v1/nodes/:name/drain, POST /v1/nodes/:name/undrain,
         POST /v1/leave, POST /v1/leader/transfer, DELETE /v1/peers/:id, DELETE /v1/members/:name,
-        GET /v1/agent/config, GET /debug/vars, GET /v1/audit,
+        GET /v1/agent/config, GET /v1/plugins, GET /debug/vars, GET /v1/audit,
         GET /v1/agent/keyring, POST /v1/agent/keyring, PUT /v1/agent/keyring, DELETE /v1/agent/keyring,
         GET /v1/secrets, GET /v1/secrets/:secret, PUT /v1/secrets/:secret, POST /v1/secrets/:secret,
         DELETE /v1/secrets/:secret, POST /v1/secrets-key/rotate,

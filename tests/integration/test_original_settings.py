@@ -98,14 +98,15 @@ class Settings(ServerTest):
         s.start()
         self.assertEqual([e["success"] for e in s.wait_finished("long")], [True])
 
-    def test_what_is_not_available_yet_says_so(self):
+    def test_plugins_are_found_next_to_the_configuration_file(self):
         s = self.original("config/dkron.yml", PACKAGE)
         plugins = s.directory / "config" / "plugins"
         plugins.mkdir()
-        for name in ("dkron-executor-nats", "dkron-processor-log"):
+        for name in ("dkron-executor-custom", "dkron-processor-log"):
             shutil.copy("/bin/true", plugins / name)
         s.start()
-        s.wait_log("this version does not support plugins.*: " + str(plugins / "dkron-executor-nats") + '"')
+        self.assertEqual([(p["name"], p["state"]) for p in s.get("/v1/plugins")],
+                         [("custom", "idle"), ("log", "overridden")])
 
     def test_the_variables_of_a_container(self):
         ip = take_address()

@@ -1,0 +1,17 @@
+# Real Go plugins for integration.plugins, built from Debian's Go libraries without a network.
+find_program(DKRON_GO go)
+find_path(DKRON_GOPATH src/github.com/hashicorp/go-plugin/server.go PATHS /usr/share/gocode)
+if(NOT DKRON_GO OR NOT DKRON_GOPATH)
+  message(STATUS "Go or go-plugin is missing, so integration.plugins will fail: ${DKRON_INSTALL_HINT}")
+  return()
+endif()
+set(examples ${PROJECT_SOURCE_DIR}/examples/plugins)
+set(go_build ${CMAKE_COMMAND} -E env GO111MODULE=off CGO_ENABLED=0 GOFLAGS= GOPATH=${DKRON_GOPATH}
+             GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/cache ${DKRON_GO} build "-ldflags=-s -w")
+add_custom_command(
+  OUTPUT test-plugin dkron-executor-hello
+  COMMAND ${go_build} -o test-plugin ${CMAKE_CURRENT_SOURCE_DIR}/main.go
+  COMMAND ${go_build} -o dkron-executor-hello ${examples}/hello/main.go
+  DEPENDS main.go ${examples}/hello/main.go ${examples}/protocol/protocol.go
+  VERBATIM)
+add_custom_target(dkron_test_plugins ALL DEPENDS test-plugin dkron-executor-hello)
