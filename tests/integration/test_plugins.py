@@ -163,6 +163,8 @@ class Plugins(ServerTest):
         for do, output in (("echo", "***"), ("leak", "refused ***\nlive ***"), ("crash", "panic: ***")):
             self.assertIn(output, self.execute(do, fields=fields, do=do)["output"])
         s.wait_log(r'level=warning .*the text is \*\*\*')
+        s.wait_log(r'level=error .*text="structured token=\*\*\*"')
+        s.wait_log("Dropped log lines.* lines=1 ")
         self.assertNotIn(SECRET, str(s.lines))
         run = self.execute("flood", do="flood")
         self.assertTrue(run["success"])

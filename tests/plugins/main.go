@@ -29,6 +29,8 @@ func execute(request *protocol.Request, report func(string)) *protocol.Response 
 		text = strings.Join(os.Environ(), "\n")
 	case "leak":
 		log.Print("[WARN] the text is " + text)
+		log.Printf(`{"@level":"error","@message":"structured","token":%q}`, text)
+		log.Print("[INFO] " + strings.Repeat(text, 5000))
 		report("live " + text[:len(text)/2])
 		report(text[len(text)/2:])
 		return &protocol.Response{Error: "refused " + text}
