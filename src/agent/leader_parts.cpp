@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/plugins.h"
 #include "leader/cluster_nodes.h"
 
 namespace dkron::agent {
@@ -61,7 +62,7 @@ leader::Processing::ProcessorList all_processors(const Core& core,
   all.push_back(processor::make_elasticsearch_processor(entries, core.config().node_name));
   all.push_back(processor::make_email_processor(entries, core.config().node_name));
   all.push_back(processor::make_slack_processor(entries));
-  return all;
+  return with_plugin_processors(std::move(all), core.plugins(), core.config().node_name);
 }
 
 }  // namespace
