@@ -7,7 +7,7 @@ dkron_library(api
           expected_load.cpp explain_child.cpp ledger_entries.cpp node_routes.cpp scheduler_routes.cpp
           gossip_key.cpp graph.cpp health.cpp history.cpp job_cache.cpp
           job_list.cpp job_query.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
-          login.cpp login_oidc.cpp online_recovery.cpp sessions.cpp
+          login.cpp login_oidc.cpp migration.cpp online_recovery.cpp sessions.cpp
           openapi.cpp output_feed.cpp paging.cpp peers.cpp preview.cpp recovery.cpp restore.cpp
           restore_file.cpp restore_report.cpp
           router.cpp secrets.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S

@@ -46,6 +46,7 @@ Api::Api(Services services, Access access)
   add_node_routes();
   add_executor_routes();
   add_preview_routes();
+  add_migration_routes();
   add_graph_routes();
   add_cluster_routes();
   add_cluster_health_route();

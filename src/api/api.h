@@ -57,6 +57,7 @@ class Api {
   void add_node_routes();            // node_routes.cpp
   void add_executor_routes();        // executors.cpp
   void add_preview_routes();         // preview.cpp
+  void add_migration_routes();       // migration.cpp
   void add_graph_routes();           // graph.cpp
   void add_cluster_routes();         // cluster.cpp
   void add_cluster_health_route();   // cluster_health_route.cpp

@@ -155,14 +155,23 @@ Result<std::string> ApiClient::call(const std::string& method, const std::string
 }
 
 Response ApiClient::get_list(const std::string& path) const {
+  auto answer = ask_for_list("GET", path, {}, minutes(5));
+  if (answer && !is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  return answer;
+}
+
+Response ApiClient::ask_for_list(const std::string& method, const std::string& path,
+                                 std::string body, Duration timeout) const {
   net::FetchOptions request;
+  request.method = method;
   request.url = path;
-  request.timeout = minutes(5);
+  request.timeout = timeout;
+  request.body = std::move(body);
+  if (!request.body.empty()) request.headers.emplace_back("Content-Type", "application/json");
   request.body_limit_bytes = std::size_t{1024} * 1024 * 1024;
   auto answer = send(std::move(request));
-  if (!answer) return answer;
-  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
-  if (answer->body_truncated) return fail(ErrorCode::TooLarge, "the list is larger than 1 GiB");
+  if (answer && answer->body_truncated)
+    return fail(ErrorCode::TooLarge, "the list is larger than 1 GiB");
   return answer;
 }
 

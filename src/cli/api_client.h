@@ -64,6 +64,10 @@ class ApiClient {
   // 2xx response.
   Result<net::FetchResult> get_list(const std::string& path) const;
 
+  // As ask(), for a response that may be as large as a list.
+  Result<net::FetchResult> ask_for_list(const std::string& method, const std::string& path,
+                                        std::string body, Duration timeout = seconds(30)) const;
+
   // The body of a 2xx answer goes to `on_body` as it comes; false ends it. There is no limit in
   // time.
   Result<void> download(const std::string& path,

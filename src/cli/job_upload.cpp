@@ -116,10 +116,12 @@ bool JobUpload::send(const Definition& job) {
   }
   const auto answer = client_.ask("POST", "/v1/jobs", job.json);
   if (!answer || !ApiClient::is_success(*answer)) {
-    report_failure(label,
-                   answer ? with_hint(ApiClient::error_text(*answer)) : answer.error().message);
+    const std::string error = answer ? ApiClient::error_text(*answer) : answer.error().message;
+    const std::string advised = edits_.advise == nullptr ? error : edits_.advise(error);
+    report_failure(label, advised == error ? with_hint(error) : advised);
     return answer.has_value();
   }
+  stored_names_.insert(job.name);
   ++(is_known ? updated_ : created_);
   print_line(label + (is_known ? " updated" : " created"));
   // A proxy may change the case of a header's name.

@@ -4,6 +4,7 @@
 // A job that the server has by that name is replaced, so the same upload can be made again. Blocks.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +19,8 @@ class JobUpload {
   struct Edits {
     bool drop_history = false;  // Counters, status and last times.
     bool disable = false;
+    // Adds advice to a server's refusal, or returns it unchanged.
+    std::string (*advise)(const std::string& error) = nullptr;
   };
   JobUpload(ApiClient client, Edits edits) : client_(std::move(client)), edits_(edits) {}
 
@@ -28,6 +31,7 @@ class JobUpload {
   bool is_empty() const { return jobs_.empty(); }
   // Returns the exit status: 1 when a job or a file failed.
   Result<int> send_all();
+  const std::set<std::string>& stored_names() const { return stored_names_; }
 
  private:
   struct Definition {
@@ -44,6 +48,7 @@ class JobUpload {
   ApiClient client_;
   Edits edits_;
   std::vector<Definition> jobs_;
+  std::set<std::string> stored_names_;
   int created_ = 0;
   int updated_ = 0;
   int failed_ = 0;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "dkron4/results.h"
 #include "dkron4/stored_job.h"
 #include "model/wire.h"
 #include "types/v1/dkron.pb.h"
@@ -12,9 +13,15 @@ namespace dkron::dkron4 {
 namespace {
 
 constexpr std::string_view kJobPrefix = "jobs:";
+constexpr std::string_view kExecutionPrefix = "executions:";
 
-// The first byte of a command. The others concern executions.
-enum class Command : std::uint8_t { SetJob = 0, DeleteJob = 1 };
+// The first byte of a command. The others start an execution or belong to Dkron Pro.
+enum class Command : std::uint8_t {
+  SetJob = 0,
+  DeleteJob = 1,
+  DeleteExecutions = 3,
+  ExecutionDone = 4
+};
 
 // `*3`, `$3`, `set`, `$<length>`, key, `$<length>`, value: the records of a snapshot.
 class RecordReader {
@@ -63,6 +70,7 @@ class Replay {
       std::string_view value;
       if (!records.next(&key, &value))
         return fail(ErrorCode::Corrupt, "the snapshot does not contain a valid list of records");
+      if (key.starts_with(kExecutionPrefix)) take_execution(key, value);
       if (!key.starts_with(kJobPrefix)) continue;
       auto job = read_stored_job(value);
       if (job) {
@@ -86,7 +94,19 @@ class Replay {
     } else if (command.front() == static_cast<char>(Command::DeleteJob)) {
       types::v1::DeleteJobRequest message;
       if (!message.ParseFromArray(body.data(), size)) return damaged();
-      if (!has_children(message.job_name())) contents_.jobs.erase(message.job_name());
+      if (has_children(message.job_name())) return {};
+      contents_.jobs.erase(message.job_name());
+      contents_.executions.erase(message.job_name());
+    } else if (command.front() == static_cast<char>(Command::DeleteExecutions)) {
+      types::v1::DeleteExecutionsRequest message;
+      if (!message.ParseFromArray(body.data(), size)) return damaged();
+      contents_.executions.erase(message.job_name());
+      if (model::Job* job = find(message.job_name())) clear_results(job);
+    } else if (command.front() == static_cast<char>(Command::ExecutionDone)) {
+      types::v1::ExecutionDoneRequest message;
+      if (!message.ParseFromArray(body.data(), size)) return damaged();
+      if (model::Job* job = find(message.execution().job_name()))
+        record_result(model::from_wire(message.execution()), job, &contents_.executions[job->name]);
     }
     return {};
   }
@@ -98,7 +118,20 @@ class Replay {
   // As the original, which refuses these two only when it applies them.
   void set(model::Job job) {
     if (!job.parent_job.empty() && !contents_.jobs.contains(job.parent_job)) return;
+    if (const model::Job* stored = find(job.name)) keep_results(*stored, &job);
     contents_.jobs[job.name] = std::move(job);
+  }
+  model::Job* find(const std::string& name) {
+    const auto found = contents_.jobs.find(name);
+    return found == contents_.jobs.end() ? nullptr : &found->second;
+  }
+  void take_execution(std::string_view key, std::string_view value) {
+    auto execution = read_stored_execution(value);
+    if (!execution) {
+      contents_.unreadable.push_back(std::string(key) + ": " + execution.error().message);
+    } else if (!execution->finished_at.is_zero()) {
+      contents_.executions[execution->job_name].push_back(std::move(*execution));
+    }
   }
   bool has_children(const std::string& name) const {
     return std::ranges::any_of(

@@ -1,8 +1,8 @@
 // The jobs in the data directory of a Dkron 4 server, for `dkron import`.
 //
 // The newest snapshot, and what the log behind it did to the jobs, whether it was committed or not:
-// as the original's own recovery takes it. Definitions only, no counters and no executions. Blocks
-// on the disk; reads only.
+// as the original's own recovery takes it. Jobs have their counters, status, last times and next
+// scheduled time. Blocks on the disk; reads only.
 #pragma once
 
 #include <map>
@@ -12,13 +12,15 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "dkron4/raft_directory.h"
+#include "model/execution.h"
 #include "model/job.h"
 
 namespace dkron::dkron4 {
 
 struct Contents {
   std::map<std::string, model::Job> jobs;
-  std::vector<std::string> unreadable;  // Jobs that could not be read, and why.
+  std::map<std::string, std::vector<model::Execution>> executions;  // Finished ones, by job.
+  std::vector<std::string> unreadable;  // Rows that could not be read, and why.
   RaftState raft;
 };
 

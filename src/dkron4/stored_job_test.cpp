@@ -16,7 +16,9 @@ TEST(StoredJob, reads_the_names_and_nesting_of_the_messages) {
   EXPECT_EQ(job->name, "a");
   EXPECT_EQ(job->starts_at, Instant::from_unix(1764000000, 5));
   EXPECT_TRUE(job->expires_at.is_zero());
-  EXPECT_EQ(job->success_count, 0);
+  EXPECT_EQ(job->success_count, 7);
+  EXPECT_EQ(job->last_success, Instant::from_unix(1764000000, 5));
+  EXPECT_EQ(job->next, Instant::from_unix(1764000000));
   ASSERT_EQ(job->processors.size(), 2U);
   EXPECT_EQ(job->processors.at("log").at("forward"), "true");
 }

@@ -20,6 +20,11 @@
 #include "state/command_table.h"
 #include "store/store.h"
 
+namespace dkron::store {
+class ImportedExecution;
+class ImportHistoryCommand;
+}  // namespace dkron::store
+
 namespace dkron::state {
 
 class Applier {
@@ -127,6 +132,16 @@ class Applier {
   Result<Outcome> delete_secret(const store::DeleteSecretCommand& command);
   Result<Outcome> reencrypt_secrets(const store::ReencryptSecretsCommand& command);
   void put_secret(const std::string& name, const store::Secret& secret);
+
+  // apply_import.cpp
+  static Result<void> prepare_import_history(const PrepareContext& context,
+                                             store::ImportHistoryCommand* command);
+  Result<Outcome> import_history(const store::ImportHistoryCommand& command);
+  // Sets the phase and enables the job, as far as the command asks. Refuses an unknown job.
+  Result<Outcome> move_imported_schedule(const store::ImportHistoryCommand& command);
+  // False if the execution is known, or too old to keep.
+  Result<bool> add_imported_execution(const store::ImportedExecution& execution,
+                                      store::JobState* state);
 
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);

@@ -4,6 +4,7 @@
 #include <array>
 #include <type_traits>
 
+#include "migration.pb.h"
 #include "state/applier.h"
 
 namespace dkron::state {
@@ -111,6 +112,8 @@ struct CommandTable {
                                                                              "DeleteSecret", 5),
       client_write<&Applier::reencrypt_secrets, &Applier::prepare_reencrypt_secrets>(
           Kind::ReencryptSecrets, "ReencryptSecrets", 5),
+      client_write<&Applier::import_history, &Applier::prepare_import_history>(Kind::ImportHistory,
+                                                                               "ImportHistory", 6),
   };
 };
 

@@ -1,6 +1,7 @@
 #include "state/command_teller.h"
 
 #include "base/go_text.h"
+#include "migration.pb.h"
 #include "model/rows.h"
 #include "secrets.pb.h"
 #include "security.pb.h"
@@ -171,6 +172,9 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
       return "secret " + go::quote(parse_command<store::DeleteSecretCommand>(command).name()) +
              " deleted";
     case Kind::ReencryptSecrets: return "secrets encrypted with another key";
+    case Kind::ImportHistory:
+      return "history of job " +
+             go::quote(parse_command<store::ImportHistoryCommand>(command).name()) + " imported";
     case Kind::AppendAudit: return "audit records added";
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;

@@ -58,6 +58,7 @@ enum class Kind : std::uint16_t {
   SetSecret = 41,
   DeleteSecret = 42,
   ReencryptSecrets = 43,
+  ImportHistory = 44,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -18,7 +18,7 @@ REST = {
     "uuf.u.": """POST /v1/jobs, PATCH /v1/jobs, POST /v1/restore, POST /v1/busy/cancel, PUT /v1/jobs/:job,
         DELETE /v1/jobs/:job, POST /v1/jobs/:job, POST /v1/jobs/:job/run, POST /v1/jobs/:job/toggle,
         POST /v1/jobs/:job/cancel, DELETE /v1/jobs/:job/executions, POST /v1/jobs/:job/executions/:execution/cancel,
-        POST /v1/jobs/:job/executions/:execution/replay""",
+        POST /v1/jobs/:job/executions/:execution/replay, POST /v1/jobs/:job/import, POST /v1/validate""",
     "uu.fu.": """GET /v1, GET /v1/, GET /v1/members, GET /v1/leader, GET /v1/isleader, GET /v1/peers, GET /v1/stats,
         GET /v1/pause, GET /v1/scheduler, GET /v1/cluster/health, GET /v1/cluster/version, GET /v1/recoveries,
         GET /v1/calendars, GET /v1/calendars/:calendar, GET /metrics""",

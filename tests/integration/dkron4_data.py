@@ -14,7 +14,7 @@ ITEM = struct.Struct("<IIII")  # Leaf: is a bucket, place of the key from here, 
 BRANCH_ITEM = struct.Struct("<IIQ")  # Place of the key from here, its size, page.
 BRANCH, LEAF, META, FREELIST = 1, 2, 4, 16
 
-SET_JOB, DELETE_JOB, SET_EXECUTION = 0, 1, 2
+SET_JOB, DELETE_JOB, SET_EXECUTION, EXECUTION_DONE = 0, 1, 2, 4
 COMMAND, NOOP, CONFIGURATION = 0, 1, 5
 
 

@@ -7,7 +7,7 @@ import tempfile
 
 import cases
 import dkron4_data as old
-from harness import ServerTest, run_dkron
+from harness import ServerTest, eventually, parse_time, run_dkron
 
 SERVERS = {"server1": "10.0.0.1:6868", "server2": "10.0.0.2:6868"}
 
@@ -19,7 +19,8 @@ class OldData(ServerTest):
 
     def bring(self, *more):
         """To a new server: what the command printed, and the jobs."""
-        server = self.server().start()
+        server = self.target = self.server().start()
+        eventually(lambda: server.get("/v1/cluster/version")["cluster_version"] >= 6, "cluster version 6")
         result = run_dkron("import", str(self.directory), "--api-addr", server.address, *more)
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertIn("use a different encrypt key", result.stderr)
@@ -62,7 +63,21 @@ class OldData(ServerTest):
         self.assertIn("warning: skipped unreadable job bad: ", printed)
         self.assertEqual(list(jobs), ["backup"])
         self.assertEqual((jobs["backup"]["processors"], jobs["backup"]["starts_at"], jobs["backup"]["success_count"]),
-                         ({"log": {"forward": "true"}}, "2030-03-17T17:46:40Z", 0))
+                         ({"log": {"forward": "true"}}, "2030-03-17T17:46:40Z", 3))
+
+    def test_history_comes_from_the_snapshot_and_the_log(self):
+        job = {"name": "a", "schedule": "@every 720h", "success_count": 3, "next": {"seconds": 1700000000}}
+        run = {"job_name": "a", "node_name": "n", "group": 5, "attempt": 1, "success": True, "output": "aGn/",
+               "started_at": {"seconds": 1690000000}, "finished_at": {"seconds": 1690000001}}
+        old.write_snapshot(self.directory, 10, SERVERS, {"jobs:a": job, "executions:a:1-n": run})
+        failure = old.field(1, "a") + old.field(5, 6) + old.field(8, old.field(1, 1690000009))
+        done = (old.COMMAND, bytes([old.EXECUTION_DONE]) + old.field(1, failure))
+        old.write_data_directory(self.directory, [done, done], first_index=11)
+        job = self.bring()[1]["a"]
+        self.assertEqual((job["success_count"], job["error_count"], job["status"]), (3, 1, "failed"))
+        self.assertEqual((parse_time(job["next"]).timestamp() - 1700000000) % (720 * 3600), 0)
+        self.assertEqual([(run["success"], run.get("output")) for run in self.target.executions("a")],
+                         [(False, None), (True, "hi\ufffd")])
 
     def test_a_damaged_snapshot_is_passed_over_when_the_log_closes_the_gap(self):
         job = {"name": "first", "schedule": "@every 1h"}

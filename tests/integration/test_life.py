@@ -265,6 +265,8 @@ class Commands(ServerTest):
         old.set_job("z-parent", schedule="@every 1h")
         old.set_job("a-child", schedule="", parent_job="z-parent")
         old.run("z-parent")
+        old.wait_finished("a-child")
+        eventually(lambda: new.get("/v1/cluster/version")["cluster_version"] >= 6, "cluster version 6")
         for became in ("created", "updated"):
             result = run_dkron("import", old.address, "--api-addr", new.address, "--disabled")
             self.assertEqual(result.returncode, 0, result.stderr)
@@ -272,7 +274,7 @@ class Commands(ServerTest):
             self.assertIn(f"2 {became}, 0 " if became == "created" else "0 created, 2 updated", result.stdout)
         jobs = new.get("/v1/jobs")
         self.assertEqual([(j["name"], j["disabled"], j["success_count"]) for j in jobs],
-                         [("a-child", True, 0), ("z-parent", True, 0)])
+                         [("a-child", True, 1), ("z-parent", True, 1)])
         export = new.directory / "jobs.json"
         export.write_text(old.call("GET", "/v1/jobs").text)
         result = run_dkron("import", str(export), "--api-addr", new.address)

@@ -76,6 +76,7 @@ Said read(const raft::Command& c) {
     case state::Kind::SetSecret:
     case state::Kind::DeleteSecret:
     case state::Kind::ReencryptSecrets:
+    case state::Kind::ImportHistory:
     case state::Kind::InitCluster:
     case state::Kind::RecordRecovery:
     case state::Kind::SetPause: break;

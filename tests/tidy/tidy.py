@@ -18,7 +18,7 @@ LAYERS = {
     "model": 2, "config": 2,
     "discovery": 3, "dkron4": 3, "gossip": 3, "raft": 3, "store": 3, "plugin": 3, "auth": 3, "secrets": 3,
     "state": 4, "scheduler": 4, "executor": 4, "processor": 4, "notify": 4, "oidc": 4,
-    "archive": 5, "rpc": 5, "runner": 5,
+    "archive": 5, "migrate": 5, "rpc": 5, "runner": 5,
     "recover": 6,
     "api": 7, "cluster": 7,
     "node": 8,
@@ -40,7 +40,7 @@ BANNED = [
     (re.compile(r"\b(TODO|FIXME|XXX)\b"), "a promise instead of code"),
 ]
 # A benchmark lets time pass. Otherwise only blocking code that polls another process may sleep.
-POLLERS = ("live_group.cpp", "recover_online.cpp")
+POLLERS = ("live_group.cpp", "recover_online.cpp", "import_command.cpp")
 SLEEP = re.compile(r"std::this_thread::sleep|\busleep\(|\bsleep_for\b")
 SCRIPT_SLEEP = re.compile(r"""time\.sleep|\[\s*["']sleep["']""")
 FORK = re.compile(r"(?<![_a-zA-Z])v?fork\(\)")

@@ -1,0 +1,132 @@
+"""`dkron import` with history, --check, --cutover and --rollback, from a stand-in for Dkron 4."""
+
+import datetime
+import json
+import subprocess
+
+import cases
+from addresses import take_address
+from dkron4_proxy import Dkron4Proxy
+from harness import BINARY, DEADLINE_S, ServerTest, eventually, parse_time, run_dkron
+
+RESULTS = ("success_count", "error_count", "last_success", "last_error", "status")
+
+
+def second_of(text):
+    return int(parse_time(text).timestamp())
+
+
+def seconds_run(server, name):
+    """Imported executions have no scheduled time."""
+    return [second_of(run["scheduled_at"]) for run in server.finished(name) if "scheduled_at" in run]
+
+
+def seconds_too_late(server, name):
+    """What a server on a busy machine drops, whether or not there is a cutover."""
+    return {second for row in server.ledger(name) if row.get("reason") == "superseded"
+            for second in range(second_of(row["scheduled_at"]), second_of(row["until"]) + 1)}
+
+
+class Migration(ServerTest):
+    def setUp(self):
+        self.old, self.new = self.server(name="old").start(), self.server(name="new").start()
+        eventually(lambda: self.new.get("/v1/cluster/version")["cluster_version"] >= 6, "cluster version 6")
+        self.proxy = self.enterContext(Dkron4Proxy(self.old, (self.old.ip, 0)))
+        self.addCleanup(lambda: self.assertEqual(self.proxy.refused, []))
+
+    def bring(self, *arguments, source=None, status=0):
+        result = run_dkron("import", source or self.proxy.address, "--api-addr", self.new.address, *arguments)
+        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def test_history_and_phase_come_from_the_leader_and_trigger_nothing(self):
+        self.old.set_job("monthly", "echo hello", schedule="@every 720h", timezone="Asia/Tokyo")
+        self.old.set_job("child", "false", schedule="", parent_job="monthly", retries=1)
+        self.old.run("monthly")
+        self.old.wait_finished("child", 2)
+        due = self.old.get("/v1/jobs/monthly")["next"]
+        eventually(lambda: datetime.datetime.now().timestamp() > second_of(due) - 720 * 3600 + 1, "another phase")
+        follower = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))
+        for arguments in (["--disabled"], []):
+            printed = self.bring(*arguments, source=follower.address + "/ui/#/jobs?page=1")
+            self.assertIn(f"Reading from the source's leader at {self.proxy.address}", printed)
+        for name in ("monthly", "child"):
+            before, after = (server.get(f"/v1/jobs/{name}") for server in (self.old, self.new))
+            self.assertEqual([after[field] for field in RESULTS], [before[field] for field in RESULTS])
+            before, after = ([[run.get(field) for field in ("id", "output", "success", "attempt", "finished_at")]
+                              for run in server.executions(name)] for server in (self.old, self.new))
+            self.assertEqual(after, before)
+        self.assertEqual(self.new.get("/v1/jobs/monthly")["next"], due)
+        for body in ({"success_count": -1}, {"executions": [{}]}, {"unknown": 1}, {"next": "soon"}):
+            self.assertEqual(self.new.call("POST", "/v1/jobs/child/import", body).status, 400, body)
+
+    def test_check_changes_nothing_and_a_job_that_would_fail_stays(self):
+        self.old.set_job("daily", schedule="@daily", timezone="Asia/Tokyo", disabled=True)
+        self.old.set_job("custom", executor="no-such-executor")
+        self.old.set_job("tagged", tags={"role": "nowhere"})
+        printed = self.bring("--check", status=1)
+        self.assertRegex(printed, "job daily: will run, with differences\n  Dkron 4 ignores the time zone")
+        self.assertRegex(printed, "job custom: will not run\n.*no-such-executor")
+        self.assertRegex(printed, "job tagged: will not run\n  no live node")
+        export = self.new.directory / "jobs.json"
+        export.write_text(json.dumps([{"name": "a", "schedule": "@daily", "tags": {"web": "x:y"}}]))
+        for arguments in (["--check"], []):
+            self.assertIn("VALUE:COUNT", self.bring(*arguments, source=str(export), status=1))
+        self.assertEqual(self.new.get("/v1/jobs"), [])
+        self.assertIn("the source is this cluster", self.bring("--cutover", source=self.new.address, status=1))
+        self.assertIn("job custom: stays on the source", self.bring("--cutover", status=1))
+        self.assertEqual([(job["name"], job["disabled"]) for job in self.new.get("/v1/jobs")], [("daily", True)])
+        self.assertEqual(self.proxy.saved, [])
+
+    def kill_cutover_after_its_first_write(self):
+        """The worst moment: the source stops the job, and the target has not been told to start it."""
+        command = subprocess.Popen([BINARY, "import", self.proxy.address, "--cutover", "--api-addr", self.new.address],
+                                   env={})
+        self.addCleanup(command.kill)
+        self.proxy.after_save = lambda job: command.kill()
+        self.assertEqual(command.wait(DEADLINE_S), -9)
+        self.proxy.after_save = lambda job: None
+        eventually(lambda: datetime.datetime.now().timestamp() > second_of(self.proxy.saved[0]["expires_at"]) + 2,
+                   "two scheduled times have passed that the source did not run")
+
+    def assert_runs_in(self, running, stopped, names):
+        for name in names:
+            self.assertFalse(running.get(f"/v1/jobs/{name}")["disabled"])
+            self.assertTrue(stopped.get(f"/v1/jobs/{name}")["disabled"])
+            eventually(lambda name=name: max(seconds_run(running, name), default=0) > max(seconds_run(stopped, name)),
+                       f"{name} has moved")
+
+    def test_every_second_runs_once_through_a_killed_cutover_and_a_rollback(self):
+        roots = {"cron": "* * * * * *", "interval": "@every 1s"}
+        for name, schedule in roots.items():
+            self.old.set_job(name, schedule=schedule)
+        self.old.set_job("child", schedule="", parent_job="cron")
+        self.kill_cutover_after_its_first_write()
+        self.assertIn("2 trees moved, ", self.bring("--cutover"))
+        self.assert_runs_in(self.new, self.old, roots)
+        self.assertNotIn("missed_runs", self.new.get("/v1/jobs/cron"))
+        eventually(lambda: self.new.get("/v1/jobs/cron")["success_count"] == len(self.new.finished("cron")),
+                   "the counter includes the runs of both clusters once")
+        self.assertIn("have been cut over", self.bring(status=1))
+
+        printed = self.bring("--rollback")
+        self.assert_runs_in(self.old, self.new, roots)
+        for name in roots:
+            job = self.old.get(f"/v1/jobs/{name}")
+            self.assertEqual((job["metadata"], job["starts_at"], job["expires_at"]), (None, None, None))
+            self.old.call("POST", f"/v1/jobs/{name}/toggle")
+        eventually(lambda: not self.old.get("/v1/busy"), "the last runs have finished")
+        for name in roots:
+            ran = seconds_run(self.old, name) + seconds_run(self.new, name)
+            self.assertEqual(len(ran), len(set(ran)), sorted(ran))
+            dropped = seconds_too_late(self.old, name) | seconds_too_late(self.new, name)
+            self.assertEqual(set(range(min(ran), max(ran))) - set(ran) - dropped, set(), printed)
+
+        def own_runs(name):
+            return sum(run["node_name"] == server.name
+                       for server in (self.old, self.new) for run in server.finished(name))
+        eventually(lambda: own_runs("child") == own_runs("cron"), "each run has started its dependent job once")
+
+
+if __name__ == "__main__":
+    cases.main()
