@@ -1,24 +1,66 @@
 #include "agent/executors.h"
 
+#include <algorithm>
+#include <array>
+
+#include "base/assert.h"
 #include "base/go_text.h"
+#include "executor/brokers.h"
 #include "executor/builtin.h"
 
 namespace dkron::agent {
+namespace {
+
+struct BuiltinNeeds {
+  const config::Config& config;
+  net::Loop& loop;
+  process::Spawner& spawner;
+};
+
+// The names are needed before there is a loop, when the settings are checked.
+struct BuiltinExecutor {
+  std::string_view name;
+  executor::Descriptor (*describe)(const BuiltinNeeds&);
+};
+
+executor::Descriptor describe_shell(const BuiltinNeeds& needs) {
+  const auto& shell = needs.config.shell;
+  return executor::shell_descriptor(needs.loop, needs.spawner,
+                                    {shell.words_of_4_0, shell.env_allow});
+}
+
+template <auto Describe>
+executor::Descriptor describe_with_loop(const BuiltinNeeds& needs) {
+  return Describe(needs.loop);
+}
+
+constexpr std::array kBuiltinExecutors = {
+    BuiltinExecutor{"http", describe_with_loop<executor::http_descriptor>},
+    BuiltinExecutor{"kafka", describe_with_loop<executor::kafka_descriptor>},
+    BuiltinExecutor{"nats", describe_with_loop<executor::nats_descriptor>},
+    BuiltinExecutor{"rabbitmq", describe_with_loop<executor::rabbitmq_descriptor>},
+    BuiltinExecutor{"shell", describe_shell},
+};
+
+}  // namespace
 
 Result<void> check_allowed_executors(const config::Config& config) {
   for (const std::string& name : config.allowed_executors.value_or(std::vector<std::string>())) {
-    if (name == "http" || name == "shell") continue;
-    return invalid("config: executors-allow: unknown executor " + go::quote(name) +
-                   "; use http, shell, or none");
+    if (std::ranges::count(kBuiltinExecutors, name, &BuiltinExecutor::name) > 0) continue;
+    std::string text = "config: executors-allow: unknown executor ";
+    text.append(go::quote(name)).append("; use ");
+    for (const BuiltinExecutor& builtin : kBuiltinExecutors) text.append(builtin.name).append(", ");
+    return invalid(text.append("or none"));
   }
   return {};
 }
 
 void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
                            executor::Registry* registry) {
-  registry->add(executor::shell_descriptor(loop, spawner,
-                                           {config.shell.words_of_4_0, config.shell.env_allow}));
-  registry->add(executor::http_descriptor(loop));
+  for (const BuiltinExecutor& builtin : kBuiltinExecutors) {
+    registry->add(builtin.describe({config, loop, spawner}));
+    DK_ASSERT(registry->find(builtin.name) != nullptr);
+  }
   if (config.allowed_executors) registry->allow_only(*config.allowed_executors);
   // Creating it takes descriptors and threads, and cannot fail gracefully if they have run out.
   registry->get("http");

@@ -14,6 +14,7 @@ void bench_create(const BenchOptions& options);
 void bench_list(const BenchOptions& options);
 void bench_access(const BenchOptions& options);
 void bench_runs(const BenchOptions& options);
+void bench_brokers(const BenchOptions& options);
 void bench_life(const BenchOptions& options);
 void bench_overload(const BenchOptions& options);
 void bench_million(const BenchOptions& options);

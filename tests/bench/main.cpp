@@ -15,7 +15,7 @@ int main(int argc, char** argv) {
       {"life", dkron::bench::bench_life},       {"overload", dkron::bench::bench_overload},
       {"million", dkron::bench::bench_million}, {"gossip", dkron::bench::bench_gossip},
       {"cluster", dkron::bench::bench_cluster}, {"agents", dkron::bench::bench_agents},
-      {"access", dkron::bench::bench_access},
+      {"access", dkron::bench::bench_access},   {"brokers", dkron::bench::bench_brokers},
   };
   BenchOptions options;
   std::vector<std::string> wanted;
@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
     std::fprintf(
         stderr,
         "usage: dkron_bench --server=PATH [--long] "
-        "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access ...]\n");
+        "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access|brokers ...]\n");
     return 2;
   }
   std::printf("%-52s %12s %-6s %12s %-8s %s\n", "what", "measured", "", "aim", "", "original");

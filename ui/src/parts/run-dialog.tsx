@@ -4,6 +4,7 @@ import type { Job, RunInputs } from '../api/types';
 import { respectText } from '../lib/draft';
 import { declaredInputs, firstValues, givenInputs, missingInputs } from '../lib/inputs';
 import { useKept } from '../lib/kept';
+import { payloadLabel } from '../lib/payload';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
 import { PairsField, Select, Switch, TextField } from './fields';
@@ -32,20 +33,24 @@ interface PartProps {
   put: (change: RunInputs) => void;
 }
 
-/** http jobs have neither variables nor arguments. */
-function Free({ given, put, isHttp }: PartProps & { isHttp: boolean }) {
+function Free({ given, put, executor }: PartProps & { executor: string }) {
+  const label = payloadLabel(executor);
   const payload = (
     <TextField
-      label={isHttp ? 'Request body' : 'Standard input'}
+      label={label ?? 'Standard input'}
       wide
       mono
       rows={4}
       value={given.payload ?? ''}
       onChange={(text) => put({ payload: text })}
-      hint={isHttp ? 'Replaces the job’s request body for this run.' : 'Passed to the command for this run.'}
+      hint={
+        label
+          ? `Replaces the job’s ${label.toLowerCase()} for this run.`
+          : 'Passed to the command for this run.'
+      }
     />
   );
-  if (isHttp) return payload;
+  if (label) return payload;
   return (
     <>
       <PairsField
@@ -122,7 +127,7 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
           {isDeclared ? (
             <Declared job={job} given={given} put={put} missing={missing} first={first} />
           ) : (
-            <Free given={given} put={put} isHttp={job.executor === 'http'} />
+            <Free given={given} put={put} executor={job.executor} />
           )}
           {respectText(job) && (
             <Switch

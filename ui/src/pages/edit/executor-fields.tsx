@@ -2,6 +2,7 @@
 import { useExecutors } from '../../api/queries';
 import type { ExecutorSetting } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
+import { payloadLabel } from '../../lib/payload';
 import { needsShell } from '../../lib/shell';
 import { More, PairsField, Switch, TextField } from '../../parts/fields';
 import { Inputs } from './inputs';
@@ -107,7 +108,7 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
           />
         </More>
       )}
-      {(executor !== 'http' || draft.inputs) && (
+      {(!payloadLabel(executor) || draft.inputs) && (
         <More text="Inputs" isSet={Object.keys(draft.inputs ?? {}).length > 0}>
           <Inputs draft={draft} put={put} />
         </More>

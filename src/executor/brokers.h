@@ -1,0 +1,13 @@
+// The executors that publish one message per run. `loop` must outlive them.
+#pragma once
+
+#include "base/task_loop.h"
+#include "executor/registry.h"
+
+namespace dkron::executor {
+
+Descriptor kafka_descriptor(TaskLoop& loop);
+Descriptor nats_descriptor(TaskLoop& loop);
+Descriptor rabbitmq_descriptor(TaskLoop& loop);
+
+}  // namespace dkron::executor

@@ -1,0 +1,213 @@
+"""The nats and rabbitmq executors against real servers. Kafka is tested in src/executor/kafka."""
+
+import glob
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import unittest
+
+import cases
+from harness import DEADLINE_S, Server, eventually, run_dkron
+
+NATS_CONFIG = """
+listen: "{ip}:4222"
+jetstream {{ store_dir: "{directory}/streams" }}
+authorization {{ users: [{{user: u, password: "p@ss", permissions: {{publish: {{deny: forbidden}}}}}}] }}
+"""
+RABBITMQ_CONFIG = """
+listeners.tcp.1 = {ip}:5672
+listeners.ssl.1 = {ip}:5671
+ssl_options.certfile = {directory}/server-broker.pem
+ssl_options.keyfile = {directory}/server-broker-key.pem
+distribution.listener.interface = 127.0.0.1
+loopback_users = none
+"""
+
+
+def accepts(ip, port):
+    with socket.socket() as probe:
+        return probe.connect_ex((ip, port)) == 0
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+class BrokerTest(unittest.TestCase):
+    """One dkron server for the class. The broker has the same address and directory."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.node = Server(arguments=[f"--executors-allow={cls.executor}"])
+        cls.addClassCleanup(cls.node.close)
+        cls.ip, cls.directory = cls.node.start().ip, cls.node.directory
+        for words in (["ca", "create"], ["cert", "create", "--server", "--node-name=broker", f"--ip={cls.ip}"]):
+            run_dkron("tls", *words, f"--dir={cls.directory}").check_returncode()
+        cls.authority = str(cls.directory / "dkron-ca.pem")
+        cls.jobs = 0
+
+    @classmethod
+    def start_program(cls, command, address, **variables):
+        """Returns the ID of its process group once it listens."""
+        process = cls.enterClassContext(subprocess.Popen(
+            command, cwd=cls.directory, env={**os.environ, **variables}, start_new_session=True,
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        cls.addClassCleanup(os.killpg, process.pid, signal.SIGKILL)
+        eventually(lambda: accepts(*address), f"{command[0]} listens", 2 * DEADLINE_S)
+        return process.pid
+
+    def start_run(self, config, **fields):
+        type(self).jobs += 1
+        name = f"job{self.jobs}"
+        self.node.set_job(name, executor=self.executor, executor_config={**self.defaults(), **config}, **fields)
+        self.node.run(name, wait=False)
+        return name
+
+    def finish(self, name, success, text):
+        execution = self.node.wait_finished(name)[0]
+        execution = self.node.get(f"/v1/jobs/{name}/executions/{execution['id']}")
+        self.assertIn(text, execution["output"])
+        self.assertEqual(execution["success"], success, execution["output"])
+        return execution
+
+    def succeeds(self, config, text):
+        return self.finish(self.start_run(config), True, text)
+
+    def fails(self, config, text):
+        return self.finish(self.start_run(config), False, text)
+
+    def check_slow_killed_and_absent(self, group, text, text_when_absent):
+        self.succeeds({}, "Result")
+        os.killpg(group, signal.SIGSTOP)
+        self.fails({"timeout": "300ms"}, f"{self.executor}: timed out after 300ms while")
+        name = self.start_run({"timeout": "1h"})
+        eventually(lambda: self.node.get("/v1/busy") or self.node.finished(name), "the run has started")
+        os.killpg(group, signal.SIGKILL)
+        self.finish(name, False, text)
+        eventually(lambda: not accepts(self.ip, self.port), "the broker has ended")
+        self.fails({}, text_when_absent)
+
+
+class Nats(BrokerTest):
+    executor, port = "nats", 4222
+
+    def defaults(self):
+        return {"url": f"nats://u:p%40ss@{self.ip}", "subject": "jobs", "message": "hello"}
+
+    def start_nats(self, *arguments):
+        config = self.directory / "nats.conf"
+        config.write_text(NATS_CONFIG.format(ip=self.ip, directory=self.directory))
+        program = shutil.which("nats-server") or "/usr/sbin/nats-server"
+        return self.start_program([program, "-c", config, *arguments], (self.ip, self.port))
+
+    def stop_nats(self, group):
+        os.killpg(group, signal.SIGKILL)
+        eventually(lambda: not accepts(self.ip, self.port), "nats-server has ended")
+
+    def test_a_stream_stores_the_message_under_the_id_of_the_run(self):
+        self.addCleanup(self.stop_nats, self.start_nats())
+        self.fails({"jetstream": "true"}, "no stream stores this subject")
+        self.succeeds({"subject": "$JS.API.STREAM.CREATE.S", "request": "true",
+                       "message": json.dumps({"name": "S", "subjects": ["jobs"]})}, '"created"')
+        first = self.succeeds({}, "Result: Message successfully sent\n")
+        key = f"{first['job_name']}/{first['group']}/node1"
+        self.succeeds({"jetstream": "true", "headers": {"Nats-Msg-Id": key}}, "sequence: 1 (duplicate)\n")
+        self.succeeds({"jetstream": "true"}, "Stream: S, sequence: 2\n")
+        self.succeeds({"subject": "$JS.API.STREAM.MSG.GET.S", "request": "true", "message": '{"seq": 2}'},
+                      '"data":"aGVsbG8="')
+
+    def test_refusals_fail_the_run(self):
+        self.addCleanup(self.stop_nats, self.start_nats())
+        refused = self.fails({"userName": "u", "password": "wrong", "debug": "1"}, "Authorization Violation")
+        self.assertRegex(refused["output"], r"(?s)^error connecting to NATS: .*password=\*\*\*")
+        self.fails({"subject": "forbidden"}, "Permissions Violation")
+        self.fails({"subject": "forbidden", "request": "true"}, "Permissions Violation")
+
+    def test_tls_is_verified(self):
+        self.addCleanup(self.stop_nats, self.start_nats(
+            "--tls", "--tlscert=server-broker.pem", "--tlskey=server-broker-key.pem"))
+        self.succeeds({"tlsCAFile": self.authority}, "Result")
+        self.fails({}, "error connecting to NATS")
+        self.succeeds({"tlsInsecureSkipVerify": "true"}, "Result")
+
+    def test_a_certificate_for_another_address_is_refused(self):
+        run_dkron("tls", "cert", "create", "--server", "--node-name=other",
+                  f"--dir={self.directory}").check_returncode()
+        self.addCleanup(self.stop_nats, self.start_nats(
+            "--tls", "--tlscert=server-other.pem", "--tlskey=server-other-key.pem"))
+        self.fails({"tlsCAFile": self.authority}, "mismatch")
+
+    def test_a_server_that_restarts_is_slow_is_killed_and_is_absent(self):
+        group = self.start_nats()
+        self.succeeds({"url": f"{self.ip}:1,u:p%40ss@{self.ip}"}, "Result")
+        self.succeeds({}, "Result")
+        self.stop_nats(group)
+        self.check_slow_killed_and_absent(self.start_nats(), "NATS: ", "error connecting to NATS: ")
+
+
+class RabbitMq(BrokerTest):
+    executor, port = "rabbitmq", 5672
+
+    def defaults(self):
+        return {"url": f"amqp://{self.ip}", "queue.name": "jobs", "queue.create": "true", "queue.durable": "true"}
+
+    def start_rabbitmq(self):
+        directory, mapper = self.directory, free_port()
+        (directory / "rabbitmq.conf").write_text(RABBITMQ_CONFIG.format(ip=self.ip, directory=directory))
+        (directory / "plugins").write_text("[].")
+        self.start_program(["epmd", "-address", "127.0.0.1", "-port", str(mapper)], ("127.0.0.1", mapper))
+        group = self.start_program(
+            glob.glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server"), (self.ip, self.port),
+            HOME=str(directory), ERL_EPMD_PORT=str(mapper), RABBITMQ_DIST_PORT=str(free_port()),
+            RABBITMQ_NODENAME="test@localhost", RABBITMQ_MNESIA_BASE=f"{directory}/queues",
+            RABBITMQ_LOG_BASE=f"{directory}/log", RABBITMQ_ENABLED_PLUGINS_FILE=f"{directory}/plugins",
+            RABBITMQ_CONFIG_FILE=f"{directory}/rabbitmq.conf", RABBITMQ_ALLOW_INPUT="1",
+            RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-noinput +S 1 +sbwt none +sbwtdcpu none +sbwtdio none")
+        eventually(lambda: accepts(self.ip, 5671), "RabbitMQ listens for TLS")
+        return group
+
+    def take_message(self):
+        return subprocess.run(["amqp-get", f"--url=amqp://{self.ip}", "--queue=jobs"], capture_output=True,
+                              timeout=DEADLINE_S).stdout
+
+    def check_publishing(self):
+        self.succeeds({"message.body": "hello", "exchange": "amq.default", "message.delivery_mode": "2",
+                       "message.headers": {"n": 1, "s": "x"}}, "Result: message published\n")
+        self.succeeds({"message.base64Body": "AP8="}, "Result")
+        self.assertEqual([self.take_message() for _ in range(3)], [b"hello", b"\0\xff", b""])
+        for _ in range(2):
+            self.succeeds({"queue.name": "mine", "queue.exclusive": "true"}, "Result")
+        self.succeeds({"queue.name": "none", "queue.create": "0", "confirm": "false"}, "Result")
+
+    def check_refusals(self):
+        self.fails({"url": f"amqp://guest:wrong@{self.ip}"},
+                   'Exception (403) Reason: "username or password not allowed"')
+        self.fails({"queue.name": "none", "queue.create": "false"}, "message returned: 312 NO_ROUTE")
+        self.fails({"exchange": "none"}, 'Exception (404) Reason: "NOT_FOUND')
+        self.fails({"queue.durable": "false"}, 'Exception (406) Reason: "PRECONDITION_FAILED')
+        small = {"queue.name": "small", "queue.arguments": {"x-max-length": 1, "x-overflow": "reject-publish"}}
+        self.succeeds(small, "Result")
+        self.fails(small, "message rejected by the server")
+
+    def check_tls(self):
+        self.succeeds({"url": f"amqps://{self.ip}?cacertfile={self.authority}"}, "Result")
+        secure = {"url": f"amqps://{self.ip}"}
+        self.fails(secure, "verification failed")
+        self.fails({**secure, "tls.ca_file": self.authority, "tls.server_name": "other"}, "verification failed")
+        self.succeeds({**secure, "tls.insecure_skip_verify": "true"}, "Result")
+
+    def test_one_server_from_its_start_until_it_is_killed(self):
+        """A single test, because the server takes many seconds to start."""
+        group = self.start_rabbitmq()
+        for check in (self.check_publishing, self.check_refusals, self.check_tls):
+            with self.subTest(check.__name__):
+                check()
+        self.check_slow_killed_and_absent(group, "", "dial tcp")
+
+
+if __name__ == "__main__":
+    cases.main()
