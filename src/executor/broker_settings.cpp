@@ -57,6 +57,9 @@ Result<BlockingWork> plan_broker_run(const Descriptor& descriptor, const Planner
   work->timeout = *timeout;
   if (!find_value(context.config, "debug").empty())
     work->preamble = describe_broker_settings(descriptor, context.config);
+  // Not an error of check_inputs, because earlier versions stored such jobs with declared inputs.
+  if (context.inputs != nullptr && !(context.inputs->env.empty() && context.inputs->args.empty()))
+    work->preamble += "Warning: the " + descriptor.name + " executor ignores env and args.\n";
   return work;
 }
 
@@ -103,11 +106,6 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
     context.config = config;
     const auto work = plan(context);
     return work ? Result<void>() : fail(work.error());
-  };
-  descriptor.check_inputs = [name = descriptor.name](const model::RunInputs& inputs) {
-    if (inputs.env.empty() && inputs.args.empty()) return Result<void>();
-    return Result<void>(
-        invalid("the " + name + " executor accepts only a payload, not env or args"));
   };
   return descriptor;
 }

@@ -75,7 +75,7 @@ void compare_executors(const ServerProcess& server, const boost::json::object& c
   for (int turn = 0; turn < kBrokerTurns; ++turn) {
     for (auto& [name, measured] : rates) {
       const auto run = [path = "/v1/jobs/" + name](std::uint64_t i) {
-        return make_post(path + std::to_string(i % kBrokerJobs) + "/run?wait=true", "");
+        return make_post((path + std::to_string(i % kBrokerJobs)).append("/run?wait=true"), "");
       };
       const LoadResult result = run_load({server.port(), kBrokerJobs, 1'000'000, 3, run});
       if (result.errors > 0) note(std::string("errors: ").append(result.first_error));

@@ -120,6 +120,11 @@ class Nats(BrokerTest):
         self.succeeds({"subject": "$JS.API.STREAM.MSG.GET.S", "request": "true", "message": '{"seq": 2}'},
                       '"data":"aGVsbG8="')
 
+    def test_declared_inputs_are_accepted_and_reported_as_ignored(self):
+        self.addCleanup(self.stop_nats, self.start_nats())
+        name = self.start_run({}, inputs={"MODE": {"default": "full"}})
+        self.finish(name, True, "Warning: the nats executor ignores env and args.\n")
+
     def test_refusals_fail_the_run(self):
         self.addCleanup(self.stop_nats, self.start_nats())
         refused = self.fails({"userName": "u", "password": "wrong", "debug": "1"}, "Authorization Violation")
