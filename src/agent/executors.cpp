@@ -50,7 +50,7 @@ Result<void> check_allowed_executors(const config::Config& config) {
     std::string text = "config: executors-allow: unknown executor ";
     text.append(go::quote(name)).append("; use ");
     for (const BuiltinExecutor& builtin : kBuiltinExecutors) text.append(builtin.name).append(", ");
-    return invalid(text.append("or none"));
+    return invalid(text.append("the name of an installed plugin, or none"));
   }
   return {};
 }

@@ -79,8 +79,8 @@ constexpr std::array kOptions = {
            "Gossip encryption key: 16, 24 or 32 bytes, encoded in Base64.\n"
            "Generate one with dkron keygen."},
     Option{"executors-allow", Type::Strings, "",
-           "Executors whose jobs this node runs, such as http or shell, or none.\n"
-           "By default, it runs all."},
+           "Executors whose jobs this node runs, such as http, shell or the name of\n"
+           "a plugin, or none. By default, it runs all."},
     Option{"fast", Type::Bool, "",
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
