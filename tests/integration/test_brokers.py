@@ -32,9 +32,10 @@ def accepts(ip, port):
         return probe.connect_ex((ip, port)) == 0
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+def free_ports(count):
+    """Below the range from which the kernel picks, so that no other test takes one before Erlang binds it."""
+    ports = (port for port in range(20000 + os.getpid() % 10000, 32768) if not accepts("127.0.0.1", port))
+    return [next(ports) for _ in range(count)]
 
 
 class BrokerTest(unittest.TestCase):
@@ -161,13 +162,13 @@ class RabbitMq(BrokerTest):
         return {"url": f"amqp://{self.ip}", "queue.name": "jobs", "queue.create": "true", "queue.durable": "true"}
 
     def start_rabbitmq(self):
-        directory, mapper = self.directory, free_port()
+        directory, (mapper, distribution) = self.directory, free_ports(2)
         (directory / "rabbitmq.conf").write_text(RABBITMQ_CONFIG.format(ip=self.ip, directory=directory))
         (directory / "plugins").write_text("[].")
         self.start_program(["epmd", "-address", "127.0.0.1", "-port", str(mapper)], ("127.0.0.1", mapper))
         group = self.start_program(
             glob.glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server"), (self.ip, self.port),
-            HOME=str(directory), ERL_EPMD_PORT=str(mapper), RABBITMQ_DIST_PORT=str(free_port()),
+            HOME=str(directory), ERL_EPMD_PORT=str(mapper), RABBITMQ_DIST_PORT=str(distribution),
             RABBITMQ_NODENAME="test@localhost", RABBITMQ_MNESIA_BASE=f"{directory}/queues",
             RABBITMQ_LOG_BASE=f"{directory}/log", RABBITMQ_ENABLED_PLUGINS_FILE=f"{directory}/plugins",
             RABBITMQ_CONFIG_FILE=f"{directory}/rabbitmq.conf", RABBITMQ_ALLOW_INPUT="1",

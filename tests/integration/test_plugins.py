@@ -1,6 +1,7 @@
 """Executor and processor plugins, with real Go plugins (tests/plugins and examples/plugins)."""
 
 import base64
+import contextlib
 import os
 import pathlib
 import signal
@@ -30,6 +31,14 @@ def is_alive(pid):
         return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except (FileNotFoundError, ProcessLookupError):
         return False
+
+
+def thread_names(pid):
+    names = set()
+    for path in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            names.add((path / "comm").read_text().strip())
+    return names
 
 
 class Plugins(ServerTest):
@@ -75,8 +84,7 @@ class Plugins(ServerTest):
     def test_executors_start_at_first_use_and_stop_with_the_agent(self):
         s = self.start("--executors-allow=new,old,hello,shell", environment={"DKRON_MAIL_PASSWORD": SECRET, "A": "b"})
         self.assertEqual({p["state"] for p in s.get("/v1/plugins")}, {"idle", "overridden"})
-        threads = pathlib.Path(f"/proc/{s.process.pid}/task")
-        self.assertNotIn("plugin\n", [path.read_text() for path in threads.glob("*/comm")])
+        self.assertNotIn("plugin", thread_names(s.process.pid))
         for name in ("new", "old"):
             for do, success, output in (("echo", True, "ü"), ("stream", True, "ü"),
                                         ("fail", False, "it went wrong\nü")):

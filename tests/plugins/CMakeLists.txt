@@ -1,4 +1,6 @@
 # Real Go plugins for integration.plugins, built from Debian's Go libraries without a network.
+# The glob makes CMake run again when Go's libraries are installed after the first build.
+file(GLOB installed CONFIGURE_DEPENDS /usr/share/gocode/src/github.com/hashicorp/go-plugin/server.go)
 find_program(DKRON_GO go)
 find_path(DKRON_GOPATH src/github.com/hashicorp/go-plugin/server.go PATHS /usr/share/gocode)
 if(NOT DKRON_GO OR NOT DKRON_GOPATH)
