@@ -74,10 +74,14 @@ bool import_histories(ImportSource& source, const migrate::JobList& list,
 
 Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::JobList& list,
                       migrate::RestCluster& target) {
-  const auto is_marked = [](const auto& job) {
-    return migrate::mark_of(job).stage != migrate::Stage::None;
+  // A file or a data directory may be all that is left, so it is refused only if it would do harm.
+  const auto has_moved = [&](const model::Job& job) {
+    if (migrate::mark_of(job).stage == migrate::Stage::None) return false;
+    if (source.cluster) return true;
+    const auto here = target.find_job(job.name);
+    return here && *here && !(*here)->disabled;
   };
-  if (source.cluster && std::ranges::any_of(list.jobs, is_marked)) {
+  if (std::ranges::any_of(list.jobs, has_moved)) {
     return fail(ErrorCode::Conflict,
                 "jobs of this source have been cut over, and importing them would stop them here; "
                 "use --cutover or --rollback");

@@ -56,6 +56,15 @@ bool is_source_leader(const ApiClient& client) {
   return client.call("GET", "/v1/isleader", {}, kLeaderProbeTimeout).has_value();
 }
 
+// The address is only a guess, so it gets no credentials before it has given the leader's name.
+bool is_member_at(const std::string& url, const std::string& member) {
+  const auto value = parse(member);
+  const auto response =
+      ApiClient(without_credentials(url)).ask("GET", "/v1/isleader", {}, kLeaderProbeTimeout);
+  return value && value->is_object() && response &&
+         net::find_header(response->headers, "X-Whom") == text_of(value->get_object(), "Name");
+}
+
 Result<ApiClient> find_source_leader(const ApiClient& client) {
   for (const std::string& url : client.base_urls()) {
     if (ApiClient server = client.pinned_to(url); is_source_leader(server)) return server;
@@ -63,7 +72,9 @@ Result<ApiClient> find_source_leader(const ApiClient& client) {
   const auto leader = client.call("GET", "/v1/leader", {}, kLeaderProbeTimeout);
   const auto url = leader ? migrate::guess_leader_url(client.base_url(), *leader) : std::nullopt;
   if (!url) return fail(ErrorCode::Unavailable, "the source names no leader");
-  if (ApiClient server = client.pinned_to(*url); is_source_leader(server)) return server;
+  if (ApiClient server = client.pinned_to(*url);
+      is_member_at(*url, *leader) && is_source_leader(server))
+    return server;
   return fail(ErrorCode::Unavailable,
               "the source's leader does not respond at " + without_credentials(*url));
 }

@@ -146,12 +146,18 @@ void PeerTable::erase(const std::string& name) {
   plugin_hosts_.erase(name);
 }
 
+bool PeerTable::knows_plugin(std::string_view name) const {
+  const std::lock_guard lock(hosts_mutex_);
+  return std::ranges::any_of(plugin_hosts_, [name](const auto& host) {
+    return is_listed(tag_of(host.second.tags, kPluginsTag), name);
+  });
+}
+
 bool PeerTable::has_plugin(const model::StringMap& tags, std::string_view name) const {
   const Wish wish = read_wish(tags);
   const std::lock_guard lock(hosts_mutex_);
   return std::ranges::any_of(plugin_hosts_, [&](const auto& host) {
     const Peer& peer = host.second;
-    if (is_listed(tag_of(peer.tags, kPluginsTag), name)) return true;
     return peer.is_alive() && peer.may_have({.name = name, .is_plugin = true}) &&
            matches(peer, wish);
   });

@@ -136,8 +136,10 @@ class PeerTable {
       state::ClusterVersion min_version = state::kFirstClusterVersion,
       const ExecutorNeed& executor = {}) const;
 
-  // These two are thread-safe, unlike the rest.
-  // Whether any member reports the plugin, or a live one with these tags may have it unreported.
+  // These three are thread-safe, unlike the rest.
+  // Whether any member reports the plugin, even one that is not alive.
+  bool knows_plugin(std::string_view name) const;
+  // Whether a live member with these tags has the plugin, or may have it without reporting it.
   bool has_plugin(const model::StringMap& tags, std::string_view name) const;
   // A live Dkron 4 agent with these tags; empty if there is none.
   std::string find_dkron4_agent(const model::StringMap& tags) const;

@@ -64,7 +64,13 @@ std::vector<std::string> executor_warnings(const model::Job& job,
   const model::StringMap tags = job.tags.value_or(model::StringMap());
   const executor::Descriptor* descriptor = executors.find(job.executor);
   std::vector<std::string> warnings;
-  if (descriptor != nullptr || job.executor.empty() || !peers.has_plugin(tags, job.executor)) {
+  const bool is_built_in = descriptor != nullptr && !descriptor->is_plugin;
+  const bool is_on_a_node =
+      is_built_in || (!job.executor.empty() && peers.has_plugin(tags, job.executor));
+  if (!is_on_a_node && peers.knows_plugin(job.executor)) {
+    warnings.push_back("no live node with the job's tags has the plugin " + job.executor +
+                       ", so runs will fail");
+  } else if (descriptor != nullptr || !is_on_a_node) {
     warnings = executor::config_warnings(executors, job.executor,
                                          executor::config_with_examples(executors, job));
   }

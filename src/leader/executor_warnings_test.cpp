@@ -56,6 +56,7 @@ TEST_F(MixedNodesTest, a_run_goes_only_to_a_node_that_has_its_executor) {
   EXPECT_EQ(nodes_for("my-thing"), Names{"host"});
   EXPECT_EQ(nodes_for("thing"), (Names{"host", "new", "old"})) << "nobody has it";
   peers_.apply(failed(host_));
+  EXPECT_THAT(warnings_for("ftp"), testing::ElementsAre(testing::HasSubstr("no live node")));
   EXPECT_EQ(nodes_for("ftp"), Names{});
   EXPECT_THAT(peers_.explain_no_match({}, executor_need(job_, executors_, peers_)),
               testing::HasSubstr("new, old: each has no executor plugin \"ftp\""));

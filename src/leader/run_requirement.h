@@ -26,7 +26,8 @@ inline cluster::ExecutorNeed executor_need(const model::Job& job,
   const executor::Descriptor* executor = executors.find(job.executor);
   if (executor != nullptr && !executor->is_plugin) return {job.executor, executor->since};
   return {.name = job.executor,
-          .is_plugin = peers.has_plugin(job.tags.value_or(model::StringMap()), job.executor)};
+          .is_plugin = peers.knows_plugin(job.executor) ||
+                       peers.has_plugin(job.tags.value_or(model::StringMap()), job.executor)};
 }
 
 // Rewrites the job's executor settings for a node that supports only `node_version`.

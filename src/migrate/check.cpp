@@ -27,6 +27,13 @@ bool has_tags(const model::StringMap& node, const model::StringMap& wanted) {
   });
 }
 
+// By the tag in which a node advertises executors-allow.
+bool allows_executor(const model::StringMap& node, const std::string& executor) {
+  const auto list = node.find("dkron:executors");
+  return list == node.end() ||
+         ("," + list->second + ",").find("," + executor + ",") != std::string::npos;
+}
+
 Result<Finding> check_job(const model::Job& job, const Inventory& inventory, RestCluster& target) {
   auto verdict = target.validate(job);
   if (!verdict) return fail(verdict.error());
@@ -36,14 +43,20 @@ Result<Finding> check_job(const model::Job& job, const Inventory& inventory, Res
     finding.notes.push_back("the server does not list the executor " + job.executor +
                             ", so the job depends on other nodes that have it");
   }
-  const auto matches = [&job](const model::StringMap& node) { return has_tags(node, *job.tags); };
-  if (job.tags && !job.tags->empty()) {
-    if (!inventory.nodes) {
+  const model::StringMap tags = job.tags.value_or(model::StringMap());
+  const auto matches = [&tags](const model::StringMap& node) { return has_tags(node, tags); };
+  const auto may_run = [&](const model::StringMap& node) {
+    return matches(node) && allows_executor(node, job.executor);
+  };
+  if (!inventory.nodes) {
+    if (!tags.empty())
       finding.notes.push_back("its tags were not checked: " + inventory.nodes.error().message);
-    } else if (std::ranges::none_of(*inventory.nodes, matches)) {
-      finding.runs = false;
-      finding.notes.emplace_back("no live node has its tags; start one, or change the tags");
-    }
+  } else if (std::ranges::none_of(*inventory.nodes, may_run)) {
+    finding.runs = false;
+    finding.notes.emplace_back(
+        std::ranges::none_of(*inventory.nodes, matches)
+            ? "no live node has its tags; start one, or change the tags"
+            : "executors-allow excludes its executor on every node that has its tags");
   }
   for (std::string& note : differences(job, target.now())) finding.notes.push_back(std::move(note));
   return finding;

@@ -189,6 +189,31 @@ TEST(Rollback, never_repeats_a_run_and_reports_a_gap_wherever_it_is_killed) {
   }
 }
 
+TEST(Rollback, stops_nothing_while_the_source_refuses_writes) {
+  World world;
+  world.add("root", kEverySecond);
+  world.run(cut_over);
+  world.source.refuses_saves = true;
+  EXPECT_EQ(world.run(roll_back)->unfinished, 1U);
+  world.pass(seconds(9));
+  expect_each_time_once(world, "root");
+}
+
+TEST(Rollback, a_dependent_job_that_was_stopped_here_stays_disabled) {
+  World world;
+  add_family(world);
+  world.add("deleted", "", "root");
+  world.run(cut_over);
+  world.target.jobs.at("child").disabled = true;
+  world.pass(seconds(1));
+  world.target.jobs.at("deleted").disabled = true;
+  world.pass(seconds(1));
+  world.target.jobs.erase("deleted");
+  EXPECT_EQ(world.run(roll_back)->moved, 1U);
+  EXPECT_FALSE(world.source.jobs.at("root").disabled);
+  EXPECT_TRUE(world.source.jobs.at("child").disabled && world.source.jobs.at("deleted").disabled);
+}
+
 TEST(Rollback, jobs_that_were_disabled_stay_disabled_in_both_directions) {
   World world;
   world.add("root", kEverySecond);

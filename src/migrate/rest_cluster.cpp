@@ -175,7 +175,8 @@ Result<void> RestCluster::import_history(const model::Job& job,
   std::size_t count = 0;
   for (const model::Execution& execution : executions) {
     std::string text;
-    model::append_listed_execution(&text, execution, TimeZone::utc(), -1);
+    model::append_listed_execution(&text, execution, TimeZone::utc(),
+                                   model::kImportedOutputLimitBytes);
     const bool is_full = count == model::kImportedExecutionsLimit ||
                          (count > 0 && body.size() + text.size() > kBatchBytes);
     if (is_full) {

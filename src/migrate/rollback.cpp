@@ -64,8 +64,9 @@ Result<std::optional<Instant>> Rollback::begin(const Tree& tree) {
   if (!at) return fail(at.error());
   const auto started = start_on_source(root, *at);
   if (started) return *started;
-  return fail(started.error().code, started.error().message + ". THE JOB MAY RUN NOWHERE after " +
-                                        format_rfc3339(*at) + ": run --rollback again now");
+  // This code keeps further trees from being stopped.
+  return fail(ErrorCode::Unavailable, started.error().message + ". THE JOB MAY RUN NOWHERE after " +
+                                          format_rfc3339(*at) + ": run --rollback again now");
 }
 
 Result<void> Rollback::restore_children(const Tree& tree) {
@@ -73,7 +74,11 @@ Result<void> Rollback::restore_children(const Tree& tree) {
     const auto job = source_.find_job(listed.name);
     if (!job) return fail(job.error());
     if (!*job || mark_of(**job).stage == Stage::None) continue;
-    if (auto saved = save_checked(source_, unmarked(**job)); !saved) return saved;
+    const auto here = target_.find_job(listed.name);
+    if (!here) return fail(here.error());
+    model::Job restored = unmarked(**job);
+    restored.disabled = restored.disabled || !*here || (*here)->disabled;
+    if (auto saved = save_checked(source_, restored); !saved) return saved;
   }
   return {};
 }
@@ -92,6 +97,9 @@ Result<void> Rollback::restore_root(const model::Job& root, bool is_disabled) {
 Result<Instant> Rollback::stop_on_target(const Tree& tree, const model::Job& root) {
   // The source runs the job until the switch time of an unfinished cutover.
   wait_until(source_, mark_of(root).at);
+  // A source that is paused or read-only could not start what is stopped here.
+  wait_for_mid_second(source_);
+  if (auto saved = source_.save_job(root); !saved) return fail(saved.error());
   if (auto idle = wait_before_switch(tree); !idle) return fail(idle.error());
   auto job = get_job(target_, root.name);
   if (!job) return fail(job.error());

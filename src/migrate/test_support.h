@@ -33,6 +33,7 @@ class FakeCluster final : public Target {
   }
   Result<void> save_job(const model::Job& job) override {
     request();
+    if (refuses_saves) return fail(ErrorCode::Internal, "paused");
     pass(std::exchange(next_save_delay, Duration(0)));
     if (!std::exchange(drops_next_save, false)) put(job);
     return {};
@@ -102,6 +103,7 @@ class FakeCluster final : public Target {
   Duration run_length{0};
   Duration next_save_delay{0};
   bool drops_next_save = false;
+  bool refuses_saves = false;
   bool fails_next_enable = false;
 
  private:

@@ -29,6 +29,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         status, text = self.server.respond(self.command, self.path, json.loads(body) if body else None)
         try:
             self.send_response(status)
+            self.send_header("X-Whom", self.server.name)
             self.send_header("Content-Length", str(len(text)))
             self.end_headers()
             self.wfile.write(text)
@@ -47,6 +48,7 @@ class Dkron4Proxy(http.server.ThreadingHTTPServer):
     def __init__(self, server, address, is_follower=False):
         super().__init__(address, Handler)
         self.backend = server
+        self.name = "follower" if is_follower else server.name
         self.is_follower = is_follower
         self.address = "http://%s:%d" % self.server_address
         self.refused = []

@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import re
 import subprocess
 
 import cases
@@ -78,6 +79,18 @@ class Migration(ServerTest):
         self.assertEqual([(job["name"], job["disabled"]) for job in self.new.get("/v1/jobs")], [("daily", True)])
         self.assertEqual(self.proxy.saved, [])
 
+    def test_check_knows_executors_allow(self):
+        self.new.stop()
+        self.new.arguments.append("--executors-allow=http")
+        self.new.start()
+        self.old.set_job("shell")
+        self.assertIn("executors-allow excludes", self.bring("--check", status=1))
+
+    def test_a_server_that_is_not_the_named_leader_is_not_read(self):
+        follower = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))
+        self.proxy.name = "stranger"
+        self.assertNotIn("Reading from", self.bring(source=follower.address, status=1))
+
     def kill_cutover_after_its_first_write(self):
         """The worst moment: the source stops the job, and the target has not been told to start it."""
         command = subprocess.Popen([BINARY, "import", self.proxy.address, "--cutover", "--api-addr", self.new.address],
@@ -107,7 +120,10 @@ class Migration(ServerTest):
         self.assertNotIn("missed_runs", self.new.get("/v1/jobs/cron"))
         eventually(lambda: self.new.get("/v1/jobs/cron")["success_count"] == len(self.new.finished("cron")),
                    "the counter includes the runs of both clusters once")
-        self.assertIn("have been cut over", self.bring(status=1))
+        export = self.new.directory / "jobs.json"
+        export.write_text(json.dumps(self.old.get("/v1/jobs")))
+        for source in (self.proxy.address, str(export)):
+            self.assertIn("have been cut over", self.bring(source=source, status=1))
 
         printed = self.bring("--rollback")
         self.assert_runs_in(self.old, self.new, roots)
@@ -120,6 +136,9 @@ class Migration(ServerTest):
             ran = seconds_run(self.old, name) + seconds_run(self.new, name)
             self.assertEqual(len(ran), len(set(ran)), sorted(ran))
             dropped = seconds_too_late(self.old, name) | seconds_too_late(self.new, name)
+            # On a busy machine the rollback can miss its switch time. It must then say so.
+            for first, last in re.findall(rf"job {name}: warning: scheduled times from (\S+) to (\S+)", printed):
+                dropped |= set(range(second_of(first), second_of(last) + 1))
             self.assertEqual(set(range(min(ran), max(ran))) - set(ran) - dropped, set(), printed)
 
         def own_runs(name):
