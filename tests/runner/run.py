@@ -35,7 +35,8 @@ class Stage:
 NEEDS_ONLY_PROGRAM = "^(integration|ui|static)$"
 SUITES = {
     "release": [
-        Stage("program", BUILDS / "release", ["dkron", "dkron_gossip_peer"], ["-L", NEEDS_ONLY_PROGRAM]),
+        Stage("program", BUILDS / "release", ["dkron", "dkron_gossip_peer", "dkron_test_plugins"],
+              ["-L", NEEDS_ONLY_PROGRAM]),
         Stage("tests", BUILDS / "release", ["all"], ["-LE", NEEDS_ONLY_PROGRAM]),
         Stage("fuzzers", BUILDS / "fuzz-quick", ["dkron_fuzzers"], []),
     ],
