@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <mutex>
+#include <new>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -86,8 +87,10 @@ BlockingThreads::~BlockingThreads() {
   std::unique_lock lock(state_->mutex);
   state_->is_stopping = true;
   state_->has_work.notify_all();
-  if (!state_->has_ended.wait_for(lock, kShutdownLimit, [this] { return state_->threads == 0; }))
-    ::on_exit(State::skip_exit_handlers, new std::shared_ptr<State>(state_));
+  if (state_->has_ended.wait_for(lock, kShutdownLimit, [this] { return state_->threads == 0; }))
+    return;
+  if (auto* kept = new (std::nothrow) std::shared_ptr<State>(state_))
+    ::on_exit(State::skip_exit_handlers, kept);
 }
 
 Result<void> BlockingThreads::post(const std::string& destination, Task task) {

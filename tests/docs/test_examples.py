@@ -232,9 +232,12 @@ class Examples(PageTest):
         """A second dkron cluster stands in for Dkron 4, whose API it shares."""
         page = "docs/migrating-from-dkron.md"
         old, new = self.one_server("report")[1], self.one_server()[1]
-        for part, is_disabled in (("--disabled", True), ("curl", True), ("import jobs.json", False)):
+        self.run_command(shell_command(page, "8080 --check").replace("old-server", old.ip), new)
+        self.assertEqual(new.get("/v1/jobs"), [])
+        for part, running in (("--disabled", old), ("--cutover", new), ("--rollback", old)):
             self.run_command(shell_command(page, part).replace("old-server", old.ip), new)
-            self.assertEqual(new.get("/v1/jobs/report")["disabled"], is_disabled)
+            self.assertEqual([server for server in (old, new) if not server.get("/v1/jobs/report")["disabled"]],
+                             [running])
 
     def test_security_checklist(self):
         self.follow("docs/operations/security.md", self.one_server()[0])

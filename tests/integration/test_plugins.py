@@ -214,7 +214,8 @@ class Placement(ClusterTest):
         cluster["agent2"].arguments.append(f"--plugin-dir={plugins}")
         leader = cluster.start().wait_leader()
         eventually(lambda: len(leader.members()) == 3, "all nodes have joined")
-        saved = leader.call("POST", "/v1/jobs", {"name": "greet", "schedule": "@manually", "executor": "hello"})
+        saved = leader.call("POST", "/v1/jobs", {"name": "greet", "schedule": "@manually", "executor": "hello",
+                                                 "executor_config": {"name": "Ada"}})
         self.assertEqual((saved.status, saved.headers["X-Dkron-Warning"]), (201, None))
         leader.run("greet")
         self.assertEqual([(e["node_name"], e["success"]) for e in leader.executions("greet")], [("agent2", True)])
