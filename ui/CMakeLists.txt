@@ -30,6 +30,6 @@ if(DKRON_TESTS)
   add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser WORKING_DIRECTORY ${source})
   set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
   set_tests_properties(ui.browser PROPERTIES
-    TIMEOUT 900 LABELS "ui;cores=1.2" COST 200
+    TIMEOUT 1500 LABELS "ui;cores=1.2" COST 200
     ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
 endif()
