@@ -156,7 +156,8 @@ class OneServer(ServerTest):
             s.set_job(f"job{i}")
         data = s.directory / "data"
         mark = data / "raft/committed"
-        eventually(lambda: int(mark.read_text().split()[2]) > 6, "it is noted that they are committed")
+        last = inspect(data)["last_index"]
+        eventually(lambda: int(mark.read_text().split()[2]) >= last, "it is noted that they are committed")
         s.kill()
         segment, = (f for f in (data / "raft").glob("open-*") if f.read_bytes().strip(b"\0"))
         return s, data, segment
