@@ -111,7 +111,7 @@ Result<Addresses> aws_provider(const Query& query) {
 }
 
 Result<Addresses> find_aws_instances(const Query& query, const Environment& environment) {
-  CloudSession session("aws", query, environment);
+  CloudSession session("discover-aws", query, environment);
   const auto listing = make_aws_listing(&session);
   if (!listing) return fail(listing.error());
   return session.collect(

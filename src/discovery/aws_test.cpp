@@ -279,7 +279,7 @@ TEST_F(AwsTest, takes_no_other_identity_for_one_that_is_broken) {
 
 TEST_F(AwsTest, sends_the_token_of_a_container_to_no_strange_host) {
   const Query query = make_query({});
-  const CloudSession session("aws", query, environment());
+  const CloudSession session("discover-aws", query, environment());
   const auto url = [&](const std::string& text) {
     variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = text;
     const auto found = aws_container_url(session);

@@ -180,7 +180,7 @@ Result<Addresses> azure_provider(const Query& query) {
 }
 
 Result<Addresses> find_azure_interfaces(const Query& query, const Environment& environment) {
-  CloudSession session("azure", query, environment);
+  CloudSession session("discover-azure", query, environment);
   const auto listing = make_azure_listing(&session);
   if (!listing) return fail(listing.error());
   return session.collect(

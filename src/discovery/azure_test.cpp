@@ -165,7 +165,7 @@ TEST_F(AzureTest, knows_the_clouds_by_their_names) {
   variables_.clear();
   const auto cloud = [this](const std::string& name) {
     const Query query = make_query({{"environment", name}});
-    const auto found = find_azure_cloud(CloudSession("azure", query, environment()));
+    const auto found = find_azure_cloud(CloudSession("discover-azure", query, environment()));
     return found ? found->authority + " " + found->manager : found.error().message;
   };
   EXPECT_EQ(cloud(""), "https://login.microsoftonline.com https://management.azure.com");

@@ -79,7 +79,7 @@ std::string CloudSession::without_secrets(std::string text) const {
 }
 
 tl::unexpected<Error> CloudSession::failed(ErrorCode code, const std::string& text) const {
-  return fail(code, "discover-" + name_ + ": " + without_secrets(text));
+  return fail(code, name_ + ": " + without_secrets(text));
 }
 
 // Secrets go first: a part of one, or one with escapes, would not be known any more.

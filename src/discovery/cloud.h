@@ -50,7 +50,7 @@ struct AddressPage {
 
 class CloudSession {
  public:
-  // Errors begin with "discover-<name>: ". `query` outlives the session.
+  // Errors begin with "<name>: ". `query` outlives the session.
   CloudSession(std::string name, const Query& query, Environment environment);
 
   // A key of the query, else the first of these variables that is set, else "".

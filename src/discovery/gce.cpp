@@ -94,7 +94,7 @@ Result<Addresses> gce_provider(const Query& query) {
 }
 
 Result<Addresses> find_gce_instances(const Query& query, const Environment& environment) {
-  CloudSession session("gce", query, environment);
+  CloudSession session("discover-gce", query, environment);
   const auto filter = read_filter(session);
   if (!filter) return fail(filter.error());
   std::string project = session.setting("project_name");
