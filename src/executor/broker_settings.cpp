@@ -111,8 +111,10 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
 }
 
 std::string deduplication_key(const RunContext& context) {
-  std::string key = net::encode_segment(context.job_name) + "/" + std::to_string(context.group) +
-                    "/" + net::encode_segment(context.node_name);
+  const std::string target = context.target_number != 0 ? std::to_string(context.target_number)
+                                                        : net::encode_segment(context.node_name);
+  std::string key =
+      net::encode_segment(context.job_name) + "/" + std::to_string(context.group) + "/" + target;
   if (key.size() <= kShortTextBytes) return key;
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
   ::SHA256(reinterpret_cast<const unsigned char*>(key.data()), key.size(), digest.data());

@@ -29,8 +29,8 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits = {});
 
-// JOB/GROUP/NODE, which is the same for all attempts of a run on a node. It is printable ASCII and
-// at most kShortTextBytes long.
+// JOB/GROUP/TARGET, which a retry shares with the attempt that it follows, on any node. It is
+// printable ASCII and at most kShortTextBytes long.
 std::string deduplication_key(const RunContext& context);
 
 // The run's payload if it has one, or else `configured`.

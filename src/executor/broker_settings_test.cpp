@@ -31,6 +31,18 @@ TEST(BrokerSettings, the_deduplication_key_fits_any_name) {
   EXPECT_NE(deduplication_key(context), first);
 }
 
+TEST(BrokerSettings, the_deduplication_key_follows_a_retry_to_another_node) {
+  RunContext context;
+  context.job_name = "job";
+  context.group = 7;
+  context.node_name = "a";
+  EXPECT_EQ(deduplication_key(context), "job/7/a");
+  context.target_number = 2;
+  EXPECT_EQ(deduplication_key(context), "job/7/2");
+  context.node_name = "b";
+  EXPECT_EQ(deduplication_key(context), "job/7/2");
+}
+
 TEST(BrokerSettings, wrong_settings_are_accepted_with_a_reason_why_runs_will_fail) {
   net::Loop loop;
   const auto expect = [](const Descriptor& descriptor, const Config& config,

@@ -56,6 +56,10 @@ struct RunContext {
   Path spool_path;
   Path spare_path{};  // For use_spare(), to make that file of; empty: none.
   SecretValues secrets{};
+  Instant started_at{};
+  // Which of the run's nodes this is, from 1. A retry on another node keeps the number. It is 0 in
+  // adopt(), and if the leader is too old to send it.
+  std::uint32_t target_number = 0;
 };
 
 struct RunResult {

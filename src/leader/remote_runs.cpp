@@ -132,6 +132,7 @@ void RemoteRuns::order(Attempt& attempt) {
       rpc::Launch{attempt.opened.job->uid, attempt.opened.fence,   attempt.opened.scheduled_at,
                   identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,
                   attempt.opened.inputs,   needed.version};
+  request.launch->target_number = attempt.opened.target_number;
   if (services_.vault != nullptr)
     request.launch->secrets = services_.vault->open(request.job.secrets);
   const node::RunKey key = key_of(attempt.opened);

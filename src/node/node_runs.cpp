@@ -173,6 +173,8 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   context.group = run.order.key.group;
   context.attempt = run.order.key.attempt;
   context.fence = run.order.fence;
+  context.target_number = run.order.target_number;
+  context.started_at = run.started_at;
   context.scheduled_at = run.order.scheduled_at;
   context.config = run.order.config;
   context.secrets = run.order.secrets.value_or(executor::SecretValues());

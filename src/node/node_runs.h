@@ -56,6 +56,7 @@ struct RunOrder {
   Instant started_at{};
   // In memory only. If they are missing, the run fails with that error.
   Result<executor::SecretValues> secrets{};
+  std::uint32_t target_number = 0;  // See executor::RunContext.
 };
 
 // A run under way that is a process.

@@ -81,6 +81,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets
   order.executor = attempt.job->executor;
   if (attempt.job->executor_config) order.config = *attempt.job->executor_config;
   order.fence = attempt.fence;
+  order.target_number = attempt.target_number;
   order.scheduled_at = attempt.scheduled_at;
   order.journal = attempt.journal;
   order.started_at = attempt.started_at;
@@ -210,6 +211,7 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   recovery_epoch_ = launch.recovery_epoch;
   order.key.uid = launch.uid;
   order.fence = launch.fence;
+  order.target_number = launch.target_number;
   order.scheduled_at = launch.scheduled_at;
   order.journal = launch.journal;
   order.started_at = request.execution.started_at;

@@ -42,6 +42,7 @@ struct Launch {
   model::RunInputsPtr inputs{};
   state::ClusterVersion required_version = 0;  // Of the node; 0: any.
   model::RunSecrets secrets{};
+  std::uint32_t target_number = 0;  // See state::AttemptOpened; 0 from an older leader.
 };
 
 // Texts of the original, known to its programs: a server that does not lead passes a call on once,

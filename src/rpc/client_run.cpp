@@ -184,6 +184,7 @@ types::v1::AgentRunRequest request_message(const RunRequest& request) {
     launch->set_uid(request.launch->uid);
     launch->set_required_version(request.launch->required_version);
     launch->set_fence(request.launch->fence);
+    launch->set_target_number(request.launch->target_number);
     launch->set_cluster_id(request.launch->cluster_id);
     launch->set_journal(request.launch->journal);
     launch->set_recovery_epoch(request.launch->recovery_epoch);

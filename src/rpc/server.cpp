@@ -157,6 +157,7 @@ class Desk {
       request.launch->secrets = {
           model::StringMap(launch.secret_values().begin(), launch.secret_values().end()),
           launch.secrets_error()};
+      request.launch->target_number = launch.target_number();
     }
     return request;
   }

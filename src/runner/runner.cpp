@@ -117,12 +117,14 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
 }
 
 void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job) {
+  std::uint32_t target_number = 0;
   for (const store::Target& target : group.targets()) {
+    ++target_number;
     if (target.phase() == store::Target::OPEN) {
       on_change(state::AttemptOpened{job, group.group(), target.node(), target.attempt(),
                                      target.fence(), get_time(group.scheduled_at()),
                                      target.journal(), model::get_inputs(group), false, false,
-                                     get_time(target.started_at())});
+                                     get_time(target.started_at()), target_number});
       if (!target.canceled_by().empty()) {
         on_change(state::CancelOrdered{group.uid(), job->name, group.group(), target.node(),
                                        target.attempt(), target.canceled_by()});

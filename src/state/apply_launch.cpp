@@ -330,7 +330,9 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = **found;
+  std::uint32_t target_number = 0;
   for (store::Target& target : *(*group)->mutable_targets()) {
+    ++target_number;
     if (target.node() != command.node()) continue;
     if (!is_to_begin(target, command)) break;
     target.set_phase(store::Target::OPEN);
@@ -353,7 +355,7 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
     changes_.push_back(AttemptOpened{
         std::make_shared<const model::Job>(model::to_job(definition, state)), command.group(),
         target.node(), target.attempt(), target.fence(), get_time((*group)->scheduled_at()),
-        target.journal(), model::get_inputs(**group), true});
+        target.journal(), model::get_inputs(**group), true, false, Instant(), target_number});
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry has already been started");
@@ -459,7 +461,8 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
     target->set_fence(next_fence(state));
     changes_.push_back(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
                                      get_time(group.scheduled_at()), chosen.journal, inputs, true,
-                                     !group.repeats().empty()});
+                                     !group.repeats().empty(), Instant(),
+                                     static_cast<std::uint32_t>(group.targets_size())});
   }
   state->set_open_groups(state->open_groups() + 1);
   put(key, group);

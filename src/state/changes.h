@@ -80,6 +80,8 @@ struct AttemptOpened {
   bool is_first_order = false;  // No leader before can have ordered it.
   bool is_repetition = false;   // It has the due time of an earlier run.
   Instant started_at{};         // Not zero: an earlier leader recorded that it has started.
+  // The position among the run's targets, from 1. It stays the same when a retry changes the node.
+  std::uint32_t target_number = 0;
 };
 
 // Another node has it now: an AttemptOpened follows.

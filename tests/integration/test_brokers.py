@@ -115,7 +115,7 @@ class Nats(BrokerTest):
         self.succeeds({"subject": "$JS.API.STREAM.CREATE.S", "request": "true",
                        "message": json.dumps({"name": "S", "subjects": ["jobs"]})}, '"created"')
         first = self.succeeds({}, "Result: Message successfully sent\n")
-        key = f"{first['job_name']}/{first['group']}/node1"
+        key = f"{first['job_name']}/{first['group']}/1"
         self.succeeds({"jetstream": "true", "headers": {"Nats-Msg-Id": key}}, "sequence: 1 (duplicate)\n")
         self.succeeds({"jetstream": "true"}, "Stream: S, sequence: 2\n")
         self.succeeds({"subject": "$JS.API.STREAM.MSG.GET.S", "request": "true", "message": '{"seq": 2}'},
