@@ -68,6 +68,8 @@ constexpr std::array kOptions = {
            "Has no effect, because dkron sends no usage statistics"},
     Option{"discovery-timeout", Type::Duration, "10s",
            "Time limit for finding the addresses of one join or retry-join entry"},
+    Option{"docker-allow-privileged", Type::Bool, "",
+           "Let jobs of the docker executor run privileged containers on this node"},
     Option{"dog-statsd-addr", Type::String, "",
            "Address (host:port or unix:///path) of a DogStatsD server to send metrics to"},
     Option{"dog-statsd-tags", Type::Strings, "",

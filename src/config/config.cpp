@@ -394,6 +394,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   auto executors = read_allowed_executors(sources, file);
   if (!executors) return fail(executors.error());
   config.allowed_executors = std::move(*executors);
+  config.allows_privileged_containers = flag("docker-allow-privileged");
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
   split_mail_host(&config.notifications, &loaded.warnings);
   warn_of_incomplete_notifications(config.notifications, &loaded.warnings);

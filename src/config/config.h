@@ -116,6 +116,7 @@ struct Config {
   Login login;
   Path secrets_key_file;                                      // Empty: none.
   std::optional<std::vector<std::string>> allowed_executors;  // Not set: all.
+  bool allows_privileged_containers = false;
   Path config_dir;                      // Of the configuration file, or /etc/dkron.
   Path plugin_dir;                      // Empty: none.
   std::vector<std::string> join;        // Tried once, when `retry_join` is empty.

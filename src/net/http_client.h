@@ -49,6 +49,7 @@ struct FetchOptions {
   std::function<void()> on_connected;
   // Reads past `body_limit_bytes`, so that `on_part` sees everything and a broken end is an error.
   bool reads_to_end = false;
+  std::string unix_socket;  // If set, connects to this path instead of the URL's host.
 };
 
 struct FetchResult {

@@ -219,6 +219,8 @@ void Exchange::Impl::set_up(const Hop& hop) {
   CURL* curl = easy_.get();
   curl_easy_reset(curl);  // Keeps the connection.
   curl_easy_setopt(curl, CURLOPT_URL, with_escaped_target(hop.url).c_str());
+  if (!options_.unix_socket.empty())
+    curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
   curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // No waiting for a resolver that hangs.
@@ -408,6 +410,8 @@ tl::unexpected<Error> Exchange::Impl::failed(const Hop& hop, ErrorCode code,
 std::string Exchange::Impl::socket_error(std::string_view call, int error) const {
   std::string text = std::strerror(error);
   if (text[0] >= 'A' && text[0] <= 'Z') text[0] = static_cast<char>(text[0] + 32);
+  if (!options_.unix_socket.empty())
+    return fmt::format("dial unix {}: {}: {}", options_.unix_socket, call, text);
   return fmt::format("{}dial tcp {}: {}: {}",
                      proxy_.empty() ? "" : "proxyconnect tcp: ", first_peer_, call, text);
 }
