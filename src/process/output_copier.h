@@ -6,16 +6,13 @@
 // is the only reader of all pipes and the only writer of their files.
 //
 // A file is closed when the last process has closed the run's pipe: has_writer() tells it to
-// everybody, also to an agent that was not there when the run began. Of a file that takes more than
-// kLimitBytes of disk the head is dropped and the last kKeptBytes stay; its length and what stands
-// where do not change. What the disk does not take is dropped, so that the run goes on, and the
-// file is marked (has_gap()).
+// everybody, also to an agent that was not there when the run began. process/output_file.h
+// limits its size.
 //
 // Secrets are masked here, so that they reach no file, and stay masked while the agent restarts.
 #pragma once
 
 #include <atomic>
-#include <cstdint>
 #include <string>
 #include <thread>
 #include <vector>
@@ -27,9 +24,6 @@ namespace dkron::process {
 
 class OutputCopier {
  public:
-  static constexpr std::uint64_t kLimitBytes = std::uint64_t{32} * 1024 * 1024;
-  static constexpr std::uint64_t kKeptBytes = std::uint64_t{16} * 1024 * 1024;
-
   OutputCopier();
   ~OutputCopier();  // Returns behind the end of the last output.
   OutputCopier(const OutputCopier&) = delete;

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "process/output_copier.h"
+#include "process/output_file.h"
 #include "process/process.h"
 #include "process/test_support.h"
 
@@ -184,12 +185,12 @@ TEST_F(ProcessTest, an_output_can_be_opened_again_by_its_name) {
 TEST_F(ProcessTest, of_a_long_output_the_last_part_stays_where_it_was) {
   constexpr std::uint64_t kWritten = 100'000'000;
   run(command({"sh", "-c", "head -c 99999996 /dev/zero | tr '\\0' x; echo END"}));
-  const std::string end = output().substr(kWritten - OutputCopier::kKeptBytes);
-  EXPECT_EQ(end, std::string(OutputCopier::kKeptBytes - 4, 'x') + "END\n");
+  const std::string end = output().substr(kWritten - OutputFile::kKeptBytes);
+  EXPECT_EQ(end, std::string(OutputFile::kKeptBytes - 4, 'x') + "END\n");
   struct stat status {};
   ASSERT_EQ(::stat(output_path().c_str(), &status), 0);
   EXPECT_EQ(static_cast<std::uint64_t>(status.st_size), kWritten);
-  EXPECT_LE(static_cast<std::uint64_t>(status.st_blocks) * 512, OutputCopier::kLimitBytes + 65'536);
+  EXPECT_LE(static_cast<std::uint64_t>(status.st_blocks) * 512, OutputFile::kLimitBytes + 65'536);
 }
 
 TEST_F(ProcessTest, what_the_disk_does_not_take_is_dropped_and_the_output_is_marked) {
