@@ -7,6 +7,7 @@
 #include "base/go_text.h"
 #include "executor/brokers.h"
 #include "executor/builtin.h"
+#include "executor/containers.h"
 
 namespace dkron::agent {
 namespace {
@@ -29,12 +30,18 @@ executor::Descriptor describe_shell(const BuiltinNeeds& needs) {
                                     {shell.words_of_4_0, shell.env_allow});
 }
 
+executor::Descriptor describe_docker(const BuiltinNeeds& needs) {
+  return executor::docker_descriptor(needs.loop, needs.config.allows_privileged_containers);
+}
+
 template <auto Describe>
 executor::Descriptor describe_with_loop(const BuiltinNeeds& needs) {
   return Describe(needs.loop);
 }
 
 constexpr std::array kBuiltinExecutors = {
+    BuiltinExecutor{"docker", describe_docker},
+    BuiltinExecutor{"ecs", describe_with_loop<executor::ecs_descriptor>},
     BuiltinExecutor{"http", describe_with_loop<executor::http_descriptor>},
     BuiltinExecutor{"kafka", describe_with_loop<executor::kafka_descriptor>},
     BuiltinExecutor{"nats", describe_with_loop<executor::nats_descriptor>},

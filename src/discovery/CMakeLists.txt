@@ -1,5 +1,5 @@
 dkron_library(discovery
-  SOURCES aws.cpp aws_credentials.cpp aws_instances.cpp aws_signature.cpp aws_web_identity.cpp azure.cpp
+  SOURCES aws.cpp aws_credentials.cpp aws_instances.cpp aws_role.cpp aws_signature.cpp aws_web_identity.cpp azure.cpp
           azure_interfaces.cpp cloud.cpp discovery.cpp dns_packet.cpp exec.cpp gce.cpp
           google_token.cpp json_fields.cpp k8s.cpp k8s_pods.cpp lookup_thread.cpp mdns.cpp
           mdns_socket.cpp names.cpp provider_text.cpp providers.cpp srv.cpp

@@ -41,4 +41,10 @@ std::string_view find_text(const json::object* object, std::string_view key) {
   return text == nullptr ? std::string_view() : std::string_view(*text);
 }
 
+std::optional<double> find_number(const boost::json::object* object, std::string_view key) {
+  const boost::json::value* value = object == nullptr ? nullptr : object->if_contains(key);
+  if (value == nullptr || !value->is_number()) return std::nullopt;
+  return value->to_number<double>();
+}
+
 }  // namespace dkron::discovery

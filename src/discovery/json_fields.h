@@ -18,5 +18,6 @@ const boost::json::object* find_object(const boost::json::object* object, std::s
 const boost::json::array* find_array(const boost::json::object* object, std::string_view key);
 // "" for what is not there, or is no text.
 std::string_view find_text(const boost::json::object* object, std::string_view key);
+std::optional<double> find_number(const boost::json::object* object, std::string_view key);
 
 }  // namespace dkron::discovery

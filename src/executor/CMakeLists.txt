@@ -5,13 +5,18 @@ dkron_library(executor
           rabbitmq/rabbitmq_client.cpp rabbitmq/rabbitmq_descriptor.cpp rabbitmq/rabbitmq_plan.cpp
           rabbitmq/rabbitmq_socket.cpp
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
+          container_settings.cpp remote.cpp remote_driver.cpp run_environment.cpp
+          docker/docker_container.cpp docker/docker_descriptor.cpp docker/docker_engine.cpp docker/docker_image.cpp
+          docker/docker_plan.cpp docker/docker_sweeper.cpp
+          ecs/aws_api.cpp ecs/ecs_definition.cpp ecs/ecs_descriptor.cpp ecs/ecs_log.cpp ecs/ecs_plan.cpp ecs/ecs_task.cpp
           shell/memory_limit.cpp shell/shell.cpp shell/shell_config.cpp shell/shell_descriptor.cpp
           shell/shell_warnings.cpp shell/shell_words.cpp
-  DEPS dkron_base dkron_model dkron_net dkron_process Boost::json re2::re2
+  DEPS dkron_base dkron_discovery dkron_model dkron_net dkron_process Boost::json re2::re2
        PkgConfig::OPENSSL_ PkgConfig::RDKAFKA PkgConfig::NATS PkgConfig::RABBITMQ)
 dkron_test(executor
   SOURCES config_text_test.cpp config_warnings_test.cpp registry_test.cpp
           blocking_test.cpp broker_settings_test.cpp kafka/kafka_test.cpp
           http/http_test.cpp shell/memory_limit_test.cpp
+          remote_test.cpp docker/docker_test.cpp ecs/ecs_test.cpp
           shell/shell_test.cpp shell/shell_words_test.cpp
   DEPS dkron_executor)

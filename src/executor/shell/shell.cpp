@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/go_text.h"
 #include "base/log.h"
+#include "executor/run_environment.h"
 #include "executor/shell/shell_config.h"
 #include "process/masker.h"
 #include "process/memory_watch.h"
@@ -20,31 +21,6 @@ constexpr Duration kGroupCheckInterval = milliseconds(20);
 // How often a start that takes long is looked at. One that does not is never aborted, so that its
 // process ends as any other, with its grace and its status.
 constexpr Duration kStartCheckInterval = seconds(1);
-
-std::vector<std::string> make_environment(const std::vector<std::string>& inherited,
-                                          const std::vector<std::string>& own,
-                                          const RunContext& context) {
-  std::vector<std::string> entries;
-  entries.reserve(inherited.size() + own.size() + 8);
-  entries.insert(entries.end(), inherited.begin(), inherited.end());
-  entries.insert(entries.end(), own.begin(), own.end());
-  entries.push_back("ENV_JOB_NAME=" + context.job_name);
-  entries.push_back("DKRON_JOB_NAME=" + context.job_name);
-  entries.push_back("DKRON_EXECUTION_ID=" + context.execution_id);
-  entries.push_back("DKRON_EXECUTION_GROUP=" + std::to_string(context.group));
-  entries.push_back("DKRON_ATTEMPT=" + std::to_string(context.attempt));
-  entries.push_back("DKRON_FENCE=" + std::to_string(context.fence));
-  entries.push_back("DKRON_NODE_NAME=" + context.node_name);
-  if (context.inputs != nullptr) {
-    for (const auto& [name, value] : context.inputs->env) entries.push_back(name + "=" + value);
-  }
-  for (const auto& [name, value] : context.secrets.env)
-    entries.emplace_back(name).append("=").append(value);
-  if (!context.scheduled_at.is_zero()) {
-    entries.push_back("DKRON_SCHEDULED_AT=" + format_rfc3339(context.scheduled_at));
-  }
-  return merge_environment(std::move(entries));
-}
 
 // Behind `sh -c text` the first argument is $0.
 void take_inputs(const model::RunInputs& inputs, ShellPlan* plan) {

@@ -3,18 +3,15 @@
 #include <fnmatch.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
-#include <unordered_set>
 
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "executor/run_environment.h"
 #include "executor/shell/memory_limit.h"
 #include "executor/shell/shell_words.h"
 
 namespace dkron::executor {
 namespace {
-
-namespace json = boost::json;
 
 constexpr std::size_t kKeptValueBytes = 4096;
 constexpr std::string_view kCutKey = "cut_at";  // Only in the config of a run that has started.
@@ -22,42 +19,6 @@ constexpr std::string_view kCutKey = "cut_at";  // Only in the config of a run t
 // A value that does not parse counts as false, for the keys that Dkron has.
 bool is_on(const Config& config, std::string_view key) {
   return go::parse_bool(find_value(config, key)).value_or(false);
-}
-
-Result<std::vector<std::string>> read_env_list(const json::array& list) {
-  std::vector<std::string> entries;
-  for (const json::value& entry : list) {
-    if (!entry.is_string()) return invalid("env: the entries of the JSON list must be NAME=value");
-    entries.emplace_back(entry.get_string());
-  }
-  return entries;
-}
-
-// Also a JSON object or list, so that values may hold commas.
-Result<std::vector<std::string>> parse_env(std::string_view text) {
-  std::vector<std::string> entries;
-  if (text.starts_with('{')) {
-    boost::system::error_code error;
-    const json::value value = json::parse({text.data(), text.size()}, error);
-    if (error || !value.is_object()) return invalid("env: invalid JSON object");
-    for (const auto& member : value.get_object()) {
-      if (!member.value().is_string())
-        return invalid("env: the values of the JSON object must be strings");
-      entries.push_back(std::string(member.key()) + "=" + std::string(member.value().get_string()));
-    }
-    return entries;
-  }
-  if (text.starts_with('[')) {
-    boost::system::error_code error;
-    const json::value value = json::parse({text.data(), text.size()}, error);
-    if (!error) return read_env_list(value.get_array());
-  }
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    if (end > 0) entries.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return entries;
 }
 
 // The keys that Dkron does not have, the same when saved and when run.
@@ -205,20 +166,6 @@ std::vector<std::string> inherited_environment(const char* const* environment,
     if (passes) inherited.emplace_back(entry);
   }
   return inherited;
-}
-
-std::vector<std::string> merge_environment(std::vector<std::string> entries) {
-  // Views stay valid: moving the vector's strings happens only after the last look.
-  std::unordered_set<std::string_view> seen;
-  std::vector<std::size_t> kept;
-  for (std::size_t i = entries.size(); i-- > 0;) {
-    const std::string_view entry = entries[i];
-    if (seen.insert(entry.substr(0, entry.find('='))).second) kept.push_back(i);
-  }
-  std::vector<std::string> merged;
-  merged.reserve(kept.size());
-  for (auto i = kept.rbegin(); i != kept.rend(); ++i) merged.push_back(std::move(entries[*i]));
-  return merged;
 }
 
 }  // namespace dkron::executor

@@ -51,7 +51,4 @@ Result<ShellPlan> plan_begun(const Config& config);
 std::vector<std::string> inherited_environment(const char* const* environment,
                                                const std::vector<std::string>& allow);
 
-// Of entries with the same name only the last stays, as exec.Cmd does it.
-std::vector<std::string> merge_environment(std::vector<std::string> entries);
-
 }  // namespace dkron::executor

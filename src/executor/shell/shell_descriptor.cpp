@@ -1,6 +1,7 @@
 // The settings and checks of the shell executor.
 #include "base/go_text.h"
 #include "executor/builtin.h"
+#include "executor/run_environment.h"
 #include "executor/shell/shell_config.h"
 
 namespace dkron::executor {
@@ -53,18 +54,6 @@ void simplify_shell_settings(Config* config) {
   simplify_codes(config, "success_codes");
 }
 
-Result<void> check_shell_inputs(const model::RunInputs& inputs) {
-  for (const auto& [name, value] : inputs.env) {
-    if (value.find('\0') != std::string::npos)
-      return invalid("env: the value of " + go::quote(name) + " contains a NUL character");
-    const bool is_name = !name.empty() && name.find('=') == std::string::npos &&
-                         name.find('\0') == std::string::npos;
-    if (!is_name || name.starts_with("DKRON_"))
-      return invalid("env: invalid or reserved variable name " + go::quote(name));
-  }
-  return {};
-}
-
 }  // namespace
 
 Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
@@ -83,7 +72,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
             return plan ? Result<void>() : fail(plan.error());
           },
       .warnings = [options](const Config& config) { return shell_warnings(config, options); },
-      .check_inputs = check_shell_inputs,
+      .check_inputs = check_environment_inputs,
   };
 }
 

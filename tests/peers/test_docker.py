@@ -1,0 +1,132 @@
+"""The docker executor with real containers, under Docker and under Podman."""
+
+import base64
+import json
+import signal
+
+import cases
+import container_engines
+from container_engines import LOGIN
+from harness import eventually, take_address
+from runs import ExecutorTest
+
+WAIT = "until [ -e /shared/{} ]; do sleep 0.1; done"
+
+
+class Containers:
+    executor = "docker"
+
+    def setUp(self):
+        ip = take_address()
+        self.registry = container_engines.start_registry(self, ip)
+        self.engine = self.engine_type(self, self.registry)
+        self.node = self.server(ip=ip, environment={"DOCKER_HOST": self.engine.url,
+                                                    "DOCKER_CONFIG": str(self.engine.directory)})
+        self.shared = self.node.directory / "shared"
+        self.shared.mkdir()
+        self.use_secrets()
+        self.node.start()
+        self.defaults = {"image": f"{self.registry}/busybox", "registryAuth": LOGIN, "network": "none",
+                         "volumes": f"{self.shared}:/shared"}
+
+    def start_script(self, script, config=None, **fields):
+        return self.start_run({"entrypoint": "sh -c", "command": f"'{script}'", **(config or {})}, **fields)
+
+    def wait_output(self, name, text):
+        def has_text():
+            running = self.node.executions(name)
+            return running and text in self.node.call("GET", f"/v1/jobs/{name}/executions/{running[0]['id']}/output").text
+
+        eventually(has_text, f"the live output has {text!r}")
+
+    def wait_removed(self):
+        eventually(lambda: self.engine.containers() == [], "no container is left")
+
+    def test_images_are_pulled_with_the_login_and_settings_reach_the_container(self):
+        self.assertRegex(self.output({"pull": "never"}, False), "(?i)cannot create the container.*image")
+        self.assertRegex(self.output({"registryAuth": "robot:wrong"}, False), "cannot pull the image.*wrong login")
+        self.assertRegex(self.output({"image": f"{self.registry}/busybox:old"}, False), "cannot pull.*no such tag")
+        (self.engine.directory / "config.json").write_text(json.dumps(
+            {"auths": {self.registry: {"auth": base64.b64encode(LOGIN.encode()).decode()}}}))
+        self.assertEqual(self.output({"registryAuth": "", "pull": "always"}), "default\n")
+
+        name = self.start_script('echo "$A $DKRON_ATTEMPT $PWD $(id -u)" >&2; exit 3',
+                                 {"env": "A=a b", "user": "7", "workdir": "/bin", "name": "fixed", "cpus": "0.5"})
+        failed = self.finish(name, False)
+        self.assertEqual((failed["output"], failed.get("exit_code")), ("exit status 3\na b 1 /bin 7\n", 3))
+        self.finish(self.start_script("exit 3", {"success_codes": "3", "name": "fixed"}), True)
+        self.assertRegex(self.output({"command": "missing"}, False), "cannot start the container.*missing")
+        self.assertIn("docker-allow-privileged", self.output({"privileged": "true"}, False))
+        name = self.start_script("head -c 200000000 /dev/zero | tail -c 190000000 >/dev/null", {"mem_limit": "16MB"})
+        self.assertRegex(self.finish(name, False)["output"], "^exit status 137: .*out of memory")
+        self.wait_removed()
+
+    def test_a_container_survives_a_restart_of_its_node(self):
+        self.set_secret("token", "very-secret")
+        names = [self.start_script(f"echo before $TOKEN; {WAIT.format(mark)}; echo after $TOKEN; exit 5",
+                                   secrets={"env": {"TOKEN": "token"}}) for mark in ("first", "second")]
+        for name in names:
+            self.wait_output(name, "before ***\n")
+        self.node.kill()
+        (self.shared / "first").touch()
+        eventually(lambda: "exited" in [c["State"] for c in self.engine.containers()], "a container has exited")
+        self.node.start()
+        self.finish(names[0], False)
+        (self.shared / "second").touch()
+        for name in names:
+            self.assertEqual(self.finish(name, False)["output"], "exit status 5\nbefore ***\nafter ***\n")
+        self.wait_removed()
+
+    def test_cancellation_and_timeouts_stop_the_container(self):
+        name = self.start_script(f'trap "echo stopping; exit 0" TERM; echo ready; {WAIT.format("never")}')
+        self.wait_output(name, "ready")
+        self.assertLess(self.node.call("POST", f"/v1/jobs/{name}/cancel").status, 300)
+        self.assertRegex(self.finish(name, False)["output"], "^canceled: .*\nready\nstopping\n$")
+        slow = self.finish(self.start_script("sleep 1000", {"timeout": "2", "kill_grace": "0"}), False)
+        self.assertRegex(slow["output"], "^docker: timed out after 2s")
+        self.assertTrue(slow["timed_out"])
+        self.wait_removed()
+
+    def test_the_engine_is_slow_killed_and_absent(self):
+        self.engine.process.send_signal(signal.SIGSTOP)
+        self.assertEqual(self.output({"timeout": "300ms"}, False),
+                         "docker: timed out after 300ms before the container started\n")
+        self.engine.process.send_signal(signal.SIGCONT)
+
+        name = self.start_script(f"echo before; {WAIT.format('end')}; echo after")
+        self.wait_output(name, "before")
+        self.engine.kill()
+        self.node.wait_log("Cannot follow a run; retrying")
+        self.assertRegex(self.output({}, False), "cannot reach the container engine: .*api.sock.*DOCKER_HOST")
+        self.engine.start()
+        (self.shared / "end").touch()
+        self.assertEqual(self.finish(name, True)["output"], "before\nafter\n")
+        self.wait_removed()
+
+    def test_a_container_that_was_left_is_removed_after_a_later_run(self):
+        name = self.start_script(f"echo ready; {WAIT.format('end')}")
+        self.wait_output(name, "ready")
+        self.node.kill()
+        (self.shared / "end").touch()
+        eventually(lambda: self.engine.containers()[0]["State"] == "exited", "the container has exited")
+        # With this address, the node gives up on the run and so cannot remove its container.
+        self.node.environment["DOCKER_HOST"] = "ssh://unsupported"
+        self.node.start()
+        self.assertTrue(self.finish(name, False)["lost"])
+        self.node.stop()
+        self.node.environment["DOCKER_HOST"] = self.engine.url
+        self.node.start()
+        self.assertEqual(self.output({}), "default\n")
+        self.wait_removed()
+
+
+class Docker(Containers, ExecutorTest):
+    engine_type = container_engines.Docker
+
+
+class Podman(Containers, ExecutorTest):
+    engine_type = container_engines.Podman
+
+
+if __name__ == "__main__":
+    cases.main()
