@@ -34,8 +34,8 @@ class Containers:
 
     def wait_output(self, name, text):
         def has_text():
-            running = self.node.executions(name)
-            return running and text in self.node.call("GET", f"/v1/jobs/{name}/executions/{running[0]['id']}/output").text
+            return any(text in self.node.call("GET", f"/v1/jobs/{name}/executions/{execution['id']}/output").text
+                       for execution in self.node.executions(name))
 
         eventually(has_text, f"the live output has {text!r}")
 
