@@ -52,13 +52,25 @@ class BrokerTest(unittest.TestCase):
         cls.jobs = 0
 
     @classmethod
-    def start_program(cls, command, address, **variables):
-        """Returns the ID of its process group once it listens."""
-        process = cls.enterClassContext(subprocess.Popen(
-            command, cwd=cls.directory, env={**os.environ, **variables}, start_new_session=True,
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    def start_program(cls, command, *addresses, **variables):
+        """Returns the ID of its process group once it listens on all addresses."""
+        log = cls.directory / f"{os.path.basename(command[0])}.log"
+        with log.open("wb") as output:
+            process = cls.enterClassContext(subprocess.Popen(
+                command, cwd=cls.directory, env={**os.environ, **variables}, start_new_session=True,
+                stdout=output, stderr=subprocess.STDOUT))
         cls.addClassCleanup(os.killpg, process.pid, signal.SIGKILL)
-        eventually(lambda: accepts(*address), f"{command[0]} listens", 2 * DEADLINE_S)
+
+        def listens():
+            # WNOWAIT keeps the process ID reserved for the cleanup.
+            if os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+                raise AssertionError(f"{command[0]} has exited")
+            return all(accepts(*address) for address in addresses)
+
+        try:
+            eventually(listens, f"{command[0]} listens", 2 * DEADLINE_S)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; its output:\n{log.read_text(errors='replace')[-8000:]}") from None
         return process.pid
 
     def start_run(self, config, **fields):
@@ -166,15 +178,14 @@ class RabbitMq(BrokerTest):
         (directory / "rabbitmq.conf").write_text(RABBITMQ_CONFIG.format(ip=self.ip, directory=directory))
         (directory / "plugins").write_text("[].")
         self.start_program(["epmd", "-address", "127.0.0.1", "-port", str(mapper)], ("127.0.0.1", mapper))
-        group = self.start_program(
-            glob.glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server"), (self.ip, self.port),
+        return self.start_program(
+            glob.glob("/usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmq-server"),
+            (self.ip, self.port), (self.ip, 5671),
             HOME=str(directory), ERL_EPMD_PORT=str(mapper), RABBITMQ_DIST_PORT=str(distribution),
             RABBITMQ_NODENAME="test@localhost", RABBITMQ_MNESIA_BASE=f"{directory}/queues",
             RABBITMQ_LOG_BASE=f"{directory}/log", RABBITMQ_ENABLED_PLUGINS_FILE=f"{directory}/plugins",
             RABBITMQ_CONFIG_FILE=f"{directory}/rabbitmq.conf", RABBITMQ_ALLOW_INPUT="1",
             RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-noinput +S 1 +sbwt none +sbwtdcpu none +sbwtdio none")
-        eventually(lambda: accepts(self.ip, 5671), "RabbitMQ listens for TLS")
-        return group
 
     def take_message(self):
         return subprocess.run(["amqp-get", f"--url=amqp://{self.ip}", "--queue=jobs"], capture_output=True,
