@@ -1,7 +1,7 @@
 // The jobs in the data directory of a Dkron 4 server, for `dkron import`.
 //
 // The newest snapshot, and what the log behind it did to the jobs, whether it was committed or not:
-// as the original's own recovery takes it. Jobs have their counters, status, last times and next
+// as Dkron 4's own recovery reads it. Jobs have their counters, status, last times and next
 // scheduled time. Blocks on the disk; reads only.
 #pragma once
 

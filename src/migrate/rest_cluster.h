@@ -1,4 +1,4 @@
-// RestCluster: a cluster behind its REST API.
+// RestCluster: a cluster that is accessed through its REST API.
 //
 // The methods of Cluster use only routes, parameters and fields that Dkron 4 has. Blocks; one
 // thread.

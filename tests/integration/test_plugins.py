@@ -159,11 +159,11 @@ class Plugins(ServerTest):
         self.assertIn("plugin executor-quits has exited", health.json["issues"])
         self.assertRegex(s.call("GET", "/metrics").text, r'(?m)^dkron_plugin_up\{.*"executor-quits".*\} 0$')
 
-        mended = s.directory / "plugins/mended"
-        mended.symlink_to(BUILT / "test-plugin")
-        mended.replace(s.directory / "plugins/dkron-executor-quits")
+        repaired = s.directory / "plugins/repaired"
+        repaired.symlink_to(BUILT / "test-plugin")
+        repaired.replace(s.directory / "plugins/dkron-executor-quits")
         eventually(lambda: "plugin executor-quits has exited" not in s.call("GET", "/health").text, "the restart")
-        self.assertTrue(self.execute("mended", "quits")["success"])
+        self.assertTrue(self.execute("repaired", "quits")["success"])
 
     def test_secrets_are_masked_and_floods_are_cut(self):
         s = self.start("--log-level=debug")
