@@ -44,8 +44,10 @@ constexpr std::array kBuiltinExecutors = {
 
 }  // namespace
 
-Result<void> check_allowed_executors(const config::Config& config) {
-  for (const std::string& name : config.allowed_executors.value_or(std::vector<std::string>())) {
+Result<void> check_allowed_executors(const std::vector<std::string>& allowed,
+                                     const std::vector<std::string>& plugins) {
+  for (const std::string& name : allowed) {
+    if (std::ranges::count(plugins, name) > 0) continue;
     if (std::ranges::count(kBuiltinExecutors, name, &BuiltinExecutor::name) > 0) continue;
     std::string text = "config: executors-allow: unknown executor ";
     text.append(go::quote(name)).append("; use ");

@@ -1,6 +1,9 @@
 // The list of the executors that are built into the program.
 #pragma once
 
+#include <string>
+#include <vector>
+
 #include "config/config.h"
 #include "executor/registry.h"
 #include "net/loop.h"
@@ -8,8 +11,9 @@
 
 namespace dkron::agent {
 
-// Fails if executors-allow names an executor that is not built in.
-Result<void> check_allowed_executors(const config::Config& config);
+// Fails if executors-allow names an executor that is neither built in nor one of `plugins`.
+Result<void> check_allowed_executors(const std::vector<std::string>& allowed,
+                                     const std::vector<std::string>& plugins);
 
 // `loop` and `spawner` must outlive the registry.
 void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,

@@ -72,12 +72,11 @@ Result<void> check_plugin_settings(const config::Config& config) {
     }
   }
   if (!config.allowed_executors) return {};
-  config::Config without_plugins = config;
+  std::vector<std::string> plugins;
   for (const plugin::PluginFile& file : find_plugins(config)) {
-    if (file.kind == plugin::Kind::Executor)
-      std::erase(*without_plugins.allowed_executors, file.name);
+    if (file.kind == plugin::Kind::Executor) plugins.push_back(file.name);
   }
-  return check_allowed_executors(without_plugins);
+  return check_allowed_executors(*config.allowed_executors, plugins);
 }
 
 void add_plugin_executors(const plugin::Host& host, net::Loop& loop, executor::Registry* registry) {
