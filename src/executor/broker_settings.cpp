@@ -110,6 +110,25 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
   return descriptor;
 }
 
+std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setting> settings) {
+  using enum Setting::Type;
+  using enum Setting::Use;
+  const std::string_view about_ca =
+      tls.keeps_system_cas
+          ? "A PEM file with the CA certificates used to verify the server, in addition to the "
+            "system's."
+          : "A PEM file with the CA certificates used to verify the server. The default is the "
+            "system's.";
+  settings.push_back({tls.ca_file, "CA file", Text, Rare, about_ca});
+  settings.push_back({tls.certificate_file, "Client certificate file", Text, Rare,
+                      "A PEM file with a client certificate."});
+  settings.push_back({tls.key_file, "Client key file", Text, Rare,
+                      "A PEM file with the client certificate's unencrypted key."});
+  settings.push_back({tls.skip_verification, "Skip TLS verification", Boolean, Rare,
+                      "Do not verify the server's certificate.", "false"});
+  return settings;
+}
+
 std::string deduplication_key(const RunContext& context) {
   std::string key = net::encode_segment(context.job_name) + "/" + std::to_string(context.group) +
                     "/" + net::encode_segment(context.node_name);

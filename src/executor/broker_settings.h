@@ -29,6 +29,17 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits = {});
 
+struct TlsSettings {
+  std::string_view ca_file = "tlsCAFile";
+  std::string_view certificate_file = "tlsCertFile";
+  std::string_view key_file = "tlsKeyFile";
+  std::string_view skip_verification = "tlsInsecureSkipVerify";
+  bool keeps_system_cas = false;  // Whether the library trusts them even with a CA file.
+};
+
+// Appends the TLS settings under these names.
+std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setting> settings);
+
 // JOB/GROUP/NODE, which is the same for all attempts of a run on a node. It is printable ASCII and
 // at most kShortTextBytes long.
 std::string deduplication_key(const RunContext& context);

@@ -50,15 +50,6 @@ std::vector<Setting> kafka_settings() {
       {"saslMechanism", "SASL mechanism", Text, Rare,
        "Required with a user name: sha256 or sha512 for SCRAM, or plain."},
       {"tlsEnable", "Use TLS", Boolean, Rare, "Connect with TLS.", "false", false, "tls ssl"},
-      {"tlsCAFile", "CA file", Text, Rare,
-       "A PEM file with the CA certificates used to verify the brokers. The default is the "
-       "system's."},
-      {"tlsCertFile", "Client certificate file", Text, Rare,
-       "A PEM file with a client certificate."},
-      {"tlsKeyFile", "Client key file", Text, Rare,
-       "A PEM file with the client certificate's unencrypted key."},
-      {"tlsInsecureSkipVerify", "Skip TLS verification", Boolean, Rare,
-       "Do not verify the brokers' certificates.", "false"},
   };
 }
 
@@ -177,7 +168,7 @@ Descriptor kafka_descriptor(TaskLoop& loop) {
   return make_broker_descriptor(loop,
                                 {.name = "kafka",
                                  .make = {},
-                                 .settings = kafka_settings(),
+                                 .settings = with_tls_settings({}, kafka_settings()),
                                  .secret_examples = {{"headers", "{}"},
                                                      {"key", "key"},
                                                      {"message", "text"},

@@ -11,6 +11,7 @@ namespace dkron::executor {
 namespace {
 
 constexpr std::uint16_t kNatsPort = 4222;
+constexpr TlsSettings kNatsTls{.keeps_system_cas = true};
 
 std::vector<Setting> nats_settings() {
   using enum Setting::Type;
@@ -34,15 +35,6 @@ std::vector<Setting> nats_settings() {
       {"credsFile", "Credentials file", Text, Rare, "A file with a user's JWT and NKey seed."},
       {"nkey", "Public NKey", Text, Rare, "The public key that belongs to nkeyFile."},
       {"nkeyFile", "NKey seed file", Text, Rare, "A file with a user's NKey seed."},
-      {"tlsCAFile", "CA file", Text, Rare,
-       "A PEM file with the CA certificates used to verify the server, in addition to the "
-       "system's."},
-      {"tlsCertFile", "Client certificate file", Text, Rare,
-       "A PEM file with a client certificate."},
-      {"tlsKeyFile", "Client key file", Text, Rare,
-       "A PEM file with the client certificate's unencrypted key."},
-      {"tlsInsecureSkipVerify", "Skip TLS verification", Boolean, Rare,
-       "Do not verify the server's certificate.", "false"},
   };
 }
 
@@ -142,7 +134,7 @@ Descriptor nats_descriptor(TaskLoop& loop) {
   return make_broker_descriptor(loop,
                                 {.name = "nats",
                                  .make = {},
-                                 .settings = nats_settings(),
+                                 .settings = with_tls_settings(kNatsTls, nats_settings()),
                                  .secret_examples = {{"headers", "{}"},
                                                      {"message", "text"},
                                                      {"password", "secret"},

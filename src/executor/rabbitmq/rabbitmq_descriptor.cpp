@@ -9,6 +9,9 @@
 namespace dkron::executor {
 namespace {
 
+constexpr TlsSettings kRabbitTls{"tls.ca_file", "tls.cert_file", "tls.key_file",
+                                 "tls.insecure_skip_verify"};
+
 std::vector<Setting> rabbitmq_settings() {
   using enum Setting::Type;
   using enum Setting::Use;
@@ -53,17 +56,8 @@ std::vector<Setting> rabbitmq_settings() {
        "Wait until the server has taken responsibility for the message.", "true"},
       {"mandatory", "Require a queue", Boolean, Rare,
        "Fail if the message reaches no queue. This needs publisher confirms.", "true"},
-      {"tls.ca_file", "CA file", Text, Rare,
-       "A PEM file with the CA certificates used to verify the server. The default is the "
-       "system's."},
-      {"tls.cert_file", "Client certificate file", Text, Rare,
-       "A PEM file with a client certificate."},
-      {"tls.key_file", "Client key file", Text, Rare,
-       "A PEM file with the client certificate's unencrypted key."},
       {"tls.server_name", "TLS server name", Text, Rare,
        "The name in the server's certificate, if it is not the URL's host."},
-      {"tls.insecure_skip_verify", "Skip TLS verification", Boolean, Rare,
-       "Do not verify the server's certificate.", "false"},
   };
 }
 
@@ -98,7 +92,7 @@ Descriptor rabbitmq_descriptor(TaskLoop& loop) {
   return make_broker_descriptor(loop,
                                 {.name = "rabbitmq",
                                  .make = {},
-                                 .settings = rabbitmq_settings(),
+                                 .settings = with_tls_settings(kRabbitTls, rabbitmq_settings()),
                                  .secret_examples = {{"message.base64", "AAAA"},
                                                      {"message.base64Body", "AAAA"},
                                                      {"message.body", "text"},
