@@ -115,6 +115,7 @@ class FakeBackend : public ClusterBackend,
   }
   Result<void> validate(const model::Job&) const override { return {}; }
   std::vector<std::string> warnings(const model::Job&) const override { return {}; }
+  std::optional<std::string> find_run_obstacle(const model::Job&) const override { return {}; }
   bool is_paused() const override { return false; }
   void busy(std::function<void(Busy)> done) override { done({}); }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t offset, std::uint64_t,

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -71,6 +72,8 @@ class JobBackend {
   virtual Result<void> validate(const model::Job& job) const = 0;
   // What the author of an accepted job should know.
   virtual std::vector<std::string> warnings(const model::Job& job) const = 0;
+  // Why a run that started now would find no node, or would fail on any node.
+  virtual std::optional<std::string> find_run_obstacle(const model::Job& job) const = 0;
   // Whether job submissions are paused.
   virtual bool is_paused() const = 0;
 };

@@ -104,10 +104,9 @@ Result<void> try_definition(const Services& services, model::Job job,
 std::string verdict_json(const Services& services, const model::Job& job,
                          std::vector<std::string> warnings) {
   const auto valid = try_definition(services, job, &warnings);
-  // Every warning about a job that cannot succeed has these words.
-  const bool runs = valid && std::ranges::none_of(warnings, [](const std::string& warning) {
-                      return warning.find("will fail") != std::string::npos;
-                    });
+  const auto obstacle = valid ? find_run_obstacle(services, job) : std::nullopt;
+  if (obstacle && std::ranges::count(warnings, *obstacle) == 0) warnings.push_back(*obstacle);
+  const bool runs = valid && !obstacle;
   std::string body = valid ? "{\"valid\":true" : "{\"valid\":false";
   if (!valid) model::append_json_member(&body, "error", valid.error().message);
   body += runs ? ",\"runs\":true,\"warnings\":[" : ",\"runs\":false,\"warnings\":[";

@@ -4,13 +4,27 @@
 #include "secrets/vault.h"
 
 namespace dkron::api {
+namespace {
+
+std::optional<std::string> find_secret_obstacle(const Services& services, const model::Job& job) {
+  if (services.vault == nullptr) return std::nullopt;
+  const std::string error = services.vault->open(job.secrets).error;
+  if (error.empty()) return std::nullopt;
+  return "runs will fail: " + error;
+}
+
+}  // namespace
 
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored) {
   std::vector<std::string> warnings = services.jobs.warnings(stored);
-  if (services.vault == nullptr) return warnings;
-  if (const std::string error = services.vault->open(stored.secrets).error; !error.empty())
-    warnings.push_back("runs will fail: " + error);
+  if (auto obstacle = find_secret_obstacle(services, stored))
+    warnings.push_back(std::move(*obstacle));
   return warnings;
+}
+
+std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job) {
+  if (auto obstacle = services.jobs.find_run_obstacle(job)) return obstacle;
+  return find_secret_obstacle(services, job);
 }
 
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,9 @@ inline constexpr std::string_view kMalformedText =
 
 // Those of a job as it is stored.
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored);
+
+// Why the job cannot run now. If find_warnings() reports the same cause, the texts are equal.
+std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job);
 
 // `job_name` may be "": of no single job.
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings);

@@ -43,13 +43,22 @@ std::string describe_missing(const Registry& registry, const std::string& execut
 
 }  // namespace
 
+std::optional<std::string> find_config_failure(const Registry& registry,
+                                               const std::string& executor, const Config& config) {
+  const Descriptor* descriptor = registry.find(executor);
+  if (descriptor == nullptr) return describe_missing(registry, executor);
+  const auto plan = descriptor->check_plan(config);
+  if (plan) return std::nullopt;
+  return "every run will fail: " + plan.error().message;
+}
+
 std::vector<std::string> config_warnings(const Registry& registry, const std::string& executor,
                                          const Config& config) {
-  const Descriptor* descriptor = registry.find(executor);
-  if (descriptor == nullptr) return {describe_missing(registry, executor)};
   std::vector<std::string> warnings;
-  if (const auto plan = descriptor->check_plan(config); !plan)
-    warnings.push_back("every run will fail: " + plan.error().message);
+  if (auto failure = find_config_failure(registry, executor, config))
+    warnings.push_back(std::move(*failure));
+  const Descriptor* descriptor = registry.find(executor);
+  if (descriptor == nullptr) return warnings;
   for (std::string& own : descriptor->warnings(config)) warnings.push_back(std::move(own));
   for (const auto& [key, value] : config) {
     if (value.empty() || descriptor->settings.empty()) continue;

@@ -77,6 +77,8 @@ class LeaderControl final : public state::Control {
   // What people should know of an accepted job, each a part of a sentence: as in the original a job
   // may name an executor or processors that are not there.
   std::vector<std::string> warnings(const model::Job& job) const;
+  // See executor_warnings.h.
+  std::optional<std::string> find_run_obstacle(const model::Job& job) const;
 
   // Calls back when a run that is committed here has finished. Works on any server.
   void wait_for_run(const state::StartedRun& run, OnRun done);

@@ -70,6 +70,10 @@ std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
   return warnings;
 }
 
+std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& job) const {
+  return leader::find_run_obstacle(job, services_.executors, services_.peers);
+}
+
 void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
   if (auto valid = validate(job); !valid) return done(fail(valid.error()));
   if (options.is_restore || !has_run_history(job))

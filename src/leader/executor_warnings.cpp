@@ -12,6 +12,7 @@
 #include "executor/config_text.h"
 #include "executor/config_warnings.h"
 #include "executor/secret_settings.h"
+#include "leader/run_requirement.h"
 #include "state/features.h"
 
 namespace dkron::leader {
@@ -56,29 +57,62 @@ std::vector<std::string> ignored_by_dkron4(const model::Job& job,
   return ignored;
 }
 
+enum class ExecutorPresence {
+  Described,        // This server has its descriptor, or knows that no node has it.
+  OnlyOnNodes,      // A matching node may have it, but this server cannot check its settings.
+  OnlyOnOtherNodes  // A plugin that no live node with the job's tags has.
+};
+
+ExecutorPresence find_executor_presence(const model::Job& job, const executor::Registry& executors,
+                                        const cluster::PeerTable& peers) {
+  const executor::Descriptor* descriptor = executors.find(job.executor);
+  if (descriptor != nullptr && !descriptor->is_plugin) return ExecutorPresence::Described;
+  if (!job.executor.empty() &&
+      peers.has_plugin(job.tags.value_or(model::StringMap()), job.executor))
+    return descriptor != nullptr ? ExecutorPresence::Described : ExecutorPresence::OnlyOnNodes;
+  return peers.knows_plugin(job.executor) ? ExecutorPresence::OnlyOnOtherNodes
+                                          : ExecutorPresence::Described;
+}
+
+std::string describe_unreachable_plugin(const model::Job& job) {
+  return "no live node with the job's tags has the plugin " + job.executor + ", so runs will fail";
+}
+
 }  // namespace
+
+std::optional<std::string> find_run_obstacle(const model::Job& job,
+                                             const executor::Registry& executors,
+                                             const cluster::PeerTable& peers) {
+  const ExecutorPresence presence = find_executor_presence(job, executors, peers);
+  if (presence == ExecutorPresence::OnlyOnOtherNodes) return describe_unreachable_plugin(job);
+  if (presence == ExecutorPresence::Described) {
+    auto failure = executor::find_config_failure(executors, job.executor,
+                                                 executor::config_with_examples(executors, job));
+    if (failure) return failure;
+  }
+  const cluster::ExecutorNeed need = executor_need(job, executors, peers);
+  const state::ClusterVersion version = state::requirement_to_run(job).version;
+  if (!peers.select(job.tags, system_random(), nullptr, version, need).empty()) return std::nullopt;
+  return "no live node can run the job: " +
+         peers.explain_no_match(job.tags.value_or(model::StringMap()), need);
+}
 
 std::vector<std::string> executor_warnings(const model::Job& job,
                                            const executor::Registry& executors,
                                            const cluster::PeerTable& peers) {
-  const model::StringMap tags = job.tags.value_or(model::StringMap());
-  const executor::Descriptor* descriptor = executors.find(job.executor);
   std::vector<std::string> warnings;
-  const bool is_built_in = descriptor != nullptr && !descriptor->is_plugin;
-  const bool is_on_a_node =
-      is_built_in || (!job.executor.empty() && peers.has_plugin(tags, job.executor));
-  if (!is_on_a_node && peers.knows_plugin(job.executor)) {
-    warnings.push_back("no live node with the job's tags has the plugin " + job.executor +
-                       ", so runs will fail");
-  } else if (descriptor != nullptr || !is_on_a_node) {
+  const ExecutorPresence presence = find_executor_presence(job, executors, peers);
+  if (presence == ExecutorPresence::OnlyOnOtherNodes) {
+    warnings.push_back(describe_unreachable_plugin(job));
+  } else if (presence == ExecutorPresence::Described) {
     warnings = executor::config_warnings(executors, job.executor,
                                          executor::config_with_examples(executors, job));
   }
   // A job that needs a newer node is never sent to Dkron 4.
   if (state::requirement_to_run(job).version > state::kFirstClusterVersion) return warnings;
-  const std::string agent = peers.find_dkron4_agent(tags);
+  const std::string agent = peers.find_dkron4_agent(job.tags.value_or(model::StringMap()));
   if (agent.empty()) return warnings;
-  if (const auto ignored = ignored_by_dkron4(job, descriptor); !ignored.empty()) {
+  if (const auto ignored = ignored_by_dkron4(job, executors.find(job.executor)); !ignored.empty()) {
     warnings.push_back(fmt::format("the job can run on {}, a Dkron 4 agent, which ignores {}",
                                    go::quote(agent), fmt::join(ignored, ", ")));
   }

@@ -74,6 +74,22 @@ TEST_F(MixedNodesTest, a_dkron4_agent_may_have_any_executor) {
   EXPECT_THAT(warnings_for("thing"), testing::ElementsAre(testing::HasSubstr("will fail")));
 }
 
+TEST_F(MixedNodesTest, the_obstacle_to_a_run_follows_from_the_executor_and_the_nodes) {
+  const auto obstacle_for = [this](const std::string& executor) {
+    job_.executor = executor;
+    return find_run_obstacle(job_, executors_, peers_).value_or("");
+  };
+  job_.executor_config = model::StringMap{{"will fail", "x"}};
+  EXPECT_EQ(obstacle_for("shell"), "") << "a warning that quotes these words is no obstacle";
+  EXPECT_EQ(obstacle_for("ftp"), "");
+  EXPECT_EQ(Names{obstacle_for("thing")}, warnings_for("thing"));
+  peers_.apply(member("small", {{"size", "s"}, {std::string(cluster::kExecutorsTag), "kafka"}}));
+  job_.tags = model::StringMap{{"size", "s"}};
+  EXPECT_EQ(Names{obstacle_for("ftp")}, warnings_for("ftp"));
+  EXPECT_THAT(obstacle_for("shell"), testing::HasSubstr("small does not allow the executor"));
+  EXPECT_THAT(obstacle_for("kafka"), testing::HasSubstr("small needs a newer dkron"));
+}
+
 TEST_F(MixedNodesTest, warns_of_settings_that_a_matching_dkron4_agent_ignores) {
   job_.executor_config = {{"command", "x"}, {"env", " {}"}, {"success_codes", "0,3"}};
   job_.concurrency = "replace";

@@ -1,62 +1,25 @@
 #include "migrate/check.h"
 
-#include <algorithm>
 #include <map>
 #include <set>
 #include <string_view>
 #include <utility>
 
-#include "base/ascii.h"
 #include "migrate/marks.h"
 #include "model/imported_history.h"
 
 namespace dkron::migrate {
 namespace {
 
-struct Inventory {
-  std::set<std::string> executors;
-  Result<std::vector<model::StringMap>> nodes;  // Their tags. A token may not allow listing them.
-};
-
-bool has_tags(const model::StringMap& node, const model::StringMap& wanted) {
-  return std::ranges::all_of(wanted, [&node](const auto& tag) {
-    const auto filter = model::parse_tag_filter(tag.second);
-    return filter && std::ranges::any_of(node, [&](const auto& own) {
-             return ascii_lower(own.first) == ascii_lower(tag.first) && own.second == filter->value;
-           });
-  });
-}
-
-// By the tag in which a node advertises executors-allow.
-bool allows_executor(const model::StringMap& node, const std::string& executor) {
-  const auto list = node.find("dkron:executors");
-  return list == node.end() ||
-         ("," + list->second + ",").find("," + executor + ",") != std::string::npos;
-}
-
-Result<Finding> check_job(const model::Job& job, const Inventory& inventory, RestCluster& target) {
+Result<Finding> check_job(const model::Job& job, const std::set<std::string>& executors,
+                          RestCluster& target) {
   auto verdict = target.validate(job);
   if (!verdict) return fail(verdict.error());
   if (!verdict->error.empty()) return Finding{job.name, false, {with_advice(verdict->error)}};
   Finding finding{job.name, verdict->runs, std::move(verdict->warnings)};
-  if (finding.runs && !inventory.executors.contains(job.executor)) {
+  if (finding.runs && !executors.contains(job.executor)) {
     finding.notes.push_back("the server does not list the executor " + job.executor +
                             ", so the job depends on other nodes that have it");
-  }
-  const model::StringMap tags = job.tags.value_or(model::StringMap());
-  const auto matches = [&tags](const model::StringMap& node) { return has_tags(node, tags); };
-  const auto may_run = [&](const model::StringMap& node) {
-    return matches(node) && allows_executor(node, job.executor);
-  };
-  if (!inventory.nodes) {
-    if (!tags.empty())
-      finding.notes.push_back("its tags were not checked: " + inventory.nodes.error().message);
-  } else if (std::ranges::none_of(*inventory.nodes, may_run)) {
-    finding.runs = false;
-    finding.notes.emplace_back(
-        std::ranges::none_of(*inventory.nodes, matches)
-            ? "no live node has its tags; start one, or change the tags"
-            : "executors-allow excludes its executor on every node that has its tags");
   }
   for (std::string& note : differences(job, target.now())) finding.notes.push_back(std::move(note));
   return finding;
@@ -150,9 +113,8 @@ Result<void> check_distinct(RestCluster& source, RestCluster& target) {
 
 Result<std::vector<std::vector<Finding>>> check_trees(const std::vector<Tree>& trees,
                                                       RestCluster& target) {
-  auto executors = target.executors();
+  const auto executors = target.executors();
   if (!executors) return fail(executors.error());
-  const Inventory inventory{std::move(*executors), target.tags_of_live_nodes()};
   std::vector<std::vector<Finding>> all;
   for (const Tree& tree : trees) {
     // The source's own lists can hold names that are not jobs.
@@ -163,7 +125,7 @@ Result<std::vector<std::vector<Finding>>> check_trees(const std::vector<Tree>& t
     for (const model::Job& listed : tree) {
       model::Job job = unmarked(listed);
       job.dependent_jobs = children[job.name];
-      auto finding = check_job(job, inventory, target);
+      auto finding = check_job(job, *executors, target);
       if (!finding) return fail(finding.error());
       if (failing.contains(job.parent_job)) {
         finding->runs = false;

@@ -215,19 +215,6 @@ Result<std::set<std::string>> RestCluster::executors() {
   return names_in(call("GET", "/v1/executors"), "name");
 }
 
-Result<std::vector<model::StringMap>> RestCluster::tags_of_live_nodes() {
-  const auto body = call("GET", "/v1/members");
-  const auto members = json_of(body);
-  if (!members) return fail(members.error());
-  std::vector<model::StringMap> nodes;
-  for (const auto& member : *members) {
-    if (field_of(member.value, "statusText").text() != "alive") continue;
-    model::StringMap& tags = nodes.emplace_back();
-    for (const auto& [key, value] : field_of(member.value, "Tags")) tags[key.text()] = value.text();
-  }
-  return nodes;
-}
-
 Result<bool> RestCluster::is_scheduler_paused() {
   const auto body = call("GET", "/v1/scheduler");
   return json_of(body).map(

@@ -61,7 +61,6 @@ class RestCluster final : public Target {
   Result<void> enable_after(const model::Job& job, Instant after) override;
   Result<Verdict> validate(const model::Job& job);
   Result<std::set<std::string>> executors();
-  Result<std::vector<model::StringMap>> tags_of_live_nodes();
   Result<bool> is_scheduler_paused();
 
  private:

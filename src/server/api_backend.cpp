@@ -67,6 +67,10 @@ std::vector<std::string> ApiBackend::warnings(const model::Job& job) const {
   return services_.leader.control().warnings(job);
 }
 
+std::optional<std::string> ApiBackend::find_run_obstacle(const model::Job& job) const {
+  return services_.leader.control().find_run_obstacle(job);
+}
+
 // The leader follows all runs of the cluster. Without it, a server knows only its own.
 void ApiBackend::busy(std::function<void(api::Busy)> done) {
   using OnRuns = rpc::Client::OnExecutions;

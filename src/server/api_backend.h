@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,7 @@ class ApiBackend final : public api::ClusterBackend,
 
   Result<void> validate(const model::Job& job) const override;
   std::vector<std::string> warnings(const model::Job& job) const override;
+  std::optional<std::string> find_run_obstacle(const model::Job& job) const override;
   bool is_paused() const override { return services_.replica.is_paused(); }
 
   void busy(std::function<void(api::Busy)> done) override;

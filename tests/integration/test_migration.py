@@ -84,7 +84,7 @@ class Migration(ServerTest):
         self.new.arguments.append("--executors-allow=http")
         self.new.start()
         self.old.set_job("shell")
-        self.assertIn("executors-allow excludes", self.bring("--check", status=1))
+        self.assertIn('does not allow the executor "shell"', self.bring("--check", status=1))
 
     def test_a_server_that_is_not_the_named_leader_is_not_read(self):
         follower = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))

@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 #include <chrono>
 
+#include "base/ascii.h"
 #include "base/go_text.h"
 #include "executor/builtin.h"
 #include "executor/http/http_config.h"
@@ -58,6 +59,9 @@ void simplify_http_settings(Config* config) {
 }
 
 Result<void> check_http_plan(const Config& config) {
+  const std::string url = ascii_lower(find_value(config, "url"));
+  if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://"))
+    return invalid("url must start with http:// or https://");
   const auto plan = plan_http(config);
   return plan ? Result<void>() : fail(plan.error());
 }

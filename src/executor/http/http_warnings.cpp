@@ -14,9 +14,7 @@ void check_request_line(const Config& config, std::vector<std::string>* warnings
     warnings->emplace_back(
         "method is sent as written, and servers expect upper case; write it like GET");
   }
-  const std::string url = ascii_lower(find_value(config, "url"));
-  if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://"))
-    warnings->emplace_back("every run will fail: url must start with http:// or https://");
+  const std::string_view url = find_value(config, "url");
   if (url.find("{{") != url.npos || url.find("${") != url.npos)
     warnings->emplace_back("url is sent as written; templates and variables are not expanded");
 }
