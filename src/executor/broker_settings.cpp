@@ -84,6 +84,10 @@ std::optional<BrokerField> to_broker_field(std::string_view name, const boost::j
 
 }  // namespace
 
+tl::unexpected<Error> fail_unconfirmed(const Error& error) {
+  return fail(error.code, error.message + "; the message may have been published");
+}
+
 Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits) {

@@ -23,6 +23,13 @@ inline constexpr std::size_t kBrokerFieldLimit = 256;  // Of one JSON object.
 inline constexpr std::size_t kBrokerServerLimit = 64;  // In one list of addresses.
 inline constexpr std::size_t kShortTextBytes = 255;    // AMQP's limit for names and IDs.
 
+// The stage of a run from when it begins to send its message.
+inline constexpr const char* kConfirmationStage =
+    "waiting for the confirmation; the message may have been published";
+
+// Adds to an error that leaves it open whether the broker has the message.
+tl::unexpected<Error> fail_unconfirmed(const Error& error);
+
 // Adds the settings `timeout` and `debug` to those given, and fills in the executor and its checks.
 // `planner` need not deal with either setting.
 Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,

@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import select
 import shutil
 import signal
 import socket
@@ -36,6 +37,18 @@ def free_ports(count):
     """Below the range from which the kernel picks, so that no other test takes one before Erlang binds it."""
     ports = (port for port in range(20000 + os.getpid() % 10000, 32768) if not accepts("127.0.0.1", port))
     return [next(ports) for _ in range(count)]
+
+
+def relay_until(client, broker, marker):
+    """Returns once the client's `marker` has been passed on, so that the client gets no response to it."""
+    sent = b""
+    while marker not in sent:
+        source = select.select([client, broker], [], [], DEADLINE_S)[0][0]
+        data = source.recv(65536)
+        if not data:
+            raise AssertionError("the connection was closed before the message was sent")
+        (broker if source is client else client).sendall(data)
+        sent += data if source is client else b""
 
 
 class BrokerTest(unittest.TestCase):
@@ -93,6 +106,20 @@ class BrokerTest(unittest.TestCase):
     def fails(self, config, text):
         return self.finish(self.start_run(config), False, text)
 
+    def is_refused(self, config, text):
+        execution = self.fails(config, text)
+        self.assertNotIn("may have been", execution["output"])
+        return execution
+
+    def check_connection_lost_after_sending(self, config):
+        """The message in `config` must be "last words"."""
+        with socket.create_server((self.ip, 0)) as relay:
+            relay.settimeout(DEADLINE_S)
+            name = self.start_run({"url": f"{self.defaults()['url']}:{relay.getsockname()[1]}", **config})
+            with relay.accept()[0] as client, socket.create_connection((self.ip, self.port)) as broker:
+                relay_until(client, broker, b"last words")
+        self.finish(name, False, "; the message may have been published")
+
     def check_slow_killed_and_absent(self, group, text, text_when_absent):
         self.succeeds({}, "Result")
         os.killpg(group, signal.SIGSTOP)
@@ -102,7 +129,7 @@ class BrokerTest(unittest.TestCase):
         os.killpg(group, signal.SIGKILL)
         self.finish(name, False, text)
         eventually(lambda: not accepts(self.ip, self.port), "the broker has ended")
-        self.fails({}, text_when_absent)
+        self.is_refused({}, text_when_absent)
 
 
 class Nats(BrokerTest):
@@ -123,7 +150,7 @@ class Nats(BrokerTest):
 
     def test_a_stream_stores_the_message_under_the_id_of_the_run(self):
         self.addCleanup(self.stop_nats, self.start_nats())
-        self.fails({"jetstream": "true"}, "no stream stores this subject")
+        self.is_refused({"jetstream": "true"}, "no stream stores this subject")
         self.succeeds({"subject": "$JS.API.STREAM.CREATE.S", "request": "true",
                        "message": json.dumps({"name": "S", "subjects": ["jobs"]})}, '"created"')
         first = self.succeeds({}, "Result: Message successfully sent\n")
@@ -142,8 +169,14 @@ class Nats(BrokerTest):
         self.addCleanup(self.stop_nats, self.start_nats())
         refused = self.fails({"userName": "u", "password": "wrong", "debug": "1"}, "Authorization Violation")
         self.assertRegex(refused["output"], r"(?s)^error connecting to NATS: .*password=\*\*\*")
-        self.fails({"subject": "forbidden"}, "Permissions Violation")
-        self.fails({"subject": "forbidden", "request": "true"}, "Permissions Violation")
+        self.is_refused({"subject": "forbidden"}, "Permissions Violation")
+        self.is_refused({"subject": "forbidden", "request": "true"}, "Permissions Violation")
+
+    def test_a_connection_that_is_lost_after_sending_leaves_the_outcome_open(self):
+        self.addCleanup(self.stop_nats, self.start_nats())
+        for mode in ({}, {"jetstream": "true"}, {"request": "true"}):
+            with self.subTest(mode):
+                self.check_connection_lost_after_sending({"message": "last words", **mode})
 
     def test_tls_is_verified(self):
         self.addCleanup(self.stop_nats, self.start_nats(
@@ -203,12 +236,16 @@ class RabbitMq(BrokerTest):
     def check_refusals(self):
         self.fails({"url": f"amqp://guest:wrong@{self.ip}"},
                    'Exception (403) Reason: "username or password not allowed"')
-        self.fails({"queue.name": "none", "queue.create": "false"}, "message returned: 312 NO_ROUTE")
-        self.fails({"exchange": "none"}, 'Exception (404) Reason: "NOT_FOUND')
+        self.is_refused({"queue.name": "none", "queue.create": "false"}, "message returned: 312 NO_ROUTE")
+        self.is_refused({"exchange": "none"}, 'Exception (404) Reason: "NOT_FOUND')
         self.fails({"queue.durable": "false"}, 'Exception (406) Reason: "PRECONDITION_FAILED')
         small = {"queue.name": "small", "queue.arguments": {"x-max-length": 1, "x-overflow": "reject-publish"}}
         self.succeeds(small, "Result")
-        self.fails(small, "message rejected by the server")
+        self.is_refused(small, "message rejected by the server")
+
+    def check_lost_connections(self):
+        for confirm in ("true", "false"):
+            self.check_connection_lost_after_sending({"message.body": "last words", "confirm": confirm})
 
     def check_tls(self):
         self.succeeds({"url": f"amqps://{self.ip}?cacertfile={self.authority}"}, "Result")
@@ -220,7 +257,7 @@ class RabbitMq(BrokerTest):
     def test_one_server_from_its_start_until_it_is_killed(self):
         """A single test, because the server takes many seconds to start."""
         group = self.start_rabbitmq()
-        for check in (self.check_publishing, self.check_refusals, self.check_tls):
+        for check in (self.check_publishing, self.check_refusals, self.check_lost_connections, self.check_tls):
             with self.subTest(check.__name__):
                 check()
         self.check_slow_killed_and_absent(group, "", "dial tcp")

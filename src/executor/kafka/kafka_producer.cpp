@@ -20,8 +20,7 @@ class KafkaProducer final : public BlockingConnection {
  public:
   ~KafkaProducer() override {
     if (handle_ == nullptr) return;
-    rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
-    rd_kafka_poll(handle_, 0);
+    drop_message();
     rd_kafka_destroy(handle_);
   }
 
@@ -64,13 +63,14 @@ class KafkaProducer final : public BlockingConnection {
     delivery_.reset();
     last_error_.clear();
     if (auto queued = enqueue(message); !queued) return queued;
-    call.set_stage("waiting for the brokers; the message may have been produced");
-    if (auto reported = wait_for_delivery(call); !reported) return reported;
-    if (delivery_->error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-      return fail(ErrorCode::Unavailable,
-                  describe(delivery_->error) +
-                      (delivery_->may_be_stored ? "; the message may have been produced" : ""));
+    call.set_stage(kConfirmationStage);
+    if (auto reported = wait_for_delivery(call); !reported) {
+      // The report about the dropped message says whether it was ever sent.
+      drop_message();
+      return failure(reported.error());
     }
+    if (delivery_->error != RD_KAFKA_RESP_ERR_NO_ERROR)
+      return failure({ErrorCode::Unavailable, describe(delivery_->error)});
     call.write(
         fmt::format("Result: successfully produced the message on Kafka broker\n"
                     "Topic: {}, partition: {}, offset: {}\n",
@@ -128,6 +128,15 @@ class KafkaProducer final : public BlockingConnection {
       }
     }
     return {};
+  }
+
+  void drop_message() {
+    rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
+    rd_kafka_poll(handle_, 0);
+  }
+
+  Result<void> failure(const Error& error) const {
+    return !delivery_ || delivery_->may_be_stored ? fail_unconfirmed(error) : fail(error);
   }
 
   static std::string describe(rd_kafka_resp_err_t error) {

@@ -38,6 +38,18 @@ class KafkaTest : public testing::Test {
   void fail_next(rd_kafka_resp_err_t error) {
     rd_kafka_mock_push_request_errors_array(cluster_, kProduceRequest, 1, &error);
   }
+  // Waits for the first message of the partition that an empty key selects.
+  void consume(const std::function<void(const rd_kafka_message_t*)>& check) {
+    rd_kafka_brokers_add(client_, rd_kafka_mock_cluster_bootstraps(cluster_));
+    rd_kafka_topic_t* topic = rd_kafka_topic_new(client_, "jobs", nullptr);
+    rd_kafka_consume_start(topic, 2, 0);
+    rd_kafka_message_t* message = rd_kafka_consume(topic, 2, 30'000);
+    ASSERT_NE(message, nullptr);
+    check(message);
+    rd_kafka_message_destroy(message);
+    rd_kafka_consume_stop(topic, 2);
+    rd_kafka_topic_destroy(topic);
+  }
 
   net::Loop loop_;
   std::unique_ptr<Executor> executor_ = kafka_descriptor(loop_).make();
@@ -52,22 +64,16 @@ TEST_F(KafkaTest, places_an_empty_key_as_dkron_4_does_and_sends_the_run_id) {
   EXPECT_EQ(output_,
             "Result: successfully produced the message on Kafka broker\n"
             "Topic: jobs, partition: 2, offset: 0\n");
-  rd_kafka_brokers_add(client_, rd_kafka_mock_cluster_bootstraps(cluster_));
-  rd_kafka_topic_t* topic = rd_kafka_topic_new(client_, "jobs", nullptr);
-  rd_kafka_consume_start(topic, 2, 0);
-  rd_kafka_message_t* message = rd_kafka_consume(topic, 2, 30'000);
-  ASSERT_NE(message, nullptr);
-  EXPECT_EQ(std::string_view(static_cast<char*>(message->payload), message->len), "hello");
-  EXPECT_NE(message->key, nullptr);
-  rd_kafka_headers_t* headers = nullptr;
-  ASSERT_EQ(rd_kafka_message_headers(message, &headers), RD_KAFKA_RESP_ERR_NO_ERROR);
-  const void* id = nullptr;
-  std::size_t size = 0;
-  rd_kafka_header_get_last(headers, "dkron-run-id", &id, &size);
-  EXPECT_EQ(std::string_view(static_cast<const char*>(id), size), "job/7/node");
-  rd_kafka_message_destroy(message);
-  rd_kafka_consume_stop(topic, 2);
-  rd_kafka_topic_destroy(topic);
+  consume([](const rd_kafka_message_t* message) {
+    EXPECT_EQ(std::string_view(static_cast<char*>(message->payload), message->len), "hello");
+    EXPECT_NE(message->key, nullptr);
+    rd_kafka_headers_t* headers = nullptr;
+    ASSERT_EQ(rd_kafka_message_headers(message, &headers), RD_KAFKA_RESP_ERR_NO_ERROR);
+    const void* id = nullptr;
+    std::size_t size = 0;
+    rd_kafka_header_get_last(headers, "dkron-run-id", &id, &size);
+    EXPECT_EQ(std::string_view(static_cast<const char*>(id), size), "job/7/node");
+  });
 }
 
 TEST_F(KafkaTest, survives_a_connection_that_breaks_in_a_run_or_between_runs) {
@@ -90,20 +96,27 @@ TEST_F(KafkaTest, fails_when_the_broker_refuses) {
 
 TEST_F(KafkaTest, fails_when_the_broker_is_absent) {
   rd_kafka_mock_broker_set_down(cluster_, 1);
-  EXPECT_THAT(run().error, testing::StartsWith("kafka: client has run out of available brokers"));
+  const std::string error = run().error;
+  EXPECT_THAT(error, testing::StartsWith("kafka: client has run out of available brokers"));
+  EXPECT_THAT(error, testing::Not(testing::HasSubstr("may have been")));
 }
 
-TEST_F(KafkaTest, fails_when_the_broker_is_slow_or_dies_in_a_run) {
-  EXPECT_EQ(run().error, "");
+TEST_F(KafkaTest, fails_when_the_broker_is_slow) {
   rd_kafka_mock_broker_set_rtt(cluster_, 1, 60'000);
+  EXPECT_TRUE(run({{"timeout", "200ms"}}).timed_out);
+}
+
+TEST_F(KafkaTest, a_broker_that_dies_before_it_confirms_leaves_the_outcome_open) {
+  rd_kafka_mock_broker_push_request_error_rtts(cluster_, 1, kProduceRequest, 1,
+                                               RD_KAFKA_RESP_ERR_NO_ERROR, 60'000);
   TestRun waiting(
       loop_, *executor_,
       {{"brokerAddress", rd_kafka_mock_cluster_bootstraps(cluster_)}, {"topic", "jobs"}});
-  // The slow response gives the first run the time to send its message.
-  EXPECT_TRUE(run({{"timeout", "200ms"}}).timed_out);
+  consume([](const rd_kafka_message_t* message) { EXPECT_EQ(message->err, 0); });
   rd_kafka_mock_broker_set_down(cluster_, 1);
-  EXPECT_THAT(waiting.wait().error,
-              testing::StartsWith("kafka: client has run out of available brokers"));
+  const std::string error = waiting.wait().error;
+  EXPECT_THAT(error, testing::StartsWith("kafka: client has run out of available brokers"));
+  EXPECT_THAT(error, testing::EndsWith("; the message may have been published"));
 }
 
 TEST(KafkaProperties, tls_and_sasl_are_accepted_by_the_library) {

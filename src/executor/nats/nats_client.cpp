@@ -109,7 +109,7 @@ class NatsConnection final : public BlockingConnection {
         status = natsMsgHeader_Set(built, header.name.c_str(), header.text.c_str());
     }
     if (status != NATS_OK) return failure(status);
-    call.set_stage("waiting for the confirmation; the message may have been published");
+    call.set_stage(kConfirmationStage);
     if (message.mode == NatsMessage::Mode::JetStream) return store(call, built);
     return message.mode == NatsMessage::Mode::Request ? request(call, built) : publish(call, built);
   }
@@ -123,7 +123,7 @@ class NatsConnection final : public BlockingConnection {
     natsStatus status = natsConnection_PublishMsg(connection_.get(), message);
     if (status == NATS_OK)
       status = natsConnection_FlushTimeout(connection_.get(), call.remaining().count());
-    if (status != NATS_OK || server_error()) return failure(status);
+    if (status != NATS_OK || server_error()) return failure_after_sending(status);
     call.write(kNatsSent);
     return {};
   }
@@ -143,7 +143,7 @@ class NatsConnection final : public BlockingConnection {
     const std::unique_ptr<jsPubAck, NatsDeleter<jsPubAck_Destroy>> owner(ack);
     if (status == NATS_NO_RESPONDERS)
       return fail(ErrorCode::NotFound, "error publishing to NATS: no stream stores this subject");
-    if (status != NATS_OK) return failure(status);
+    if (status != NATS_OK) return failure_after_sending(status);
     // A plain subscriber may reply with any JSON.
     if (ack->Stream == nullptr)
       return fail(ErrorCode::Corrupt, "error publishing to NATS: the reply is not from a stream");
@@ -157,7 +157,7 @@ class NatsConnection final : public BlockingConnection {
     const natsStatus status =
         natsConnection_RequestMsg(&reply, connection_.get(), message, call.remaining().count());
     const NatsMsgPtr owner(reply);
-    if (status != NATS_OK) return failure(status);
+    if (status != NATS_OK) return failure_after_sending(status);
     call.write(kNatsSent);
     call.write({natsMsg_GetData(reply), static_cast<std::size_t>(natsMsg_GetDataLength(reply))});
     return {};
@@ -174,6 +174,17 @@ class NatsConnection final : public BlockingConnection {
     const std::string own = describe_nats_status(status);
     return fail(ErrorCode::Unavailable,
                 "error publishing to NATS: " + server_error().value_or(own));
+  }
+
+  // Only a refusal by the library, the server or a stream (NATS_ERR) proves that the message was
+  // not published. The server names a forbidden subject only in the text of its error.
+  Result<void> failure_after_sending(natsStatus status) {
+    Result<void> failed = failure(status);
+    const bool is_refused =
+        status == NATS_MAX_PAYLOAD || status == NATS_NO_RESPONDERS || status == NATS_ERR ||
+        server_error().value_or("").find("Violation for Publish") != std::string::npos;
+    if (is_refused) return failed;
+    return fail_unconfirmed(failed.error());
   }
 
   // A request that the server forbids gets no reply. Closing wakes the thread that waits for one.

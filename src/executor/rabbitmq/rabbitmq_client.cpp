@@ -135,7 +135,17 @@ class RabbitConnection final : public BlockingConnection {
       call.set_stage("declaring the queue");
       if (auto declared = declare(*message.queue); !declared) return declared;
     }
-    call.set_stage("waiting for the confirmation; the message may have been published");
+    call.set_stage(kConfirmationStage);
+    if (auto sent = send(message); !sent) {
+      if (is_lost_) return fail_unconfirmed(sent.error());
+      return sent;
+    }
+    call.write("Result: message published\n");
+    return {};
+  }
+
+ private:
+  Result<void> send(const RabbitMessage& message) {
     AmqpTable headers(message.headers);
     const amqp_basic_properties_t properties = to_amqp_properties(message, headers.get());
     const int status = amqp_basic_publish(
@@ -143,12 +153,9 @@ class RabbitConnection final : public BlockingConnection {
         message.is_mandatory ? 1 : 0, 0, &properties, to_amqp_bytes(message.body));
     if (status != AMQP_STATUS_OK) return library_failure(status);
     // Without confirms, the round trip keeps this message's error from hitting the next run.
-    if (auto accepted = confirms_ ? wait_for_confirm() : round_trip(); !accepted) return accepted;
-    call.write("Result: message published\n");
-    return {};
+    return confirms_ ? wait_for_confirm() : round_trip();
   }
 
- private:
   Result<void> log_in(const RabbitServer& server) {
     const BrokerUrl& url = server.url;
     // With EXTERNAL, the library reads only the first of the two strings, as the identity.
@@ -202,12 +209,14 @@ class RabbitConnection final : public BlockingConnection {
 
   Result<void> library_failure(int status) {
     can_close_ = false;
+    is_lost_ = true;
     return fail(ErrorCode::Unavailable,
                 fmt::format("rabbitmq: the connection failed: {}", amqp_error_string2(status)));
   }
 
-  static Result<void> server_failure(const amqp_method_t& method) {
+  Result<void> server_failure(const amqp_method_t& method) {
     if (method.id == AMQP_CONNECTION_CLOSE_METHOD) {
+      is_lost_ = true;
       const auto* close = static_cast<const amqp_connection_close_t*>(method.decoded);
       return amqp_exception(close->reply_code, from_amqp_bytes(close->reply_text));
     }
@@ -228,6 +237,7 @@ class RabbitConnection final : public BlockingConnection {
   amqp_connection_state_t state_ = nullptr;
   bool confirms_ = false;
   bool can_close_ = false;  // Whether the server would respond to an orderly close.
+  bool is_lost_ = false;    // The connection has failed, or the server has closed it.
 };
 
 }  // namespace
