@@ -98,7 +98,10 @@ Result<Addresses> find_gce_instances(const Query& query, const Environment& envi
   const auto filter = read_filter(session);
   if (!filter) return fail(filter.error());
   std::string project = session.setting("project_name");
-  const auto access = find_google_access(&session, project.empty());
+  const auto access =
+      find_google_access(&session, {.scope = "https://www.googleapis.com/auth/compute.readonly",
+                                    .needs_project = project.empty(),
+                                    .hint = "credentials_file is required outside Google Cloud"});
   if (!access) return fail(access.error());
   if (project.empty()) project = access->project;
   if (project.empty()) {

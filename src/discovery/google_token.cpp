@@ -1,10 +1,13 @@
 #include "discovery/google_token.h"
 
+#include <fmt/format.h>
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
+#include <filesystem>
 #include <memory>
 
 #include "base/base64.h"
@@ -18,7 +21,8 @@ namespace {
 
 constexpr std::size_t kGoogleFileLimit = std::size_t{64} * 1024;
 constexpr std::int64_t kAssertionSeconds = 600;
-constexpr const char* kScope = "https://www.googleapis.com/auth/compute.readonly";
+constexpr std::int64_t kGoogleLifetimeLimitSeconds = 43'200;
+constexpr const char* kGoogleTokenUrl = "https://oauth2.googleapis.com/token";
 constexpr const char* kGrant = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 constexpr const char* kGoogleMetadataHost = "169.254.169.254";
 
@@ -57,38 +61,88 @@ Result<std::string> sign_rs256(const std::string& private_key, const std::string
   return signature;
 }
 
-Result<std::string> read_token(CloudSession* session, const std::string& what,
-                               const Result<std::string>& body) {
+Result<GoogleAccess> read_token(CloudSession* session, const std::string& what,
+                                const Result<std::string>& body) {
   if (!body) return fail(body.error());
   const auto answer = parse_object(*body);
-  std::string token(find_text(answer ? &*answer : nullptr, "access_token"));
-  if (token.empty())
+  GoogleAccess access{std::string(find_text(answer ? &*answer : nullptr, "access_token")), ""};
+  if (!answer || access.token.empty())
     return session->failed(ErrorCode::Corrupt, what + ": the response contains no token");
-  session->add_secret(token);
-  return token;
+  session->add_secret(access.token);
+  if (const auto* left = answer->if_contains("expires_in"); left != nullptr && left->is_int64())
+    access.lifetime =
+        seconds(std::clamp<std::int64_t>(left->get_int64(), 0, kGoogleLifetimeLimitSeconds));
+  return access;
 }
 
-Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& path) {
+Result<GoogleAccess> exchange_grant(CloudSession* session, std::string_view url, std::string form) {
+  CloudRequest request{.what = "error getting a token", .url = std::string(url)};
+  request.method = "POST";
+  request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
+  request.body = std::move(form);
+  return read_token(session, request.what, session->fetch(request));
+}
+
+Result<GoogleAccess> token_of_user(CloudSession* session, const std::string& path,
+                                   const boost::json::object& user) {
+  session->add_secret(std::string(find_text(&user, "client_secret")));
+  session->add_secret(std::string(find_text(&user, "refresh_token")));
+  std::string form = "grant_type=refresh_token";
+  for (const char* name : {"client_id", "client_secret", "refresh_token"}) {
+    const std::string_view value = find_text(&user, name);
+    if (value.empty())
+      return session->failed(ErrorCode::Corrupt, fmt::format("{}: {} is missing", path, name));
+    form.append("&").append(name).append("=").append(net::encode_query(value));
+  }
+  const std::string_view url = find_text(&user, "token_uri");
+  auto access = exchange_grant(session, url.empty() ? kGoogleTokenUrl : url, std::move(form));
+  if (access) access->quota_project = find_text(&user, "quota_project_id");
+  return access;
+}
+
+Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& path,
+                                     const GoogleNeeds& needs) {
   const auto text = read_file(path, kGoogleFileLimit);
   if (!text) return session->failed(text.error().code, "credentials: " + text.error().message);
+  if (const auto file = needs.accepts_users ? parse_object(*text) : std::nullopt) {
+    const std::string_view type = find_text(&*file, "type");
+    if (type == "authorized_user") return token_of_user(session, path, *file);
+    if (type != "service_account") {
+      return session->failed(
+          ErrorCode::InvalidArgument,
+          path + ": use credentials of the type service_account or authorized_user");
+    }
+  }
   const auto account = parse_service_account(*text);
   if (!account) return session->failed(account.error().code, path + ": " + account.error().message);
   session->add_secret(account->private_key);
-  const auto assertion = make_google_assertion(*account, system_clock().wall());
+  const auto assertion = make_google_assertion(*account, needs.scope, system_clock().wall());
   if (!assertion) {
     return session->failed(assertion.error().code, path + ": " + assertion.error().message);
   }
   session->add_secret(*assertion);
-  CloudRequest request{.what = "error getting a token", .url = account->token_url};
-  request.method = "POST";
-  request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
-  request.body = "grant_type=" + net::encode_query(kGrant) + "&assertion=" + *assertion;
-  auto token = read_token(session, request.what, session->fetch(request));
-  if (!token) return fail(std::move(token.error()));
-  return GoogleAccess{std::move(*token), account->project};
+  auto access =
+      exchange_grant(session, account->token_url,
+                     "grant_type=" + net::encode_query(kGrant) + "&assertion=" + *assertion);
+  if (access) access->project = account->project;
+  return access;
 }
 
-Result<std::string> ask_google_machine(const CloudSession& session, const std::string& path) {
+// Empty if there is none.
+std::string find_gcloud_file(const CloudSession& session) {
+  Path directory = session.setting("", {"CLOUDSDK_CONFIG"});
+  if (directory.empty()) {
+    const Path home = session.setting("", {"HOME"});
+    if (home.empty()) return "";
+    directory = home / ".config/gcloud";
+  }
+  const Path file = directory / "application_default_credentials.json";
+  std::error_code ignored;
+  return std::filesystem::exists(file, ignored) ? file.string() : "";
+}
+
+Result<std::string> ask_google_machine(const CloudSession& session, const std::string& path,
+                                       std::string_view hint) {
   std::string host = session.setting("", {"GCE_METADATA_HOST"});
   if (host.empty()) host = kGoogleMetadataHost;
   CloudRequest request{.what = "error querying instance metadata",
@@ -97,26 +151,26 @@ Result<std::string> ask_google_machine(const CloudSession& session, const std::s
   request.is_metadata = true;
   auto body = session.fetch(request);
   if (body) return body;
-  return fail_with_hint(body.error(), "credentials_file is required outside Google Cloud");
+  return fail_with_hint(body.error(), std::string(hint));
 }
 
-Result<GoogleAccess> from_machine(CloudSession* session, bool needs_project) {
-  auto token = read_token(session, "the machine's service account",
-                          ask_google_machine(*session, "instance/service-accounts/default/token"));
-  if (!token) return fail(std::move(token.error()));
-  GoogleAccess access{std::move(*token), ""};
-  if (!needs_project) return access;
-  const auto project = ask_google_machine(*session, "project/project-id");
+Result<GoogleAccess> from_machine(CloudSession* session, const GoogleNeeds& needs) {
+  auto access = read_token(
+      session, "the machine's service account",
+      ask_google_machine(*session, "instance/service-accounts/default/token", needs.hint));
+  if (!access || !needs.needs_project) return access;
+  const auto project = ask_google_machine(*session, "project/project-id", needs.hint);
   if (!project) return fail(project.error());
-  access.project = go::trim_space(*project);
+  access->project = go::trim_space(*project);
   return access;
 }
 
 }  // namespace
 
-Result<GoogleAccess> find_google_access(CloudSession* session, bool needs_project) {
-  const std::string path = session->setting("credentials_file", {"GOOGLE_APPLICATION_CREDENTIALS"});
-  return path.empty() ? from_machine(session, needs_project) : token_from_file(session, path);
+Result<GoogleAccess> find_google_access(CloudSession* session, const GoogleNeeds& needs) {
+  std::string path = session->setting("credentials_file", {"GOOGLE_APPLICATION_CREDENTIALS"});
+  if (path.empty() && needs.accepts_users) path = find_gcloud_file(*session);
+  return path.empty() ? from_machine(session, needs) : token_from_file(session, path, needs);
 }
 
 Result<ServiceAccount> parse_service_account(std::string_view text) {
@@ -134,10 +188,11 @@ Result<ServiceAccount> parse_service_account(std::string_view text) {
   return account;
 }
 
-Result<std::string> make_google_assertion(const ServiceAccount& account, Instant now) {
+Result<std::string> make_google_assertion(const ServiceAccount& account, std::string_view scope,
+                                          Instant now) {
   const boost::json::object header{{"alg", "RS256"}, {"typ", "JWT"}, {"kid", account.key_id}};
   const boost::json::object claims{{"iss", account.email},
-                                   {"scope", kScope},
+                                   {"scope", scope},
                                    {"aud", account.token_url},
                                    {"iat", now.unix_seconds()},
                                    {"exp", now.unix_seconds() + kAssertionSeconds}};

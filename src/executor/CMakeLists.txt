@@ -2,16 +2,18 @@ dkron_library(executor
   SOURCES config_text.cpp config_warnings.cpp registry.cpp secret_settings.cpp
           blocking.cpp blocking_call.cpp blocking_pool.cpp blocking_threads.cpp broker_settings.cpp broker_url.cpp
           kafka/kafka_descriptor.cpp kafka/kafka_producer.cpp nats/nats_client.cpp nats/nats_descriptor.cpp
+          pubsub/pubsub_client.cpp pubsub/pubsub_descriptor.cpp pubsub/pubsub_endpoint.cpp
+          pubsub/pubsub_message.cpp pubsub/pubsub_tokens.cpp
           rabbitmq/rabbitmq_client.cpp rabbitmq/rabbitmq_descriptor.cpp rabbitmq/rabbitmq_plan.cpp
           rabbitmq/rabbitmq_socket.cpp
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
           shell/memory_limit.cpp shell/shell.cpp shell/shell_config.cpp shell/shell_descriptor.cpp
           shell/shell_warnings.cpp shell/shell_words.cpp
-  DEPS dkron_base dkron_model dkron_net dkron_process Boost::json re2::re2
+  DEPS dkron_base dkron_discovery dkron_model dkron_net dkron_process Boost::json re2::re2
        PkgConfig::OPENSSL_ PkgConfig::RDKAFKA PkgConfig::NATS PkgConfig::RABBITMQ)
 dkron_test(executor
   SOURCES config_text_test.cpp config_warnings_test.cpp registry_test.cpp
-          blocking_test.cpp broker_settings_test.cpp kafka/kafka_test.cpp
+          blocking_test.cpp broker_settings_test.cpp kafka/kafka_test.cpp pubsub/pubsub_test.cpp
           http/http_test.cpp shell/memory_limit_test.cpp
           shell/shell_test.cpp shell/shell_words_test.cpp
   DEPS dkron_executor)

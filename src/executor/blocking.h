@@ -12,6 +12,7 @@
 // Threads may outlive the executor, so the functions in BlockingWork must own what they use.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -39,9 +40,13 @@ class BlockingCall {
  public:
   virtual ~BlockingCall() = default;
   // True once the run has timed out or was canceled. The work should then return.
-  virtual bool is_abandoned() const = 0;
+  bool is_abandoned() const { return abandoned_flag(); }
+  // The same, for a library that polls a flag.
+  virtual const std::atomic<bool>& abandoned_flag() const = 0;
   // A positive time limit for a library call, which ends shortly after the run's timeout.
   virtual milliseconds remaining() const = 0;
+  // Waits for that time, or until the run is abandoned.
+  virtual void wait_for(milliseconds time) = 0;
   // A literal that completes "timed out while ...".
   virtual void set_stage(const char* stage) = 0;
   // Shuts the socket down when the run is abandoned, which wakes a call that has no time limit.

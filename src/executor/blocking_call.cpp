@@ -77,6 +77,7 @@ void SharedCall::abandon(RunResult result) {
   {
     const std::lock_guard lock(mutex_);
     if (has_ended_.exchange(true)) return;
+    abandoned_.notify_all();
     if (socket_.is_open()) ::shutdown(socket_.get(), SHUT_RDWR);
     if (is_using_file_) {
       postponed_ = std::move(result);
@@ -97,6 +98,11 @@ void SharedCall::time_out() {
 milliseconds SharedCall::remaining() const {
   const auto left = std::chrono::ceil<milliseconds>(deadline_ - std::chrono::steady_clock::now());
   return std::max(left, milliseconds(0)) + kLibrarySlack;
+}
+
+void SharedCall::wait_for(milliseconds time) {
+  std::unique_lock lock(mutex_);
+  abandoned_.wait_for(lock, time, [this] { return has_ended_.load(); });
 }
 
 void SharedCall::watch_socket(int fd) {

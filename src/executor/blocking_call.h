@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -31,8 +32,9 @@ class SharedCall final : public BlockingCall {
   void abandon(RunResult result);
   void time_out();
 
-  bool is_abandoned() const override { return has_ended_; }
+  const std::atomic<bool>& abandoned_flag() const override { return has_ended_; }
   milliseconds remaining() const override;
+  void wait_for(milliseconds time) override;
   void set_stage(const char* stage) override { stage_ = stage; }
   void watch_socket(int fd) override;
   void write(std::string_view output) override;
@@ -60,6 +62,7 @@ class SharedCall final : public BlockingCall {
 
   std::mutex mutex_;  // Guards changes to what follows. It is never held during I/O.
   std::atomic<bool> has_ended_{false};
+  std::condition_variable abandoned_;
   bool is_using_file_ = false;
   std::optional<RunResult> postponed_;  // Of a run that was abandoned while it used the file.
   UniqueFd socket_;                     // A duplicate, so the library may close its own any time.

@@ -8,6 +8,7 @@ namespace dkron::executor {
 
 Descriptor kafka_descriptor(TaskLoop& loop);
 Descriptor nats_descriptor(TaskLoop& loop);
+Descriptor pubsub_descriptor(TaskLoop& loop);
 Descriptor rabbitmq_descriptor(TaskLoop& loop);
 
 }  // namespace dkron::executor

@@ -27,6 +27,7 @@ constexpr auto kDkron4Settings = std::to_array<std::pair<std::string_view, std::
      {"kafka",
       "brokerAddress topic key message tlsEnable tlsInsecureSkipVerify saslUsername saslPassword "
       "saslMechanism debug"},
+     {"gcppubsub", "project topic data attributes"},
      {"nats", "url subject message userName password debug"},
      {"rabbitmq",
       "url queue.name queue.create queue.durable queue.auto_delete queue.exclusive exchange "

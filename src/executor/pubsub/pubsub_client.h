@@ -1,0 +1,27 @@
+// Publishes messages through Pub/Sub's REST API. Both functions block.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "executor/blocking.h"
+#include "executor/pubsub/pubsub_message.h"
+#include "executor/pubsub/pubsub_tokens.h"
+
+namespace dkron::executor {
+
+struct PubSubSettings {
+  std::string project;
+  std::string endpoint;  // Empty values are not used.
+  std::string credentials_file;
+  std::shared_ptr<PubSubTokens> tokens;
+};
+
+// Chooses the endpoint and gets a token. The result serves one run.
+ConnectResult open_pubsub_client(BlockingCall& call, const PubSubSettings& settings);
+
+// Writes the message's ID to the output.
+Result<void> publish_to_pubsub(BlockingCall& call, BlockingConnection& client,
+                               const PubSubMessage& message);
+
+}  // namespace dkron::executor
