@@ -84,6 +84,10 @@ std::optional<BrokerField> to_broker_field(std::string_view name, const boost::j
 
 }  // namespace
 
+tl::unexpected<Error> fail_unconfirmed(const Error& error) {
+  return fail(error.code, error.message + "; the message may have been published");
+}
+
 Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits) {
@@ -108,6 +112,25 @@ Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
     return work ? Result<void>() : fail(work.error());
   };
   return descriptor;
+}
+
+std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setting> settings) {
+  using enum Setting::Type;
+  using enum Setting::Use;
+  const std::string_view about_ca =
+      tls.keeps_system_cas
+          ? "A PEM file with the CA certificates used to verify the server, in addition to the "
+            "system's."
+          : "A PEM file with the CA certificates used to verify the server. The default is the "
+            "system's.";
+  settings.push_back({tls.ca_file, "CA file", Text, Rare, about_ca});
+  settings.push_back({tls.certificate_file, "Client certificate file", Text, Rare,
+                      "A PEM file with a client certificate."});
+  settings.push_back({tls.key_file, "Client key file", Text, Rare,
+                      "A PEM file with the client certificate's unencrypted key."});
+  settings.push_back({tls.skip_verification, "Skip TLS verification", Boolean, Rare,
+                      "Do not verify the server's certificate.", "false"});
+  return settings;
 }
 
 std::string deduplication_key(const RunContext& context) {

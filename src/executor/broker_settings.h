@@ -23,11 +23,29 @@ inline constexpr std::size_t kBrokerFieldLimit = 256;  // Of one JSON object.
 inline constexpr std::size_t kBrokerServerLimit = 64;  // In one list of addresses.
 inline constexpr std::size_t kShortTextBytes = 255;    // AMQP's limit for names and IDs.
 
+// The stage of a run from when it begins to send its message.
+inline constexpr const char* kConfirmationStage =
+    "waiting for the confirmation; the message may have been published";
+
+// Adds to an error that leaves it open whether the broker has the message.
+tl::unexpected<Error> fail_unconfirmed(const Error& error);
+
 // Adds the settings `timeout` and `debug` to those given, and fills in the executor and its checks.
 // `planner` need not deal with either setting.
 Descriptor make_broker_descriptor(TaskLoop& loop, Descriptor descriptor,
                                   std::string_view default_timeout, const Planner& planner,
                                   const BlockingLimits& limits = {});
+
+struct TlsSettings {
+  std::string_view ca_file = "tlsCAFile";
+  std::string_view certificate_file = "tlsCertFile";
+  std::string_view key_file = "tlsKeyFile";
+  std::string_view skip_verification = "tlsInsecureSkipVerify";
+  bool keeps_system_cas = false;  // Whether the library trusts them even with a CA file.
+};
+
+// Appends the TLS settings under these names.
+std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setting> settings);
 
 // JOB/GROUP/TARGET, which a retry shares with the attempt that it follows, on any node. It is
 // printable ASCII and at most kShortTextBytes long.
