@@ -69,7 +69,7 @@ bool initialise_curl() {
 
 class Exchange::Impl {
  public:
-  explicit Impl(const FetchOptions& options);
+  Impl(const FetchOptions& options, CURL* handle);
 
   CURL* begin();
   CURL* go_on(CURLcode code);
@@ -127,8 +127,10 @@ class Exchange::Impl {
   std::string first_peer_;       // "127.0.0.1:80", the first address that was tried.
 };
 
-Exchange::Impl::Impl(const FetchOptions& options)
-    : options_(options), body_(options.body_limit_bytes, options.keep_tail) {}
+Exchange::Impl::Impl(const FetchOptions& options, CURL* handle)
+    : options_(options), body_(options.body_limit_bytes, options.keep_tail) {
+  if (handle != nullptr) easy_ = Easy(handle, &curl_easy_reset);
+}
 
 CURL* Exchange::Impl::begin() {
   if (auto prepared = prepare(); !prepared) return end(fail(std::move(prepared.error())));
@@ -137,7 +139,7 @@ CURL* Exchange::Impl::begin() {
 
 Result<void> Exchange::Impl::prepare() {
   if (!initialise_curl()) return fail(ErrorCode::Internal, "cannot initialize libcurl");
-  easy_.reset(curl_easy_init());
+  if (!easy_) easy_.reset(curl_easy_init());
   if (!easy_) return fail(ErrorCode::Internal, "curl: out of memory");
   if (options_.timeout > Duration(0)) {
     const Duration now = system_clock().steady();
@@ -502,7 +504,8 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
   }
 }
 
-Exchange::Exchange(const FetchOptions& options) : impl_(std::make_unique<Impl>(options)) {}
+Exchange::Exchange(const FetchOptions& options, void* handle)
+    : impl_(std::make_unique<Impl>(options, handle)) {}
 Exchange::~Exchange() = default;
 
 void* Exchange::begin() {

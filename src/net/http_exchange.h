@@ -16,7 +16,9 @@ bool initialise_curl();
 
 class Exchange {
  public:
-  explicit Exchange(const FetchOptions& options);  // They outlive it.
+  // The options outlive it. So does `handle` (a CURL*), which keeps connections for later
+  // exchanges.
+  explicit Exchange(const FetchOptions& options, void* handle = nullptr);
   ~Exchange();
 
   // Both give the transfer (a CURL*) that is to be performed next; null when there is none, because

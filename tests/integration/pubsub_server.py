@@ -77,6 +77,8 @@ class Schema:
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
     def do_POST(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         try:
@@ -85,6 +87,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, name, message = refusal.args
             response = {"error": {"code": status, "status": name, "message": message}}
         if response is None:
+            self.close_connection = True
             return
         content = json.dumps(response).encode()
         self.send_response(status)
@@ -114,6 +117,7 @@ class Google(http.server.ThreadingHTTPServer):
         self.tokens = set()  # Those that are valid.
         self.faults = []  # For the next publish requests: an HTTP status, "hang", "close" or "no ID".
         self.headers = []  # Of each publish request.
+        self.clients = set()  # The addresses that they came from.
         self.published = []
         self.hung_up = threading.Event()
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
@@ -157,6 +161,7 @@ class Google(http.server.ThreadingHTTPServer):
         return {"access_token": token, "expires_in": self.lifetime_s, "token_type": "Bearer"}
 
     def publish(self, request, body):
+        self.clients.add(request.client_address)
         self.headers.append(request.headers)
         authorization = request.headers.get("Authorization", "")
         if self.requires_token and authorization not in {f"Bearer {token}" for token in self.tokens}:

@@ -78,7 +78,7 @@ class PubSub(ServerTest):
         self.assertEqual(self.google.published, [{"topic": "projects/shop/topics/a%b+c", "messages": [
             {"data": b"\0\xff", "attributes": {"ä": '"', "dkron-run-id": run_id}, "orderingKey": "k"}]}])
         self.assertEqual(self.succeeds(credentialsFile=key), "1002")
-        self.assertEqual(self.google.grants, ["key"])
+        self.assertEqual((self.google.grants, len(self.google.clients)), (["key"], 1))
         self.google.tokens.clear()
         self.assertEqual(self.succeeds(credentialsFile=key), "1003")
         self.assertEqual(self.google.grants, ["key", "key"])

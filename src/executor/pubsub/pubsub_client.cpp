@@ -11,7 +11,7 @@
 #include "discovery/json_fields.h"
 #include "executor/broker_settings.h"
 #include "executor/pubsub/pubsub_endpoint.h"
-#include "net/http_client.h"
+#include "net/http_session.h"
 #include "process/masker.h"
 
 namespace dkron::executor {
@@ -35,10 +35,11 @@ class PubSubClient final : public BlockingConnection {
  public:
   explicit PubSubClient(PubSubSettings settings) : settings_(std::move(settings)) {}
 
-  bool is_open() override { return false; }
-  bool responds(milliseconds) override { return false; }
+  // libcurl checks a connection before it reuses it.
+  bool is_open() override { return true; }
+  bool responds(milliseconds) override { return true; }
 
-  Result<void> open(BlockingCall& call) {
+  Result<void> open() {
     auto endpoint = choose_pubsub_endpoint(settings_.endpoint, discovery::process_environment);
     if (!endpoint) return invalid(opening_prefix() + ": " + endpoint.error().message);
     endpoint_ = std::move(*endpoint);
@@ -46,13 +47,12 @@ class PubSubClient final : public BlockingConnection {
       return invalid(opening_prefix() +
                      ": credentialsFile cannot be used: " + explain_untrusted_pubsub_endpoint());
     }
-    if (endpoint_.kind != PubSubEndpoint::Kind::Trusted) return {};
-    access_ = settings_.tokens->find(settings_.credentials_file);
-    is_token_reused_ = access_.has_value();
-    return access_ ? Result<void>() : renew_token(call, opening_prefix());
+    return {};
   }
 
   Result<void> publish(BlockingCall& call, const PubSubMessage& message) {
+    may_be_published_ = false;
+    if (auto found = find_token(call); !found) return found;
     const auto id = publish_with_retries(call, message);
     if (id) {
       call.write(*id);
@@ -71,6 +71,13 @@ class PubSubClient final : public BlockingConnection {
   // Once the message may have been published, the error of a timeout must keep saying so.
   void enter(BlockingCall& call, const char* stage) const {
     call.set_stage(may_be_published_ ? kConfirmationStage : stage);
+  }
+
+  Result<void> find_token(BlockingCall& call) {
+    if (endpoint_.kind != PubSubEndpoint::Kind::Trusted) return {};
+    access_ = settings_.tokens->find(settings_.credentials_file);
+    is_token_reused_ = access_.has_value();
+    return access_ ? Result<void>() : renew_token(call, opening_prefix());
   }
 
   Result<void> renew_token(BlockingCall& call, const std::string& error_prefix) {
@@ -124,7 +131,7 @@ class PubSubClient final : public BlockingConnection {
       call.set_stage(kConfirmationStage);
     };
     enter(call, "connecting");
-    auto response = net::http_fetch(options);
+    auto response = session_.fetch(options);
     if (response) return response;
     if (is_sent) may_be_published_ = true;
     return fail(response.error().code, without_token(response.error().message));
@@ -158,6 +165,7 @@ class PubSubClient final : public BlockingConnection {
 
   PubSubSettings settings_;
   PubSubEndpoint endpoint_;
+  net::HttpSession session_;
   std::optional<discovery::GoogleAccess> access_;  // Only for a trusted endpoint.
   bool is_token_reused_ = false;
   bool may_be_published_ = false;
@@ -165,9 +173,9 @@ class PubSubClient final : public BlockingConnection {
 
 }  // namespace
 
-ConnectResult open_pubsub_client(BlockingCall& call, const PubSubSettings& settings) {
+ConnectResult open_pubsub_client(const PubSubSettings& settings) {
   auto client = std::make_unique<PubSubClient>(settings);
-  if (auto opened = client->open(call); !opened) return fail(std::move(opened.error()));
+  if (auto opened = client->open(); !opened) return fail(std::move(opened.error()));
   return client;
 }
 

@@ -1,4 +1,4 @@
-// Publishes messages through Pub/Sub's REST API. Both functions block.
+// Publishes messages through Pub/Sub's REST API.
 #pragma once
 
 #include <memory>
@@ -17,10 +17,10 @@ struct PubSubSettings {
   std::shared_ptr<PubSubTokens> tokens;
 };
 
-// Chooses the endpoint and gets a token. The result serves one run.
-ConnectResult open_pubsub_client(BlockingCall& call, const PubSubSettings& settings);
+// Chooses the endpoint. The first request opens the connection.
+ConnectResult open_pubsub_client(const PubSubSettings& settings);
 
-// Writes the message's ID to the output.
+// Writes the message's ID to the output. Blocks.
 Result<void> publish_to_pubsub(BlockingCall& call, BlockingConnection& client,
                                const PubSubMessage& message);
 

@@ -51,10 +51,7 @@ Result<BlockingWork> plan_pubsub(const RunContext& context,
                           std::string(find_value(config, "credentialsFile")), tokens};
   // Quotas are per project, so the retries of one project must not hold up another.
   work.destination = join_settings(config, {"project", "endpoint", "credentialsFile"});
-  work.keeps_connection = false;
-  work.connect = [own = std::move(settings)](BlockingCall& call) {
-    return open_pubsub_client(call, own);
-  };
+  work.connect = [own = std::move(settings)](BlockingCall&) { return open_pubsub_client(own); };
   work.perform = [own = std::move(*message)](BlockingCall& call, BlockingConnection& client) {
     return publish_to_pubsub(call, client, own);
   };
