@@ -9,7 +9,7 @@ dkron_library(executor
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
           container_settings.cpp remote.cpp remote_driver.cpp run_environment.cpp
           docker/docker_container.cpp docker/docker_descriptor.cpp docker/docker_engine.cpp docker/docker_image.cpp
-          docker/docker_plan.cpp docker/docker_sweeper.cpp
+          docker/docker_log.cpp docker/docker_plan.cpp docker/docker_sweeper.cpp
           ecs/aws_api.cpp ecs/ecs_definition.cpp ecs/ecs_descriptor.cpp ecs/ecs_log.cpp ecs/ecs_plan.cpp ecs/ecs_task.cpp
           shell/memory_limit.cpp shell/shell.cpp shell/shell_config.cpp shell/shell_descriptor.cpp
           shell/shell_warnings.cpp shell/shell_words.cpp

@@ -47,15 +47,18 @@ class RemoteRun final : public Run {
   std::shared_ptr<RemoteDriver> make_driver(const RemoteKind& kind, const RunContext& context,
                                             RemotePlan plan) {
     stop_limit_ = plan.rules.stop_limit;
-    if (const Duration timeout = plan.rules.timeout; timeout > Duration(0)) {
-      const Duration passed =
-          listener_->events.started ? Duration(0) : system_clock().wall() - context.started_at;
-      timer_->start(timeout - std::clamp(passed, Duration(0), timeout),
-                    [this, error = kind.name + ": timed out after " + format_duration(timeout)] {
-                      stop({error, true});
-                    });
-    }
+    const Duration timeout = plan.rules.timeout;
     driver_ = std::make_shared<RemoteDriver>(kind, context, std::move(plan), posted_events());
+    if (timeout == Duration(0)) return driver_;
+    const RemoteDriver::Ending ending{kind.name + ": timed out after " + format_duration(timeout),
+                                      true};
+    const Duration passed =
+        listener_->events.started ? Duration(0) : system_clock().wall() - context.started_at;
+    if (passed >= timeout) {
+      stop(ending);
+    } else {
+      timer_->start(timeout - std::max(passed, Duration(0)), [this, ending] { stop(ending); });
+    }
     return driver_;
   }
 

@@ -38,7 +38,7 @@ class RemoteCall {
   // Returns false, at once, if it is interrupted.
   virtual bool pause(Duration time) = 0;
 
-  // The output is read from its beginning after each interruption, and replaces the earlier copy.
+  // The output is written from its beginning, so after a restart it replaces the earlier copy.
   // `secrets` are masked in it.
   virtual void begin_output(const std::vector<std::string>& secrets) = 0;
   virtual void write(std::string_view output) = 0;
@@ -51,18 +51,20 @@ struct RemoteExit {
   std::optional<std::int32_t> code{};  // Not set if the program never ran.
   std::string reason{};                // What the service says about a failure.
   std::optional<Instant> at{};
+  bool was_stopped = false;  // By RemoteWork::stop(), possibly before a restart.
 };
 
 class RemoteWork {
  public:
   virtual ~RemoteWork() = default;
-  // Returns the token of the run's Handle. Fails with OutcomeUnknown if the work may have started.
+  // Returns the token of the run's Handle. If it is unknown whether the work has started, this
+  // succeeds, and follow() finds out.
   virtual Result<std::string> launch(RemoteCall& call) = 0;
   // Copies output and waits. It is called until it returns the exit. NotFound means that the work
   // no longer exists; other errors are retried.
   virtual Result<std::optional<RemoteExit>> follow(RemoteCall& call) = 0;
-  // Returns false if the work had already ended. Errors are treated as those of follow().
-  virtual Result<bool> stop(RemoteCall& call) = 0;
+  // Does nothing if the work has ended. Errors are treated as those of follow().
+  virtual Result<void> stop(RemoteCall& call) = 0;
   // Removes whatever launch() may have created, even if it is running. Errors are retried, except
   // for Forbidden.
   virtual Result<void> clean_up(RemoteCall& call) = 0;

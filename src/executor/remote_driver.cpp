@@ -66,7 +66,6 @@ RunResult RemoteDriver::launch_and_follow() {
     return follow();
   }
   const std::optional<Ending> ending = take_requests().ending;
-  if (token.error().code == ErrorCode::OutcomeUnknown) return lost(ending, token.error().message);
   if (!ending) return {false, name_ + ": " + token.error().message, {}};
   RunResult result{false, ending->error + " before the " + noun_ + " started", {}};
   result.timed_out = ending->is_timeout;
@@ -75,10 +74,10 @@ RunResult RemoteDriver::launch_and_follow() {
 
 RunResult RemoteDriver::follow() {
   std::optional<FailureSeries> failures;
-  std::string last_error = "the " + noun_ + " did not stop in time";
+  last_error_ = "the " + noun_ + " did not stop in time";
   for (;;) {
     const Requests requests = take_requests();
-    if (requests.is_released || requests.has_given_up) return lost(requests.ending, last_error);
+    if (requests.is_released || requests.has_given_up) return lost(requests.ending);
     const auto exit = step(requests);
     if (exit && *exit) return result_of(**exit, requests.ending);
     if (exit) failures.reset();
@@ -91,22 +90,24 @@ RunResult RemoteDriver::follow() {
               {},
               true};
     }
-    last_error = exit.error().message;
+    last_error_ = exit.error().message;
     if (!failures) {
       failures.emplace();
       log::warning(name_ + ": Cannot follow a run; retrying",
-                   {{"job_name", job_name_}, {"error", last_error}});
+                   {{"job_name", job_name_}, {"error", last_error_}});
     }
-    if (failures->length() >= retry_limit_) return lost(requests.ending, last_error);
+    if (failures->length() >= retry_limit_) return lost(requests.ending);
     pause(failures->backoff());
   }
 }
 
 Result<std::optional<RemoteExit>> RemoteDriver::step(const Requests& requests) {
-  if (requests.ending && !was_running_) {
+  if (requests.ending && !is_stop_accepted_) {
     const auto stopped = plan_.work->stop(*this);
-    if (!stopped) return fail(stopped.error());
-    was_running_ = *stopped;
+    is_stop_accepted_ = stopped.has_value();
+    // Work that the node is not permitted to stop may still finish in time.
+    if (!stopped && stopped.error().code != ErrorCode::Forbidden) return fail(stopped.error());
+    if (!stopped) last_error_ = stopped.error().message;
   }
   return plan_.work->follow(*this);
 }
@@ -117,9 +118,11 @@ RunResult RemoteDriver::result_of(const RemoteExit& exit,
   result.exit_code = exit.code;
   // Otherwise the node's own clock is exact, and the service's may differ from it.
   if (!events_.started) result.finished_at = exit.at;
-  if (ending && was_running_.value_or(false)) {
+  if (ending && (exit.was_stopped || !exit.code)) {
     result.error = ending->error;
     result.timed_out = ending->is_timeout;
+  } else if (exit.was_stopped) {
+    result.error = "canceled: the node stopped the " + noun_ + " before it restarted";
   } else if (!exit.code) {
     result.error = name_ + ": " + exit.reason;
   } else if (plan_.rules.success_codes.contains(*exit.code)) {
@@ -131,10 +134,10 @@ RunResult RemoteDriver::result_of(const RemoteExit& exit,
   return result;
 }
 
-RunResult RemoteDriver::lost(const std::optional<Ending>& ending, const std::string& why) const {
+RunResult RemoteDriver::lost(const std::optional<Ending>& ending) const {
   return {false,
-          fmt::format("{}: {}; the {} may still be running", ending ? ending->error : name_, why,
-                      noun_),
+          fmt::format("{}: {}; the {} may still be running", ending ? ending->error : name_,
+                      last_error_, noun_),
           {},
           true};
 }

@@ -55,7 +55,7 @@ class RemoteDriver final : public RemoteCall {
   RunResult follow();
   Result<std::optional<RemoteExit>> step(const Requests& requests);
   RunResult result_of(const RemoteExit& exit, const std::optional<Ending>& ending) const;
-  RunResult lost(const std::optional<Ending>& ending, const std::string& why) const;
+  RunResult lost(const std::optional<Ending>& ending) const;
   void clean_up();
   void change_requests(const std::function<void(Requests&)>& change);
   Requests take_requests();
@@ -72,7 +72,8 @@ class RemoteDriver final : public RemoteCall {
   // Only for the run's thread.
   std::optional<process::OutputFile> output_;
   std::string warning_;
-  std::optional<bool> was_running_;  // When stop() succeeded.
+  std::string last_error_;
+  bool is_stop_accepted_ = false;
 
   std::mutex mutex_;  // Guards changes to what follows. It is never held during I/O.
   std::condition_variable has_changed_;

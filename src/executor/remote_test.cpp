@@ -39,13 +39,12 @@ class FakeRemoteWork final : public RemoteWork {
     }
     call.write("the password");
     call.end_output();
-    return RemoteExit{.code = service_->stops > 0 ? 143 : 0};
+    return RemoteExit{.code = service_->stops > 0 ? 143 : 0, .was_stopped = service_->stops > 0};
   }
-  Result<bool> stop(RemoteCall&) override {
+  Result<void> stop(RemoteCall&) override {
     if (!service_->is_reachable) return fail(ErrorCode::Unavailable, "no route");
-    if (!service_->is_running.exchange(false)) return false;
-    ++service_->stops;
-    return true;
+    if (service_->is_running.exchange(false)) ++service_->stops;
+    return {};
   }
   Result<void> clean_up(RemoteCall&) override {
     ++service_->removals;

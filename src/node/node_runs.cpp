@@ -240,9 +240,11 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
     result.trailer = process::mask_text(patterns, result.trailer);
   }
   run.result = std::move(result);
-  // The handle, which is on the stack of this call, goes when the end is written down.
+  // The handle, which is on the stack of this call, goes when the end is written down. Work with a
+  // token is then removed, so its result must survive a power failure.
+  const bool must_sync = !run.work.token.empty();
   journal_->append(
-      finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by), false,
+      finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by), must_sync,
       [handle = std::shared_ptr<executor::Run>(std::move(run.handle))](const auto&) {});
   to_collect_.push_back(key);
 }

@@ -97,7 +97,8 @@ class Engine:
 
     def spawn(self, *command):
         with (self.directory / "log").open("a") as log:
-            self.processes.append(subprocess.Popen(command, env=self.environment, stdout=log, stderr=log))
+            self.processes.append(subprocess.Popen(command, cwd=self.directory, env=self.environment,
+                                                   stdout=log, stderr=log))
         return self.processes[-1]
 
     def request(self, method, path):

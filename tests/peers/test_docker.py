@@ -87,6 +87,20 @@ class Containers:
         self.assertTrue(slow["timed_out"])
         self.wait_removed()
 
+    def test_a_stop_is_remembered_after_a_restart(self):
+        name = self.start_script(f'trap "echo stopping; {WAIT.format("end")}; exit 0" TERM; echo ready; '
+                                 + WAIT.format("never"), {"kill_grace": "1h"})
+        self.wait_output(name, "ready")
+        self.assertLess(self.node.call("POST", f"/v1/jobs/{name}/cancel").status, 300)
+        eventually(lambda: "stopping" in self.engine.containers()[0]["Names"][0], "the stop has begun")
+        self.node.kill()
+        self.engine.request("POST", f"/containers/{self.engine.containers()[0]['Id']}/kill?signal=TERM")
+        (self.shared / "end").touch()
+        eventually(lambda: self.engine.containers()[0]["State"] == "exited", "the container has exited")
+        self.node.start()
+        self.assertRegex(self.finish(name, False)["output"], "^canceled: .*\nready\nstopping\n")
+        self.wait_removed()
+
     def test_the_engine_is_slow_killed_and_absent(self):
         self.engine.process.send_signal(signal.SIGSTOP)
         self.assertEqual(self.output({"timeout": "300ms"}, False),

@@ -7,6 +7,7 @@
 #include "discovery/json_fields.h"
 #include "executor/container_settings.h"
 #include "executor/docker/docker_image.h"
+#include "executor/docker/docker_log.h"
 
 namespace dkron::executor {
 namespace {
@@ -105,19 +106,20 @@ class DockerContainer final : public RemoteWork {
     return state->exit;
   }
 
-  Result<bool> stop(RemoteCall& call) override {
+  Result<void> stop(RemoteCall& call) override {
     const auto state = inspect(call);
     if (!state) return fail(state.error());
-    if (state->exit) return has_sent_stop_ || !state->exit->code;
+    if (state->exit) return {};
     has_sent_stop_ = true;
+    // The new name tells a restarted node why the container exited. The stop does not depend on it.
+    static_cast<void>(engine_.send(call, {"", "POST", path("/rename?name=" + stopping_name())}));
     const auto grace = std::chrono::ceil<seconds>(identity_.kill_grace);
     const auto stopped =
         engine_.send(call, {.what = "cannot stop the container",
                             .method = "POST",
                             .path = path("/stop?t=" + std::to_string(grace.count())),
                             .timeout = Duration(0)});
-    if (!stopped) return fail(stopped.error());
-    return true;
+    return stopped ? Result<void>() : fail(stopped.error());
   }
 
   Result<void> clean_up(RemoteCall& call) override {
@@ -136,6 +138,8 @@ class DockerContainer final : public RemoteWork {
   std::string path(const std::string& action) const {
     return "/containers/" + (id_.empty() ? identity_.name : id_) + action;
   }
+
+  std::string stopping_name() const { return "dkron-stopping-" + identity_.attempt_id; }
 
   Result<void> pull_and_create(RemoteCall& call, const DockerLaunch& launch) {
     if (launch.pull != DockerLaunch::Pull::Always) {
@@ -170,7 +174,13 @@ class DockerContainer final : public RemoteWork {
 
   // NotFound also if the name belongs to another container.
   Result<ContainerState> inspect(const RemoteCall& call) {
-    const auto body = engine_.send(call, {"cannot inspect the container", "GET", path("/json")});
+    auto state = inspect_at(call, path("/json"));
+    if (state || !id_.empty() || state.error().code != ErrorCode::NotFound) return state;
+    return inspect_at(call, "/containers/" + stopping_name() + "/json");
+  }
+
+  Result<ContainerState> inspect_at(const RemoteCall& call, const std::string& location) {
+    const auto body = engine_.send(call, {"cannot inspect the container", "GET", location});
     if (!body) return fail(body.error());
     const auto container = discovery::parse_object(*body);
     if (!container) return fail(ErrorCode::Corrupt, "the engine's response is not a JSON object");
@@ -180,23 +190,36 @@ class DockerContainer final : public RemoteWork {
       return fail(ErrorCode::NotFound, "another container has the name " + identity_.name);
     const std::string id(discovery::find_text(&*container, "Id"));
     id_ = net::encode_segment(id);
-    return ContainerState{id, read_container_exit(*container), read_container_secrets(config)};
+    ContainerState state{id, read_container_exit(*container), read_container_secrets(config)};
+    if (state.exit) {
+      state.exit->was_stopped =
+          has_sent_stop_ || discovery::find_text(&*container, "Name").ends_with(stopping_name());
+    }
+    return state;
   }
 
   Result<void> copy_output(RemoteCall& call, const ContainerState& state) {
-    call.begin_output(state.secrets);
-    DockerLogFrames frames;
+    if (!log_) {
+      log_.emplace(state.secrets);
+      call.begin_output(state.secrets);
+    }
+    log_->begin_response();
+    Result<std::string> output;
     const auto copied = engine_.send(
         call,
         {.what = "cannot read the container's output",
          .method = "GET",
-         .path = path(state.exit ? "/logs?stdout=1&stderr=1" : "/logs?stdout=1&stderr=1&follow=1"),
+         .path = path("/logs?stdout=1&stderr=1&timestamps=1") + (state.exit ? "" : "&follow=1"),
          .timeout = state.exit ? Duration(hours(1)) : Duration(0),
          .on_body = [&](std::string_view bytes) {
-           frames.feed(bytes, [&call](std::string_view output) { call.write(output); });
-           return true;
+           output = log_->feed(bytes);
+           if (output) call.write(*output);
+           return output.has_value();
          }});
-    return copied ? Result<void>() : fail(copied.error());
+    if (!output) return fail(output.error());
+    if (!copied) return fail(copied.error());
+    if (state.exit) call.write(log_->finish());
+    return {};
   }
 
   DockerEngine engine_;
@@ -204,6 +227,7 @@ class DockerContainer final : public RemoteWork {
   const DockerIdentity identity_;
   const std::optional<DockerLaunch> launch_;
   std::string id_;  // Encoded for a path. Empty until the engine has reported it.
+  std::optional<DockerLog> log_;
   bool may_exist_;
   bool has_sent_stop_ = false;
 };

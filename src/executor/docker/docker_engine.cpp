@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "base/go_text.h"
@@ -13,7 +12,6 @@ namespace {
 
 constexpr std::size_t kDockerResponseLimitBytes = std::size_t{16} * 1024 * 1024;
 constexpr std::size_t kDockerMessageLimitBytes = 1024;
-constexpr std::size_t kDockerFrameHeaderBytes = 8;
 
 ErrorCode code_of_engine_status(int status) {
   if (status == 404) return ErrorCode::NotFound;
@@ -99,26 +97,6 @@ Result<net::FetchResult> DockerEngine::fetch(const RemoteCall& call,
   if (response->status / 100 == 2 || response->status == 304) return response;
   return fail(code_of_engine_status(response->status),
               request.what + ": " + explain_engine_error(*response));
-}
-
-void DockerLogFrames::feed(std::string_view bytes,
-                           const std::function<void(std::string_view)>& on_output) {
-  while (!bytes.empty()) {
-    if (remaining_bytes_ > 0) {
-      const std::string_view data = bytes.substr(0, remaining_bytes_);
-      on_output(data);
-      remaining_bytes_ -= data.size();
-      bytes.remove_prefix(data.size());
-      continue;
-    }
-    const std::string_view part = bytes.substr(0, kDockerFrameHeaderBytes - header_.size());
-    header_.append(part);
-    bytes.remove_prefix(part.size());
-    if (header_.size() < kDockerFrameHeaderBytes) return;
-    for (const char byte : std::string_view(header_).substr(4))
-      remaining_bytes_ = remaining_bytes_ << 8U | static_cast<unsigned char>(byte);
-    header_.clear();
-  }
 }
 
 }  // namespace dkron::executor

@@ -1,7 +1,6 @@
 // DockerEngine: a client for the Engine API of Docker or Podman. Blocking; for one thread.
 #pragma once
 
-#include <cstddef>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -38,17 +37,6 @@ class DockerEngine {
 
   net::FetchOptions connection_;  // Its URL is the origin.
   std::string version_;           // Such as "/v1.41", once the engine has reported it.
-};
-
-// Extracts the output from a container's log stream. Each frame has a header of eight bytes: the
-// stream's number, three zeros, and the length of the data in big-endian order.
-class DockerLogFrames {
- public:
-  void feed(std::string_view bytes, const std::function<void(std::string_view)>& on_output);
-
- private:
-  std::string header_;
-  std::size_t remaining_bytes_ = 0;
 };
 
 }  // namespace dkron::executor

@@ -43,9 +43,7 @@ void DockerSweeper::sweep(DockerEngine& engine, const RemoteCall& call, const st
   for (const boost::json::value& entry : list.get_array()) {
     const boost::json::object* container = entry.if_object();
     const boost::json::object* labels = discovery::find_object(container, "Labels");
-    const std::string_view state = discovery::find_text(container, "State");
-    const bool is_stopped = state == "exited" || state == "created" || state == "dead";
-    if (!is_stopped || discovery::find_text(labels, kOwnerLabel) != owner ||
+    if (discovery::find_text(labels, kOwnerLabel) != owner ||
         is_protected(std::string(discovery::find_text(labels, kAttemptLabel))))
       continue;
     const std::string id(discovery::find_text(container, "Id"));

@@ -1,4 +1,4 @@
-// DockerSweeper: removes the stopped containers that a node could not remove after their runs,
+// DockerSweeper: removes the containers that a node could not remove after their runs,
 // because it crashed or the engine was unreachable. One per executor; thread-safe.
 #pragma once
 

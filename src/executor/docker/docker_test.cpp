@@ -6,6 +6,7 @@
 #include "executor/container_settings.h"
 #include "executor/containers.h"
 #include "executor/docker/docker_image.h"
+#include "executor/docker/docker_log.h"
 #include "net/loop.h"
 
 namespace dkron::executor {
@@ -58,16 +59,39 @@ TEST(Docker, secrets_are_found_again_in_the_environment) {
             (std::vector<std::string>{"one=1", "two"}));
 }
 
-TEST(Docker, log_frames_can_be_split_anywhere) {
-  const std::string stream =
-      std::string("\1\0\0\0\0\0\0\2ab\2\0\0\0\0\0\0\0\2\0\0\0\0\0\1\0", 26) + std::string(256, 'c');
-  for (std::size_t size = 1; size <= stream.size(); ++size) {
-    DockerLogFrames frames;
+std::string log_frame(char stream, char second, const std::string& output) {
+  const std::string rest = std::string("2026-01-01T00:00:0") + second + "Z " + output;
+  return std::string{stream,
+                     0,
+                     0,
+                     0,
+                     0,
+                     0,
+                     static_cast<char>(rest.size() / 256),
+                     static_cast<char>(rest.size() % 256)} +
+         rest;
+}
+
+TEST(Docker, a_log_can_be_split_anywhere_and_each_stream_is_masked) {
+  const std::string long_line(256, 'c');
+  const std::string response =
+      log_frame(1, '1', "a very-") + log_frame(2, '1', long_line) + log_frame(1, '2', "secret v");
+  for (std::size_t size = 1; size <= response.size(); ++size) {
+    DockerLog log({"very-secret"});
     std::string output;
-    for (std::size_t at = 0; at < stream.size(); at += size)
-      frames.feed(stream.substr(at, size), [&output](std::string_view part) { output += part; });
-    ASSERT_EQ(output, "ab" + std::string(256, 'c')) << size;
+    for (std::size_t at = 0; at < response.size(); at += size)
+      output += log.feed(response.substr(at, size)).value();
+    ASSERT_EQ(output + log.finish(), "a " + long_line + "*** v") << size;
   }
+  EXPECT_FALSE(DockerLog({}).feed("not a log stream"));
+}
+
+TEST(Docker, a_log_that_is_read_again_adds_only_new_output) {
+  DockerLog log({});
+  const std::string kept = log_frame(1, '2', "b") + log_frame(1, '3', "c") + log_frame(1, '3', "c");
+  EXPECT_EQ(log.feed(log_frame(1, '1', "a") + kept + "\1").value(), "abcc");
+  log.begin_response();  // The engine has rotated the first frame away.
+  EXPECT_EQ(log.feed(kept + log_frame(2, '2', "d") + log_frame(1, '3', "e")).value(), "de");
 }
 
 TEST(Docker, a_stored_login_goes_only_to_its_registry) {

@@ -155,10 +155,9 @@ Result<boost::json::object> AwsApi::send_with_retries(RemoteCall& call, const Aw
   for (int tries = 1;; ++tries, backoff *= 2) {
     auto response = send(call, aws);
     if (response) return response;
-    const ErrorCode code = response.error().code;
-    may_have_had_effect = may_have_had_effect || code == ErrorCode::OutcomeUnknown;
-    const bool is_temporary = code == ErrorCode::Unavailable || code == ErrorCode::OutcomeUnknown;
-    if (is_temporary && tries < kAwsTries && call.pause(backoff)) continue;
+    if (response.error().code == ErrorCode::OutcomeUnknown) may_have_had_effect = true;
+    if (is_temporary_aws_error(response.error()) && tries < kAwsTries && call.pause(backoff))
+      continue;
     if (may_have_had_effect) response.error().code = ErrorCode::OutcomeUnknown;
     return response;
   }
@@ -166,6 +165,10 @@ Result<boost::json::object> AwsApi::send_with_retries(RemoteCall& call, const Aw
 
 Result<std::string> AwsApi::region() {
   return identities_->get(key_).map([](const auto& identity) { return identity.region; });
+}
+
+bool is_temporary_aws_error(const Error& error) {
+  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::OutcomeUnknown;
 }
 
 bool is_aws_region(const std::string& text) {

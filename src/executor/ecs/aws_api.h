@@ -53,7 +53,7 @@ class AwsApi {
   // Throttling and an unreachable service are Unavailable. A request that may have had an effect
   // is OutcomeUnknown. Refused credentials are Forbidden, and a missing log stream is NotFound.
   Result<boost::json::object> send(const RemoteCall& call, const AwsCall& aws);
-  // Repeats the request a few times after Unavailable and OutcomeUnknown.
+  // Repeats the request a few times after a temporary error.
   Result<boost::json::object> send_with_retries(RemoteCall& call, const AwsCall& aws);
 
   Result<std::string> region();
@@ -62,6 +62,8 @@ class AwsApi {
   std::shared_ptr<AwsIdentities> identities_;
   AwsIdentities::Key key_;
 };
+
+bool is_temporary_aws_error(const Error& error);
 
 // Whether the text can be the name of a region, and so a part of a host name.
 bool is_aws_region(const std::string& text);

@@ -21,6 +21,7 @@ class EcsLog {
   Result<bool> copy(AwsApi& api, RemoteCall& call);
 
  private:
+  void forget_old_events();
   void write_event(const boost::json::object* event, RemoteCall& call);
 
   std::string region_;
@@ -29,9 +30,10 @@ class EcsLog {
   // The next page of the current query, which must be repeated with the same start time.
   std::string next_page_;
   std::int64_t query_start_ms_ = 0;
-  // A new query starts at the time of the last event, and skips those that have been written.
-  std::int64_t last_time_ms_ = 0;
-  std::set<std::string> ids_at_last_time_;
+  // Events can become visible out of order, so queries overlap. The IDs of the events that have
+  // been written are kept, with their times, from the point where the next query starts.
+  std::int64_t next_start_ms_ = 0;
+  std::set<std::pair<std::int64_t, std::string>> written_;
 };
 
 }  // namespace dkron::executor

@@ -23,6 +23,8 @@ constexpr Duration kTaskVisibilityLimit = seconds(60);
 // The last events can reach CloudWatch Logs after the task has stopped.
 constexpr Duration kLastEventsDelay = seconds(2);
 constexpr Duration kLastEventsLimit = seconds(600);
+constexpr int kLastEventsFailureLimit = 30;
+constexpr const char* kStopReason = "Stopped by dkron";
 
 const boost::json::value* first_item(const boost::json::object& parent, const char* key) {
   const boost::json::array* list = discovery::find_array(&parent, key);
@@ -45,7 +47,7 @@ bool has_task_stopped(const boost::json::object& task) {
 
 RemoteExit read_task_exit(const boost::json::object& task, const std::string& container_name) {
   const boost::json::object* container = find_named(&task, "containers", container_name);
-  RemoteExit exit;
+  RemoteExit exit{.was_stopped = discovery::find_text(&task, "stoppedReason") == kStopReason};
   if (const auto code = discovery::find_number(container, "exitCode"))
     exit.code = static_cast<std::int32_t>(std::clamp(*code, -2e9, 2e9));
   if (const auto at = discovery::find_number(&task, "stoppedAt"))
@@ -94,6 +96,7 @@ class EcsTask final : public RemoteWork {
     // The client token makes it safe to repeat.
     const auto response = send(call, "RunTask", std::move(launch.request));
     may_be_running_ = !response && response.error().code == ErrorCode::OutcomeUnknown;
+    if (may_be_running_) return "";  // describe() searches for it.
     if (!response) return fail(response.error());
     arn_ = discovery::find_text(first_object(*response, "tasks"), "taskArn");
     may_be_running_ = !arn_.empty();
@@ -121,18 +124,17 @@ class EcsTask final : public RemoteWork {
       return std::nullopt;
     }
     RemoteExit exit = read_task_exit(*task, watched_.name);
-    if (exit.code) finish_output(call);
+    if (exit.code || task->contains("startedAt")) finish_output(call);
     if (call.interrupted()) return std::nullopt;
     return exit;
   }
 
-  Result<bool> stop(RemoteCall& call) override {
+  Result<void> stop(RemoteCall& call) override {
     const auto task = describe(call);
     if (!task) return fail(task.error());
-    if (has_task_stopped(*task)) return has_sent_stop_;
-    has_sent_stop_ = true;
-    poll_interval_ = kFirstTaskPoll;
-    return send_stop(call).map([] { return true; });
+    // A task that is already stopping keeps its own result.
+    if (!may_be_running_ || discovery::find_text(&*task, "desiredStatus") == "STOPPED") return {};
+    return send_stop(call).map([this] { poll_interval_ = kFirstTaskPoll; });
   }
 
   Result<void> clean_up(RemoteCall& call) override {
@@ -156,7 +158,7 @@ class EcsTask final : public RemoteWork {
 
   Result<void> send_stop(RemoteCall& call) {
     return send(call, "StopTask",
-                {{"cluster", target_.cluster}, {"task", arn_}, {"reason", "Stopped by dkron"}})
+                {{"cluster", target_.cluster}, {"task", arn_}, {"reason", kStopReason}})
         .map([](const auto&) {});
   }
 
@@ -184,11 +186,12 @@ class EcsTask final : public RemoteWork {
 
   // For a task whose RunTask response was lost.
   Result<void> search_for_arn(RemoteCall& call) {
-    for (const char* status : {"RUNNING", "STOPPED"}) {
-      const auto list = send(call, "ListTasks",
-                             {{"cluster", target_.cluster},
-                              {"startedBy", target_.started_by},
-                              {"desiredStatus", status}});
+    boost::json::object request{{"cluster", target_.cluster}, {"startedBy", target_.started_by}};
+    for (const bool lists_stopped : {false, true}) {
+      if (lists_stopped) request["desiredStatus"] = "STOPPED";
+      const auto list = send(call, "ListTasks", request);
+      // AWS does not promise that the two filters can be combined.
+      if (!list && lists_stopped && list.error().code == ErrorCode::InvalidArgument) break;
       if (!list) return fail(list.error());
       const boost::json::value* arn = first_item(*list, "taskArns");
       if (arn == nullptr || !arn->is_string()) continue;
@@ -233,11 +236,15 @@ class EcsTask final : public RemoteWork {
 
   void finish_output(RemoteCall& call) {
     if (!log_) return call.warn("there is no output, because the container does not use awslogs");
-    if (!call.pause(kLastEventsDelay)) return;
     const Duration deadline = system_clock().steady() + kLastEventsLimit;
     Result<bool> is_complete = false;
-    while (is_complete && !*is_complete && system_clock().steady() < deadline)
-      is_complete = log_->copy(api_, call);
+    for (int tries = 0; tries < kLastEventsFailureLimit && call.pause(kLastEventsDelay); ++tries) {
+      do {
+        is_complete = log_->copy(api_, call);
+      } while (!is_complete.value_or(true) && system_clock().steady() < deadline);
+      if (is_complete || !is_temporary_aws_error(is_complete.error())) break;
+      if (system_clock().steady() >= deadline) break;
+    }
     if (call.interrupted()) return;
     if (is_complete.value_or(false)) return call.end_output();
     call.warn("the output may be incomplete: " +
@@ -254,7 +261,6 @@ class EcsTask final : public RemoteWork {
   const Duration created_at_ = system_clock().steady();
   Duration poll_interval_ = kFirstTaskPoll;
   bool may_be_running_;
-  bool has_sent_stop_ = false;
 };
 
 }  // namespace

@@ -73,12 +73,16 @@ class EcsTest : public discovery::test::CloudTest {
   }
   RunResult run() {
     const auto executor = ecs_descriptor(loop_).make();
-    return TestRun(loop_, *executor, {{"taskdefName", "app"}}).wait();
+    TestRun attempt(loop_, *executor, {{"taskdefName", "app"}});
+    RunResult result = attempt.wait();
+    output_ = attempt.output();
+    return result;
   }
 
   using Script = std::map<std::string, std::deque<std::pair<int, std::string>>>;
   std::shared_ptr<Script> script_ = std::make_shared<Script>();
   net::Loop loop_;
+  std::string output_;
 };
 
 TEST_F(EcsTest, the_watched_container_decides_the_result) {
@@ -109,6 +113,33 @@ TEST_F(EcsTest, a_repeated_start_has_the_same_client_token) {
   const auto sent = requests();
   EXPECT_NE(sent.at(1).body.find(R"("clientToken":"dkron-)"), std::string::npos);
   EXPECT_EQ(sent.at(3).body, sent.at(1).body);
+}
+
+TEST_F(EcsTest, a_task_whose_start_was_not_confirmed_is_found_and_followed) {
+  respond("RunTask", "", 500);
+  respond("RunTask", R"({"__type": "ClientException"})", 400);
+  respond("ListTasks", R"({"taskArns": ["arn:task/1"]})");
+  respond("DescribeTasks", R"({"tasks": [{"lastStatus": "STOPPED",
+                                          "containers": [{"name": "app", "exitCode": 0}]}]})");
+  EXPECT_TRUE(run().success);
+}
+
+TEST_F(EcsTest, late_and_throttled_log_events_are_written_once) {
+  (*script_)["DescribeTaskDefinition"].clear();
+  respond("DescribeTaskDefinition", R"({"taskDefinition": {"containerDefinitions": [{"name": "app",
+      "logConfiguration": {"logDriver": "awslogs",
+                           "options": {"awslogs-group": "g", "awslogs-stream-prefix": "p"}}}]}})");
+  respond("DescribeTasks", R"({"tasks": [{"lastStatus": "RUNNING"}]})");
+  let_task_stop(R"("startedAt": 1, "stoppedReason": "the instance was terminated")");
+  const std::string second = R"({"timestamp": 20002, "eventId": "2", "message": "second"})";
+  respond("FilterLogEvents", R"({"events": [)" + second + "]}");
+  respond("FilterLogEvents", R"({"__type": "ThrottlingException"})", 400);
+  respond(
+      "FilterLogEvents",
+      R"({"events": [{"timestamp": 20001, "eventId": "1", "message": "first"}, )" + second + "]}");
+  EXPECT_EQ(run().trailer, "");
+  EXPECT_EQ(output_, "second\nfirst\n");
+  EXPECT_NE(requests().back().body.find(R"("startTime":10002)"), std::string::npos);
 }
 
 }  // namespace
