@@ -59,6 +59,8 @@ dkron_integration_test(services TIMEOUT 120 CORES 0.3 SECONDS 10)
 dkron_integration_test(pro_processors TIMEOUT 120 CORES 0.3 SECONDS 5)
 dkron_integration_test(plugins TIMEOUT 180 CORES 0.4 SECONDS 20
                        ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_CURRENT_BINARY_DIR}/plugins)
+dkron_integration_test(grpc_executor TIMEOUT 180 CORES 0.4 SECONDS 10
+                       ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_CURRENT_BINARY_DIR}/plugins)
 dkron_integration_test(files TIMEOUT 180 CORES 0.5 SECONDS 20)
 dkron_integration_test(mistakes TIMEOUT 180 CORES 0.3 SECONDS 20)
 dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30)

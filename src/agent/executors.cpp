@@ -35,6 +35,7 @@ executor::Descriptor describe_with_loop(const BuiltinNeeds& needs) {
 }
 
 constexpr std::array kBuiltinExecutors = {
+    BuiltinExecutor{"grpc", describe_with_loop<executor::grpc_descriptor>},
     BuiltinExecutor{"http", describe_with_loop<executor::http_descriptor>},
     BuiltinExecutor{"kafka", describe_with_loop<executor::kafka_descriptor>},
     BuiltinExecutor{"nats", describe_with_loop<executor::nats_descriptor>},

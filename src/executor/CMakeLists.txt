@@ -4,14 +4,18 @@ dkron_library(executor
           kafka/kafka_descriptor.cpp kafka/kafka_producer.cpp nats/nats_client.cpp nats/nats_descriptor.cpp
           rabbitmq/rabbitmq_client.cpp rabbitmq/rabbitmq_descriptor.cpp rabbitmq/rabbitmq_plan.cpp
           rabbitmq/rabbitmq_socket.cpp
+          grpc/grpc_call.cpp grpc/grpc_channel.cpp grpc/grpc_descriptor.cpp grpc/grpc_plan.cpp
+          grpc/grpc_reflection.cpp grpc/grpc_schema.cpp grpc/wire_fields.cpp
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
           shell/memory_limit.cpp shell/shell.cpp shell/shell_config.cpp shell/shell_descriptor.cpp
           shell/shell_warnings.cpp shell/shell_words.cpp
   DEPS dkron_base dkron_model dkron_net dkron_process Boost::json re2::re2
-       PkgConfig::OPENSSL_ PkgConfig::RDKAFKA PkgConfig::NATS PkgConfig::RABBITMQ)
+       PkgConfig::OPENSSL_ PkgConfig::RDKAFKA PkgConfig::NATS PkgConfig::RABBITMQ
+       gRPC::grpc++ protobuf::libprotobuf)
 dkron_test(executor
   SOURCES config_text_test.cpp config_warnings_test.cpp registry_test.cpp
           blocking_test.cpp broker_settings_test.cpp kafka/kafka_test.cpp
+          grpc/grpc_test.cpp
           http/http_test.cpp shell/memory_limit_test.cpp
           shell/shell_test.cpp shell/shell_words_test.cpp
   DEPS dkron_executor)

@@ -6,6 +6,7 @@
 
 namespace dkron::executor {
 
+Descriptor grpc_descriptor(TaskLoop& loop);
 Descriptor kafka_descriptor(TaskLoop& loop);
 Descriptor nats_descriptor(TaskLoop& loop);
 Descriptor rabbitmq_descriptor(TaskLoop& loop);

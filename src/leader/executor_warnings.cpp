@@ -23,6 +23,7 @@ constexpr auto kDkron4Settings = std::to_array<std::pair<std::string_view, std::
      {"http",
       "url method headers body timeout expectCode expectBody debug tlsNoVerifyPeer "
       "tlsCertificateFile tlsCertificateKeyFile tlsRootCAsFile"},
+     {"grpc", "url body headers timeout expectCode"},
      {"kafka",
       "brokerAddress topic key message tlsEnable tlsInsecureSkipVerify saslUsername saslPassword "
       "saslMechanism debug"},

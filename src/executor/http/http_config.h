@@ -25,8 +25,9 @@ std::optional<std::vector<std::string>> parse_header_lines(std::string_view text
 // The setting `timeout`: seconds, or a duration with a unit. Zero means no limit.
 Result<Duration> parse_request_timeout(std::string_view text);
 
-// See Descriptor::warnings.
+// See Descriptor::warnings and Descriptor::simplify.
 std::vector<std::string> http_warnings(const Config& config);
+void simplify_http_settings(Config* config);
 
 Result<void> validate_http(const Config& config);
 // The debug output hides the settings that are in `secret_config`.

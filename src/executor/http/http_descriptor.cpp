@@ -46,17 +46,6 @@ std::vector<Setting> http_settings() {
   };
 }
 
-void simplify_http_settings(Config* config) {
-  simplify_codes(config, "expectCode");
-  const std::string_view timeout = find_value(*config, "timeout");
-  if (const auto limit = parse_request_timeout(timeout); limit && !timeout.empty())
-    (*config)["timeout"] = std::to_string(std::chrono::ceil<seconds>(*limit).count());
-  const std::string_view headers = find_value(*config, "headers");
-  const auto lines = parse_header_lines(headers);
-  if (!lines || !go::trim_space(headers).starts_with('{')) return;
-  (*config)["headers"] = boost::json::serialize(boost::json::array(lines->begin(), lines->end()));
-}
-
 Result<void> check_http_plan(const Config& config) {
   const auto plan = plan_http(config);
   return plan ? Result<void>() : fail(plan.error());
@@ -68,6 +57,17 @@ Result<void> check_http_inputs(const model::RunInputs& inputs) {
 }
 
 }  // namespace
+
+void simplify_http_settings(Config* config) {
+  simplify_codes(config, "expectCode");
+  const std::string_view timeout = find_value(*config, "timeout");
+  if (const auto limit = parse_request_timeout(timeout); limit && !timeout.empty())
+    (*config)["timeout"] = std::to_string(std::chrono::ceil<seconds>(*limit).count());
+  const std::string_view headers = find_value(*config, "headers");
+  const auto lines = parse_header_lines(headers);
+  if (!lines || !go::trim_space(headers).starts_with('{')) return;
+  (*config)["headers"] = boost::json::serialize(boost::json::array(lines->begin(), lines->end()));
+}
 
 Descriptor http_descriptor(net::Loop& loop) {
   return {

@@ -1,5 +1,6 @@
 // The executors that accept only a payload for a run, and what the payload replaces.
 const replaced = new Map([
+  ['grpc', 'Request body'],
   ['http', 'Request body'],
   ['kafka', 'Message'],
   ['nats', 'Message'],
