@@ -25,11 +25,13 @@ constexpr auto kGrpcCodeNames = std::to_array<std::string_view>(
     {"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound",
      "AlreadyExists", "PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted",
      "OutOfRange", "Unimplemented", "Internal", "Unavailable", "DataLoss", "Unauthenticated"});
-// They control the transport. Dkron 4 drops them too, so they are not an error.
+// They control the transport, and Dkron 4 drops most of them too, so they are not an error. The
+// library reads some as its own data structures, which a job must not be able to fill.
 constexpr std::string_view kGrpcReservedHeaders =
-    "connection content-type te user-agent grpc-accept-encoding grpc-encoding "
-    "grpc-internal-encoding-request grpc-message grpc-message-type grpc-previous-rpc-attempts "
-    "grpc-retry-pushback-ms grpc-status grpc-timeout";
+    "connection content-type te user-agent endpoint-load-metrics-bin grpc-accept-encoding "
+    "grpc-encoding grpc-internal-encoding-request grpc-message grpc-message-type "
+    "grpc-previous-rpc-attempts grpc-retry-pushback-ms grpc-server-stats-bin grpc-status "
+    "grpc-timeout grpclb_client_stats lb-cost-bin lb-token";
 
 std::string grpc_lower_case(std::string_view text) {
   std::string lowered(text);
@@ -135,6 +137,8 @@ Result<void> add_grpc_header(std::string_view line, bool is_secret, GrpcPlan* pl
         "Parsing headers failed: use letters, digits, -, _ and . in names, and printable ASCII in "
         "values");
   }
+  // The library would check its decoded value as if it were text.
+  if (name == "-bin") return invalid("Parsing headers failed: put a name in front of -bin");
   auto bytes = name.ends_with("-bin") ? decode_grpc_binary(value) : std::string(value);
   if (!bytes) return invalid("Parsing headers failed: the value of a -bin name must be Base64");
   if (is_secret) {

@@ -62,7 +62,8 @@ TEST(GrpcSettings, headers_become_metadata_with_the_key_of_the_run) {
       (GrpcMetadata{
           {"a", "b: c"}, {"x-bin", "\xff"}, {"flag", ""}, {"idempotency-key", "job/0/node"}}));
   EXPECT_THAT(grpc_warnings(config), testing::ElementsAre(testing::HasSubstr("content-type")));
-  EXPECT_EQ(grpc_plan_of({{"headers", R"({"Idempotency-Key": "k"})"}}).metadata,
+  const std::string own_key = R"({"Idempotency-Key": "k", "grpclb_client_stats": "x"})";
+  EXPECT_EQ(grpc_plan_of({{"headers", own_key}}).metadata,
             (GrpcMetadata{{"idempotency-key", "k"}}));
 }
 
@@ -100,6 +101,7 @@ TEST(GrpcSettings, wrong_settings_are_accepted_with_a_reason_why_runs_will_fail)
       {"headers", R"([":path: /"])", "Parsing headers failed"},
       {"headers", R"(["a: \u00e9"])", "Parsing headers failed"},
       {"headers", R"(["a-bin: !"])", "Parsing headers failed"},
+      {"headers", R"(["-bin: AA"])", "Parsing headers failed"},
       {"tlsRootCAsFile", "ca.pem", "the job has TLS settings but TLS is off"},
       {"tlsCertificateKeyFile", "key.pem", "set both"},
       {"body", "{} {", "Failed querying reflection server: error getting request data: message 2"}};
