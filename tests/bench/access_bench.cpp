@@ -45,11 +45,6 @@ std::string post_team_job(std::uint64_t number) {
                                    std::to_string(number) + "\"}");
 }
 
-double median_of(std::vector<double> values) {
-  std::ranges::sort(values);
-  return values[values.size() / 2];
-}
-
 class AccessBench {
  public:
   explicit AccessBench(const std::string& binary)

@@ -7,6 +7,7 @@ namespace dkron::bench {
 
 struct BenchOptions {
   std::string server;    // The program to measure.
+  std::string baseline;  // Another build, for `growth`.
   bool is_long = false;  // Ten minutes for what is otherwise twenty seconds.
 };
 
@@ -15,6 +16,8 @@ void bench_list(const BenchOptions& options);
 void bench_access(const BenchOptions& options);
 void bench_runs(const BenchOptions& options);
 void bench_brokers(const BenchOptions& options);
+void bench_plugin(const BenchOptions& options);
+void bench_growth(const BenchOptions& options);
 void bench_life(const BenchOptions& options);
 void bench_overload(const BenchOptions& options);
 void bench_million(const BenchOptions& options);

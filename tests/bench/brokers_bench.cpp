@@ -23,7 +23,8 @@
 namespace dkron::bench {
 namespace {
 
-constexpr int kBrokerJobs = 64;  // Per executor, each with one client.
+// Per executor, each with one client. With few, Raft's batching delay would set all three rates.
+constexpr int kBrokerJobs = 256;
 constexpr int kBrokerTurns = 5;
 
 // It picks a port, and writes its URL to a file in `directory`.

@@ -1,4 +1,4 @@
-// dkron_bench --server=PATH [--long] [NAME ...]: measures and prints one table.
+// dkron_bench --server=PATH [--baseline=PATH] [--long] [NAME ...]: measures and prints one table.
 #include <cstdio>
 #include <functional>
 #include <string>
@@ -16,6 +16,7 @@ int main(int argc, char** argv) {
       {"million", dkron::bench::bench_million}, {"gossip", dkron::bench::bench_gossip},
       {"cluster", dkron::bench::bench_cluster}, {"agents", dkron::bench::bench_agents},
       {"access", dkron::bench::bench_access},   {"brokers", dkron::bench::bench_brokers},
+      {"plugin", dkron::bench::bench_plugin},   {"growth", dkron::bench::bench_growth},
   };
   BenchOptions options;
   std::vector<std::string> wanted;
@@ -23,6 +24,8 @@ int main(int argc, char** argv) {
     const std::string word = argv[i];
     if (word.rfind("--server=", 0) == 0) {
       options.server = word.substr(9);
+    } else if (word.starts_with("--baseline=")) {
+      options.baseline = word.substr(11);
     } else if (word == "--long") {
       options.is_long = true;
     } else {
@@ -32,8 +35,9 @@ int main(int argc, char** argv) {
   if (options.server.empty()) {
     std::fprintf(
         stderr,
-        "usage: dkron_bench --server=PATH [--long] "
-        "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access|brokers ...]\n");
+        "usage: dkron_bench --server=PATH [--baseline=PATH] [--long] "
+        "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access|brokers|"
+        "plugin|growth ...]\n");
     return 2;
   }
   std::printf("%-52s %12s %-6s %12s %-8s %s\n", "what", "measured", "", "aim", "", "original");

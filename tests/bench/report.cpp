@@ -1,5 +1,6 @@
 #include "report.h"
 
+#include <algorithm>
 #include <cstdio>
 
 namespace dkron::bench {
@@ -29,6 +30,11 @@ void report(const std::string& name, double value, const std::string& unit, doub
 void note(const std::string& text) {
   std::printf("# %s\n", text.c_str());
   std::fflush(stdout);
+}
+
+double median_of(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values.at(values.size() / 2);
 }
 
 }  // namespace dkron::bench

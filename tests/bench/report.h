@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace dkron::bench {
 
@@ -10,5 +11,8 @@ namespace dkron::bench {
 void report(const std::string& name, double value, const std::string& unit, double aim, int better,
             const std::string& original = "");
 void note(const std::string& text);
+
+// `values` must not be empty.
+double median_of(std::vector<double> values);
 
 }  // namespace dkron::bench
