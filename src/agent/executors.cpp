@@ -43,6 +43,7 @@ constexpr std::array kBuiltinExecutors = {
     BuiltinExecutor{"docker", describe_docker},
     BuiltinExecutor{"ecs", describe_with_loop<executor::ecs_descriptor>},
     BuiltinExecutor{"gcppubsub", describe_with_loop<executor::pubsub_descriptor>},
+    BuiltinExecutor{"grpc", describe_with_loop<executor::grpc_descriptor>},
     BuiltinExecutor{"http", describe_with_loop<executor::http_descriptor>},
     BuiltinExecutor{"kafka", describe_with_loop<executor::kafka_descriptor>},
     BuiltinExecutor{"nats", describe_with_loop<executor::nats_descriptor>},

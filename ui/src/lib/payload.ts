@@ -1,6 +1,7 @@
 // The executors that accept only a payload for a run, and what the payload replaces.
 const replaced = new Map([
   ['gcppubsub', 'Data'],
+  ['grpc', 'Request body'],
   ['http', 'Request body'],
   ['kafka', 'Message'],
   ['nats', 'Message'],
