@@ -14,13 +14,20 @@ namespace {
 // Measures an unbroken series of failures.
 class FailureSeries {
  public:
+  // Returns true for the first failure of a series.
+  bool add() {
+    if (!is_open_) since_ = system_clock().steady();
+    return !std::exchange(is_open_, true);
+  }
+  void reset() { is_open_ = false; }
   Duration length() const { return system_clock().steady() - since_; }
   Duration backoff() const {
     return std::clamp<Duration>(length() / 2, milliseconds(100), seconds(5));
   }
 
  private:
-  Duration since_ = system_clock().steady();
+  bool is_open_ = false;
+  Duration since_{0};
 };
 
 }  // namespace
@@ -73,7 +80,7 @@ RunResult RemoteDriver::launch_and_follow() {
 }
 
 RunResult RemoteDriver::follow() {
-  std::optional<FailureSeries> failures;
+  FailureSeries failures;
   last_error_ = "the " + noun_ + " did not stop in time";
   for (;;) {
     const Requests requests = take_requests();
@@ -91,13 +98,12 @@ RunResult RemoteDriver::follow() {
               true};
     }
     last_error_ = exit.error().message;
-    if (!failures) {
-      failures.emplace();
+    if (failures.add()) {
       log::warning(name_ + ": Cannot follow a run; retrying",
                    {{"job_name", job_name_}, {"error", last_error_}});
     }
-    if (failures->length() >= retry_limit_) return lost(requests.ending);
-    pause(failures->backoff());
+    if (failures.length() >= retry_limit_) return lost(requests.ending);
+    pause(failures.backoff());
   }
 }
 
@@ -143,10 +149,11 @@ RunResult RemoteDriver::lost(const std::optional<Ending>& ending) const {
 }
 
 void RemoteDriver::clean_up() {
-  const FailureSeries failures;
+  FailureSeries failures;
   for (;;) {
     const auto removed = plan_.work->clean_up(*this);
     if (removed) return;
+    failures.add();
     if (removed.error().code == ErrorCode::Forbidden || failures.length() >= retry_limit_) {
       log::warning(name_ + ": Cannot clean up after a run",
                    {{"job_name", job_name_}, {"error", removed.error()}});
