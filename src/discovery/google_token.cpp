@@ -102,6 +102,9 @@ Result<GoogleAccess> token_of_user(CloudSession* session, const std::string& pat
 
 Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& path,
                                      const GoogleNeeds& needs) {
+  // A job can name the file, and reading a pipe could block its thread indefinitely.
+  if (std::error_code ignored; std::filesystem::is_fifo(path, ignored) && needs.accepts_users)
+    return session->failed(ErrorCode::InvalidArgument, "credentials: " + path + " is a pipe");
   const auto text = read_file(path, kGoogleFileLimit);
   if (!text) return session->failed(text.error().code, "credentials: " + text.error().message);
   if (const auto file = needs.accepts_users ? parse_object(*text) : std::nullopt) {

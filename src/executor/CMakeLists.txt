@@ -6,7 +6,7 @@ dkron_library(executor
           pubsub/pubsub_message.cpp pubsub/pubsub_tokens.cpp
           rabbitmq/rabbitmq_client.cpp rabbitmq/rabbitmq_descriptor.cpp rabbitmq/rabbitmq_plan.cpp
           rabbitmq/rabbitmq_socket.cpp
-          grpc/grpc_call.cpp grpc/grpc_channel.cpp grpc/grpc_descriptor.cpp grpc/grpc_plan.cpp
+          grpc/go_durations.cpp grpc/grpc_call.cpp grpc/grpc_channel.cpp grpc/grpc_descriptor.cpp grpc/grpc_plan.cpp
           grpc/grpc_reflection.cpp grpc/grpc_schema.cpp grpc/wire_fields.cpp
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
           container_settings.cpp remote.cpp remote_driver.cpp run_environment.cpp

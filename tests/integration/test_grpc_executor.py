@@ -217,7 +217,7 @@ class GrpcExecutor(unittest.TestCase):
         for config in ({}, trusting, {"tlsEnable": "true", **identity}, {**trusting, **mismatched},
                        {**careless, **mismatched}):
             self.fails("", "Echo", **config)
-        self.fails("has no CERTIFICATE block", "Echo", tlsEnable="true", tlsRootCAsFile=self.protoset)
+        self.fails("has no valid CERTIFICATE block", "Echo", tlsEnable="true", tlsRootCAsFile=self.protoset)
         self.assertEqual(len(self.calls()), 2)
         self.serve("-certificate=server-other")
         self.fails("is not in peer certificate", "Echo", **trusting)

@@ -132,6 +132,8 @@ class PubSub(ServerTest):
         google.faults = [429, 503]
         self.assertEqual(self.succeeds(), "1001")
         self.assertEqual(len(google.headers), 3)
+        google.faults = ["close", 404]
+        self.assertRegex(self.fails(), f"^{PUBLISHING}404.*{UNCONFIRMED}$")
         google.faults = [429, 403]
         self.assertEqual(self.fails(), PUBLISHING + "403 FAULT: refused Bearer ***")
         for faults in ([500, 404], ["no ID"], ["close"]):

@@ -4,6 +4,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/tls_credentials_options.h>
+#include <openssl/pem.h>
 
 #include <chrono>
 #include <deque>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "base/file.h"
+#include "net/certificate_pem.h"
 #include "net/client_trust.h"
 
 namespace dkron::executor {
@@ -158,12 +160,22 @@ class LibraryChannel final : public GrpcChannel {
   grpc::GenericStub stub_;
 };
 
+bool has_pem_block(const std::string& text, std::string_view mark) {
+  if (mark == "CERTIFICATE") return net::pem::read_certificate(text) != nullptr;
+  // An empty passphrase keeps OpenSSL from asking for one at the terminal.
+  std::string passphrase;
+  const net::pem::KeyPtr key(
+      PEM_read_bio_PrivateKey(net::pem::open_text(text).get(), nullptr, nullptr, passphrase.data()),
+      &EVP_PKEY_free);
+  return key != nullptr;
+}
+
 Result<void> read_grpc_pem(const char* setting, const std::string& path, std::string_view mark,
                            std::string* pem) {
   if (path.empty()) return {};
   auto text = read_grpc_file(path, kGrpcPemLimitBytes);
-  if (text && text->find(std::string(mark).append("-----")) == std::string::npos)
-    text = invalid(path + " has no " + std::string(mark) + " block in PEM format");
+  if (text && !has_pem_block(*text, mark))
+    text = invalid(path + " has no valid " + std::string(mark) + " block in PEM format");
   if (!text) return invalid(setting + (": " + text.error().message));
   *pem = std::move(*text);
   return {};

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "base/go_text.h"
+#include "executor/grpc/go_durations.h"
 #include "executor/grpc/grpc_plan.h"
 #include "executor/grpc/wire_fields.h"
 
@@ -78,6 +79,23 @@ std::string without_html_escapes(std::string_view json) {
   return plain.append(json);
 }
 
+// The converter never returns from a packed field that it cannot read.
+bool is_valid_packed_field(const protobuf::FieldDescriptor& field, std::string_view bytes) {
+  using enum protobuf::FieldDescriptor::Type;
+  const auto type = field.type();
+  if (type == TYPE_FLOAT || type == TYPE_FIXED32 || type == TYPE_SFIXED32)
+    return bytes.size() % 4 == 0;
+  if (type == TYPE_DOUBLE || type == TYPE_FIXED64 || type == TYPE_SFIXED64)
+    return bytes.size() % 8 == 0;
+  constexpr int kVarintLimitBytes = 10;
+  int unfinished_bytes = 0;
+  for (const char byte : bytes) {
+    unfinished_bytes = (static_cast<unsigned char>(byte) & 0x80U) != 0 ? unfinished_bytes + 1 : 0;
+    if (unfinished_bytes == kVarintLimitBytes) return false;
+  }
+  return unfinished_bytes == 0;
+}
+
 class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver {
  public:
   explicit PoolSchema(Lookup lookup)
@@ -120,12 +138,11 @@ class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver
   }
 
   Result<std::string> from_json(const std::string& type, const std::string& json) override {
-    std::string message;
-    const auto status = protobuf::util::JsonToBinaryString(this, type_url_of(type), json, &message);
-    if (status.ok()) return message;
-    std::string_view reason(status.message().data(), status.message().size());
-    if (reason.starts_with(": ")) reason.remove_prefix(2);
-    return invalid(std::string(reason));
+    auto message = encode(type, json);
+    const protobuf::Descriptor* descriptor = pool_.FindMessageTypeByName(type);
+    if (message || descriptor == nullptr) return message;
+    const auto rewritten = rewrite_go_durations(*descriptor, json);
+    return rewritten ? encode(type, *rewritten) : message;
   }
 
   Result<std::string> to_json(const std::string& type, std::string_view message) override {
@@ -151,6 +168,16 @@ class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver
   }
   protobuf::util::Status ResolveEnumType(const std::string& url, protobuf::Enum* type) override {
     return resolver_->ResolveEnumType(type_url_of(type_name_in(url)), type);
+  }
+
+  Result<std::string> encode(const std::string& type, const std::string& json) {
+    std::string message;
+    const auto status = protobuf::util::JsonToBinaryString(this, type_url_of(type), json, &message);
+    // The converter accepts some values of the wrong type, and then writes a malformed message.
+    if (status.ok()) return check_message(type, message, 1).map([&message] { return message; });
+    std::string_view reason(status.message().data(), status.message().size());
+    if (reason.starts_with(": ")) reason.remove_prefix(2);
+    return invalid(std::string(reason));
   }
 
   bool is_too_large() const {
@@ -231,6 +258,7 @@ class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver
       if (number == 1) any_url = value;
       if (number == 2) any_value = value;
       const protobuf::FieldDescriptor* field = (*type)->FindFieldByNumber(number);
+      if (field != nullptr && field->is_packable()) return is_valid_packed_field(*field, value);
       if (field != nullptr && field->message_type() != nullptr)
         outcome = check_message(field->message_type()->full_name(), value, depth + 1);
       return outcome.has_value();

@@ -35,9 +35,18 @@ std::string descriptor_set(const std::string& text) {
 std::unique_ptr<GrpcSchema> note_schema() {
   auto schema = GrpcSchema::make({});
   EXPECT_TRUE(schema->add_files(descriptor_set(R"(file {
-    name: "a.proto" syntax: "editions" dependency: ["google/protobuf/any.proto", "options.proto"]
+    name: "a.proto" syntax: "editions" dependency: ["google/protobuf/any.proto", "options.proto",
+                                                    "google/protobuf/duration.proto"]
     message_type { name: "Note" field { name: "text" number: 1 type: TYPE_STRING }
-      field { name: "any" number: 2 type: TYPE_MESSAGE type_name: ".google.protobuf.Any" } }
+      field { name: "any" number: 2 type: TYPE_MESSAGE type_name: ".google.protobuf.Any" }
+      field { name: "ids" number: 3 type: TYPE_INT32 label: LABEL_REPEATED }
+      field { name: "sizes" number: 4 type: TYPE_DOUBLE label: LABEL_REPEATED }
+      field { name: "wait_times" number: 5 type_name: ".google.protobuf.Duration"
+              label: LABEL_REPEATED }
+      field { name: "map" number: 6 type_name: "MapEntry" label: LABEL_REPEATED }
+      nested_type { name: "MapEntry" options { map_entry: true }
+        field { name: "key" number: 1 type: TYPE_STRING label: LABEL_OPTIONAL }
+        field { name: "value" number: 2 type: TYPE_STRING label: LABEL_OPTIONAL } } }
     service { name: "S" method { name: "M" input_type: ".Note" output_type: ".Note" } } })")));
   EXPECT_EQ(schema->find_method("S", "M").value().request_type, "Note");
   return schema;
@@ -136,6 +145,24 @@ TEST(GrpcSchema, malformed_and_deeply_nested_messages_are_refused) {
     message = make_wire_field(2, make_wire_field(1, "x/Note").append(make_wire_field(2, message)));
   }
   EXPECT_FALSE(schema->to_json("Note", message));
+}
+
+TEST(GrpcSchema, packed_fields_and_encoded_requests_must_be_well_formed) {
+  const auto schema = note_schema();
+  EXPECT_TRUE(schema->to_json("Note", make_wire_field(3, std::string(9, '\xff') + "\1\2")));
+  EXPECT_FALSE(schema->to_json("Note", make_wire_field(3, std::string(10, '\xff') + "\1")));
+  EXPECT_FALSE(schema->to_json("Note", make_wire_field(3, "\xff")));
+  EXPECT_FALSE(schema->to_json("Note", make_wire_field(4, "1234")));
+  EXPECT_TRUE(schema->from_json("Note", R"({"map": {"a": "b"}})"));
+  EXPECT_FALSE(schema->from_json("Note", R"({"map": {"a": {}}})"));
+}
+
+TEST(GrpcSchema, durations_may_have_the_syntax_of_go) {
+  const auto schema = note_schema();
+  EXPECT_EQ(
+      schema->from_json("Note", R"({"text": "1m", "waitTimes": ["1m30s", "-500ms"]})").value(),
+      schema->from_json("Note", R"({"text": "1m", "waitTimes": ["90s", "-0.5s"]})").value());
+  EXPECT_FALSE(schema->from_json("Note", R"({"wait_times": ["soon"]})"));
 }
 
 TEST(GrpcSchema, the_number_and_size_of_files_are_limited) {

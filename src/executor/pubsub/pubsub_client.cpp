@@ -126,8 +126,9 @@ class PubSubClient final : public BlockingConnection {
     options.uses_proxy = endpoint_.kind != PubSubEndpoint::Kind::Emulator;
     options.canceled = &call.abandoned_flag();
     bool is_sent = false;
-    options.on_connected = [&call, &is_sent] {
-      is_sent = true;
+    options.on_connected = [this, &call, &is_sent] {
+      // libcurl repeats a request if a reused connection closes without a response.
+      if (std::exchange(is_sent, true)) may_be_published_ = true;
       call.set_stage(kConfirmationStage);
     };
     enter(call, "connecting");
