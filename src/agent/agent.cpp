@@ -311,8 +311,10 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
   if (config.server)
     lines.push_back("API: " + config::join_host_port(addresses->http.host, addresses->http.port));
   lines.push_back("security: " + describe_security(config));
-  for (const plugin::PluginFile& file : find_plugins(config))
+  std::vector<std::string> ignored_plugins;
+  for (const plugin::PluginFile& file : find_plugins(config, &ignored_plugins))
     lines.push_back("plugin: " + file.path.string());
+  for (const std::string& warning : ignored_plugins) lines.push_back("warning: " + warning);
   if (auto level = read_level(loaded->values); !level)
     lines.push_back("warning: " + level.error().message);
   for (const std::string& warning : loaded->warnings) lines.push_back("warning: " + warning);

@@ -30,7 +30,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       workers_(kWorkers),
       gossip_instruments_(metrics_),
       job_instruments_(metrics_),
-      plugins_(find_plugins(config())),
+      plugins_(find_plugins_at_startup(config())),
       peers_(system_clock(), config().region),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
@@ -370,8 +370,10 @@ void Core::keep_draining() {
     if (active == 0) {
       log::info("No jobs left. Exiting.");
     } else {
-      log::warning("Jobs are still running; this node will reattach to shell jobs when it restarts",
-                   {{"runs", active}});
+      log::warning(
+          "Jobs are still running; this node will reattach to shell and container jobs when it "
+          "restarts",
+          {{"runs", active}});
     }
     std::exchange(drained_, nullptr)(active);
     return;

@@ -55,11 +55,19 @@ void override_plugin(plugin::Plugin& plugin) {
 
 }  // namespace
 
-std::vector<plugin::PluginFile> find_plugins(const config::Config& config) {
+std::vector<plugin::PluginFile> find_plugins(const config::Config& config,
+                                             std::vector<std::string>* warnings) {
   std::error_code error;
   const Path program = std::filesystem::read_symlink("/proc/self/exe", error);
   return plugin::find_plugins(
-      {config.config_dir / "plugins", program.parent_path(), config.plugin_dir});
+      {config.config_dir / "plugins", program.parent_path(), config.plugin_dir}, warnings);
+}
+
+std::vector<plugin::PluginFile> find_plugins_at_startup(const config::Config& config) {
+  std::vector<std::string> warnings;
+  auto files = find_plugins(config, &warnings);
+  for (const std::string& warning : warnings) log::warning("plugin: " + warning);
+  return files;
 }
 
 Result<void> check_plugin_settings(const config::Config& config) {

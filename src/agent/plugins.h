@@ -20,7 +20,10 @@ class Processor;
 
 namespace dkron::agent {
 
-std::vector<plugin::PluginFile> find_plugins(const config::Config& config);
+std::vector<plugin::PluginFile> find_plugins(const config::Config& config,
+                                             std::vector<std::string>* warnings = nullptr);
+// The same, and logs the warnings.
+std::vector<plugin::PluginFile> find_plugins_at_startup(const config::Config& config);
 
 // Checks plugin-dir, and that executors-allow names only built-in executors and plugins.
 Result<void> check_plugin_settings(const config::Config& config);

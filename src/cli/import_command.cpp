@@ -189,7 +189,8 @@ Result<int> move_jobs(bool is_rollback, Duration timeout, migrate::Forest forest
   const std::size_t left = summary.unfinished + held;
   print_line(count_text(summary.moved, "tree") + (is_rollback ? " moved back, " : " moved, ") +
              std::to_string(summary.unchanged) + " with nothing to move, " + std::to_string(left) +
-             " unfinished" + (left > 0 ? "; run the command again to continue" : ""));
+             " unfinished" + (held > 0 ? "; fix or disable the jobs that will not run" : "") +
+             (left > 0 ? "; run the command again to continue" : ""));
   return left == 0 ? 0 : 1;
 }
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/go_text.h"
 #include "migrate/marks.h"
 #include "model/imported_history.h"
 
@@ -21,6 +22,9 @@ Result<Finding> check_job(const model::Job& job, const std::set<std::string>& ex
     finding.notes.push_back("the server does not list the executor " + job.executor +
                             ", so the job depends on other nodes that have it");
   }
+  if (!finding.runs && !job.executor.empty() && !executors.contains(job.executor))
+    finding.notes.push_back("if it is a plugin, install dkron-executor-" + job.executor +
+                            " on the nodes");
   for (std::string& note : differences(job, target.now())) finding.notes.push_back(std::move(note));
   return finding;
 }
@@ -68,6 +72,16 @@ std::vector<std::string> differences(const model::Job& job, Instant now) {
     if (setting_of(job, "expectCode").find('|') != std::string::npos)
       notes.emplace_back("Dkron 4 accepts only the last code of expectCode; here all count");
   }
+  if (job.executor == "docker") {
+    notes.emplace_back(
+        "every node with its tags needs access to a container engine, which is not checked");
+    if (go::parse_bool(setting_of(job, "privileged")).value_or(false))
+      notes.emplace_back("those nodes must also set docker-allow-privileged");
+  }
+  if (job.executor == "ecs")
+    notes.emplace_back(
+        "the nodes need AWS credentials that also allow ecs:StopTask and ecs:ListTasks, which is "
+        "not checked");
   if (job.processors.size() > 1)
     notes.emplace_back("each processor gets the unchanged output here, in a defined order");
   return notes;

@@ -60,5 +60,14 @@ TEST(Check, names_the_schedules_that_change) {
   EXPECT_THAT(notes_of("@every 1h"), ElementsAre(testing::EndsWith("1970-01-01T02:00:00Z")));
 }
 
+TEST(Differences, name_what_a_container_job_needs_from_its_nodes) {
+  model::Job job;
+  job.executor = "docker";
+  job.executor_config = {{"privileged", "true"}};
+  EXPECT_THAT(differences(job, Instant()),
+              testing::ElementsAre(testing::HasSubstr("container engine"),
+                                   testing::HasSubstr("docker-allow-privileged")));
+}
+
 }  // namespace
 }  // namespace dkron::migrate

@@ -17,8 +17,7 @@ std::optional<PluginFile> as_plugin(const Path& path) {
     name.erase(0, prefix.size());
     if (name.ends_with(".exe")) name.resize(name.size() - 4);
     std::error_code error;
-    if (!name.empty() && std::filesystem::is_regular_file(path, error) &&
-        ::access(path.c_str(), X_OK) == 0)
+    if (!name.empty() && std::filesystem::is_regular_file(path, error))
       return PluginFile{kind, std::move(name), std::filesystem::absolute(path, error)};
   }
   return std::nullopt;
@@ -34,13 +33,21 @@ std::string PluginFile::id() const {
   return std::string(to_string(kind)) + "-" + name;
 }
 
-std::vector<PluginFile> find_plugins(const std::vector<Path>& directories) {
+std::vector<PluginFile> find_plugins(const std::vector<Path>& directories,
+                                     std::vector<std::string>* warnings) {
   std::map<std::string, PluginFile> by_id;
   for (const Path& directory : directories) {
     std::error_code error;
     std::filesystem::directory_iterator entry(directory, error);
     for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-      if (const auto file = as_plugin(entry->path())) by_id[file->id()] = *file;
+      const auto file = as_plugin(entry->path());
+      if (!file) continue;
+      if (::access(file->path.c_str(), X_OK) == 0) {
+        by_id[file->id()] = *file;
+      } else if (warnings != nullptr && !file->path.has_extension()) {
+        warnings->push_back(
+            file->path.string().append(" is ignored, because it is not executable"));
+      }
     }
   }
   std::vector<PluginFile> files;

@@ -24,7 +24,8 @@ struct PluginFile {
 };
 
 // Ordered by id. If two directories have the same plugin, the later one wins. A directory that
-// cannot be read has none.
-std::vector<PluginFile> find_plugins(const std::vector<Path>& directories);
+// cannot be read has none. `warnings`, if given, gets the files that lack only the permission.
+std::vector<PluginFile> find_plugins(const std::vector<Path>& directories,
+                                     std::vector<std::string>* warnings = nullptr);
 
 }  // namespace dkron::plugin

@@ -17,7 +17,8 @@ std::vector<Setting> docker_settings() {
   return {
       {"image", "Image", Text, Required, "The image to run, such as alpine:3."},
       {"command", "Command", MultilineText, Common,
-       "Replaces the image's command. Quotes group words. For pipes and variables, use sh -c "
+       "Replaces the image's command. Quotes group words, or use a JSON list. For pipes and "
+       "variables, use sh -c "
        "'...'.",
        "", false, "cmd args"},
       {"volumes", "Volumes", Text, Common,

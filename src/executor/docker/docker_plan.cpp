@@ -37,6 +37,14 @@ std::string container_owner(const RunContext& context) {
 }
 
 Result<std::vector<std::string>> read_container_words(const Config& config, std::string_view key) {
+  // As in a Dockerfile, the words can be a JSON list.
+  boost::system::error_code error;
+  const boost::json::value list = boost::json::parse(find_value(config, key), error);
+  if (list.is_array()) {
+    if (auto words = boost::json::try_value_to<std::vector<std::string>>(list))
+      return std::move(*words);
+    return invalid(fmt::format("{}: the items of a JSON list must be strings", key));
+  }
   auto split = split_shell_words(find_value(config, key));
   if (!split) return invalid(fmt::format("{}: a quote or parenthesis is not closed", key));
   if (split->lossy_operator.empty()) return std::move(split->words);

@@ -15,9 +15,13 @@ namespace {
 TEST(Docker, settings_become_the_request) {
   RunContext context;
   context.job_name = "größe";
-  context.config = {
-      {"image", "app"},      {"command", "echo 'a b'"}, {"volumes", "/srv:/data:ro, /scratch"},
-      {"env", "A=1, B=x=y"}, {"cpus", "1.5"},           {"mem_limit", "1KB"}};
+  context.config = {{"image", "app"},
+                    {"command", "echo 'a b'"},
+                    {"entrypoint", R"(["env", "-i"])"},
+                    {"volumes", "/srv:/data:ro, /scratch"},
+                    {"env", "A=1, B=x=y"},
+                    {"cpus", "1.5"},
+                    {"mem_limit", "1KB"}};
   context.inputs = std::make_shared<model::RunInputs>(model::RunInputs{{}, {"c d"}, {}});
   const DockerIdentity identity = read_docker_identity(context).value();
   EXPECT_EQ(identity.name, "dkron-gr____e-" + attempt_id(context));
@@ -26,6 +30,7 @@ TEST(Docker, settings_become_the_request) {
     return boost::json::serialize(request.at_pointer(pointer));
   };
   EXPECT_EQ(text("/Cmd"), R"(["echo","a b","c d"])");
+  EXPECT_EQ(text("/Entrypoint"), R"(["env","-i"])");
   EXPECT_EQ(text("/Env/1"), R"("B=x=y")");
   EXPECT_EQ(text("/Volumes"), R"({"/scratch":{}})");
   EXPECT_EQ(text("/HostConfig"), R"({"Binds":["/srv:/data:ro"],"Memory":1024,"MemorySwap":1024,)"
