@@ -11,7 +11,8 @@ namespace dkron::agent {
 void add_plugins_tag(const executor::Registry& executors, gossip::Tags* tags) {
   std::string list;
   for (const executor::Descriptor* descriptor : executors.descriptors()) {
-    if (descriptor->is_plugin) list.append(list.empty() ? "" : ",").append(descriptor->name);
+    if (descriptor->is_plugin || (descriptor->is_usable_here && descriptor->is_usable_here()))
+      list.append(list.empty() ? "" : ",").append(descriptor->name);
   }
   if (list.empty()) return;
   const std::string key(cluster::kPluginsTag);

@@ -90,7 +90,10 @@ std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
   const std::string quoted = go::quote(executor.name.substr(0, 64));
   if (!peer.allows(executor.name))
     return "does not allow the executor " + quoted + " (executors-allow)";
-  if (executor.is_plugin && !peer.may_have(executor)) return "has no executor plugin " + quoted;
+  if (executor.is_plugin && !peer.may_have(executor)) {
+    const bool is_built_in = executor.since > state::kFirstClusterVersion;
+    return (is_built_in ? "is not set up for the executor " : "has no executor plugin ") + quoted;
+  }
   if (!peer.is_alive()) return "is not alive";
   if (peer.is_draining) return "is shutting down";
   if (is_drained) return "is drained";

@@ -60,6 +60,9 @@ struct Descriptor {
   // The cluster version that introduced it. Its runs go only to nodes that support that version.
   std::uint64_t since = 1;
   bool is_plugin = false;  // Other nodes have it only if they say so.
+  // Set for a built-in executor that needs something of its machine. Nodes for which it is true at
+  // startup report it like a plugin, and once any node does, runs go only to those.
+  std::function<bool()> is_usable_here{};
   // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
   std::function<void(Config*)> simplify = [](Config*) {};
 

@@ -24,7 +24,10 @@ inline cluster::ExecutorNeed executor_need(const model::Job& job,
                                            const executor::Registry& executors,
                                            const cluster::PeerTable& peers) {
   const executor::Descriptor* executor = executors.find(job.executor);
-  if (executor != nullptr && !executor->is_plugin) return {job.executor, executor->since};
+  if (executor != nullptr && !executor->is_plugin) {
+    return {job.executor, executor->since,
+            executor->is_usable_here && peers.knows_plugin(job.executor)};
+  }
   return {.name = job.executor,
           .is_plugin = peers.knows_plugin(job.executor) ||
                        peers.has_plugin(job.tags.value_or(model::StringMap()), job.executor)};

@@ -73,8 +73,7 @@ std::vector<std::string> differences(const model::Job& job, Instant now) {
       notes.emplace_back("Dkron 4 accepts only the last code of expectCode; here all count");
   }
   if (job.executor == "docker") {
-    notes.emplace_back(
-        "every node with its tags needs access to a container engine, which is not checked");
+    notes.emplace_back("its nodes need a working container engine, which is not checked");
     if (go::parse_bool(setting_of(job, "privileged")).value_or(false))
       notes.emplace_back("those nodes must also set docker-allow-privileged");
   }

@@ -150,6 +150,7 @@ class Server:
             self.launched.append(self)
         self.lines = []
         environment = {k: v for k, v in os.environ.items() if not k.startswith("DKRON_")}
+        environment["DOCKER_HOST"] = f"unix://{self.directory}/no-engine"  # Never the machine's own.
         environment.update(self.environment)
         self.process = subprocess.Popen(self.command(), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                         cwd=self.directory, env=environment, start_new_session=True)

@@ -6,6 +6,7 @@ import signal
 
 import cases
 import container_engines
+from cluster import ClusterTest
 from container_engines import LOGIN
 from harness import eventually, take_address
 from runs import ExecutorTest
@@ -140,6 +141,20 @@ class Docker(Containers, ExecutorTest):
 
 class Podman(Containers, ExecutorTest):
     engine_type = container_engines.Podman
+
+
+class Placement(ClusterTest):
+    def test_runs_go_only_to_nodes_with_an_engine(self):
+        cluster = self.cluster(servers=1, agents=1)
+        server, agent = cluster["server1"], cluster["agent1"]
+        registry = container_engines.start_registry(self, agent.ip)
+        agent.environment["DOCKER_HOST"] = container_engines.Podman(self, registry).url
+        cluster.start()
+        eventually(lambda: len(server.get("/v1/members")) == 2, "the agent has joined")
+        server.set_job("all", executor="docker",
+                       executor_config={"image": f"{registry}/busybox", "registryAuth": LOGIN, "network": "none"})
+        server.run("all")
+        self.assertEqual([(e["node_name"], e["success"]) for e in server.executions("all")], [("agent1", True)])
 
 
 if __name__ == "__main__":

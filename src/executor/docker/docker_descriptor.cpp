@@ -49,6 +49,11 @@ std::vector<Setting> docker_settings() {
   };
 }
 
+bool has_container_engine() {
+  const auto engine = DockerEngine::locate(discovery::process_environment);
+  return engine && engine->is_accessible();
+}
+
 Result<void> check_docker_run(const RunContext& context) {
   const auto rules =
       read_docker_identity(context)
@@ -104,7 +109,8 @@ Descriptor docker_descriptor(TaskLoop& loop, bool allows_privileged) {
   return make_container_descriptor({.name = "docker",
                                     .make = make,
                                     .settings = docker_settings(),
-                                    .secret_examples = {{"registryAuth", "user:password"}}},
+                                    .secret_examples = {{"registryAuth", "user:password"}},
+                                    .is_usable_here = has_container_engine},
                                    check_docker_run);
 }
 

@@ -1,6 +1,7 @@
 #include "executor/docker/docker_engine.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <utility>
 
@@ -56,6 +57,10 @@ Result<DockerEngine> DockerEngine::locate(const discovery::Environment& environm
   options.certificate_file = directory + "/cert.pem";
   options.key_file = directory + "/key.pem";
   return engine;
+}
+
+bool DockerEngine::is_accessible() const {
+  return connection_.unix_socket.empty() || ::access(connection_.unix_socket.c_str(), W_OK) == 0;
 }
 
 Result<std::string> DockerEngine::send(const RemoteCall& call, const DockerRequest& request) {

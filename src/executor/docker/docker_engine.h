@@ -27,6 +27,9 @@ class DockerEngine {
   // Reads DOCKER_HOST, DOCKER_TLS_VERIFY and DOCKER_CERT_PATH. It does no I/O.
   static Result<DockerEngine> locate(const discovery::Environment& environment);
 
+  // Whether this process may open the engine's socket. It does not connect, so TCP always counts.
+  bool is_accessible() const;
+
   // Returns the body of a successful response; of a long one, its end. Status 404 is NotFound, 409
   // is Conflict, and 401 and 403 are Forbidden. A request that was sent but got no complete
   // response is OutcomeUnknown.
