@@ -62,7 +62,8 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
   entries.push_back("DKRON_FENCE=" + std::to_string(context.fence));
   entries.push_back("DKRON_NODE_NAME=" + context.node_name);
   if (context.inputs != nullptr) {
-    for (const auto& [name, value] : context.inputs->env) entries.push_back(name + "=" + value);
+    for (const auto& [name, value] : context.inputs->env)
+      entries.emplace_back(name).append("=").append(value);
   }
   for (const auto& [name, value] : context.secrets.env)
     entries.emplace_back(name).append("=").append(value);

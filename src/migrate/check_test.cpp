@@ -63,7 +63,7 @@ TEST(Check, names_the_schedules_that_change) {
 TEST(Differences, name_what_a_container_job_needs_from_its_nodes) {
   model::Job job;
   job.executor = "docker";
-  job.executor_config = {{"privileged", "true"}};
+  job.executor_config = model::StringMap{{"privileged", "true"}};
   EXPECT_THAT(differences(job, Instant()),
               testing::ElementsAre(testing::HasSubstr("container engine"),
                                    testing::HasSubstr("docker-allow-privileged")));
