@@ -69,7 +69,7 @@ TEST(ApplyDone, a_retry_moves_to_the_first_other_node_that_has_no_part_of_the_ru
   auto job = job_named("a");
   job.set_retries(1);
   const auto uid = bench.set_job(job);
-  bench.launch("a", 10, {"n2", "n1"});
+  bench.launch("a", 10, {"n0", "n1"});
   EXPECT_EQ(bench.changes_of<AttemptOpened>().at(1).target_number, 2U);
   bench.finish("a", 10, false, "n1");
   store::RetryCommand retry;
@@ -77,7 +77,7 @@ TEST(ApplyDone, a_retry_moves_to_the_first_other_node_that_has_no_part_of_the_ru
   retry.set_group(10);
   retry.set_node("n1");
   retry.set_attempt(2);
-  for (const char* other : {"n2", "n3", "n4"}) retry.add_others(other);
+  for (const char* other : {"n0", "n3", "n4"}) retry.add_others(other);
   for (const std::uint64_t journal : {2, 3, 4}) retry.add_other_journals(journal);
   EXPECT_EQ(bench.apply(Kind::Retry, retry).code, ErrorCode::Ok);
   const auto opened = bench.changes_of<AttemptOpened>();
@@ -86,7 +86,7 @@ TEST(ApplyDone, a_retry_moves_to_the_first_other_node_that_has_no_part_of_the_ru
   EXPECT_EQ(opened[0].journal, 3U);
   EXPECT_EQ(opened[0].target_number, 2U);
   bench.finish("a", 10, true, "n3", 2);
-  bench.finish("a", 10, true, "n2");
+  bench.finish("a", 10, true, "n0");
   EXPECT_EQ(bench.state("a").status(), "success");
   EXPECT_EQ(bench.state("a").open_groups(), 0U);
 }
