@@ -100,7 +100,7 @@ LeaderParts::LeaderParts(const Services& services)
       snapshots({services.core.loop(), system_clock(), services.core.workers(),
                  services.replica.store(), services.core.metrics(),
                  [&replica = services.replica] { return replica.describe(version()); }},
-                services.core.config().snapshots),
+                services.core.config().snapshots, services.core.config().data_dir),
       calendar_extender(leader.runner_services(), leader.control()),
       zone_watch(leader.runner_services()) {
   Core& core = services.core;

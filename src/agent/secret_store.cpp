@@ -5,16 +5,11 @@
 
 #include "base/base64.h"
 #include "base/log.h"
+#include "base/paths.h"
 #include "state/secret_rows.h"
 
 namespace dkron::agent {
 namespace {
-
-bool is_inside_directory(const Path& file, const Path& directory) {
-  std::error_code error;
-  const Path relative = std::filesystem::relative(file, directory, error);
-  return !directory.empty() && !error && !relative.empty() && *relative.begin() != "..";
-}
 
 void warn_about_key_file(const config::Config& config, const secrets::Keyring& keys,
                          std::vector<std::string>* warnings) {

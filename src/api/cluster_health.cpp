@@ -107,6 +107,11 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
                               " voters, which tolerate no more failures than " +
                               std::to_string(voters - 1) + "; use an odd number");
   }
+  if (facts.are_snapshots_only_local) {
+    health.warnings.emplace_back(
+        "the only snapshots are inside the data directory, and would be lost with it; set "
+        "snapshot-dir to s3://BUCKET/PREFIX or to another disk");
+  }
   if (versions.size() > 1)
     health.warnings.push_back("the servers run different versions: " + comma_separated(versions));
   if (const auto old = live_dkron4_servers(facts.members); !old.empty())

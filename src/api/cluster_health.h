@@ -30,6 +30,7 @@ struct ClusterFacts {
   bool is_fenced = false;                        // The server that responds.
   std::vector<std::string> fenced_servers{};     // That the cluster has recorded.
   std::vector<std::string> security_warnings{};  // About the server that responds.
+  bool are_snapshots_only_local = false;
 };
 
 struct ServerHealth {

@@ -6,6 +6,7 @@
 #include "api/api.h"
 #include "api/cluster_health.h"
 #include "archive/snapshot_files.h"
+#include "base/paths.h"
 #include "recover/online/coordinator.h"
 #include "state/scheduler_pause.h"
 #include "state/views.h"
@@ -67,11 +68,16 @@ void Api::add_cluster_health_route() {
         services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
           ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
           facts.are_snapshots_failing = services_.snapshots.are_failing();
+          facts.last_snapshot = services_.snapshots.last_upload();
           facts.security_warnings = guard_.access().warnings();
           if (services_.recovery != nullptr) add_fencing(*services_.recovery, &facts);
           on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
-            if (const auto newest = archive::newest_snapshot(services_.snapshots.directory))
+            if (const auto newest = archive::newest_snapshot(services_.snapshots.directory)) {
               facts.last_snapshot = newest->written_at;
+              facts.are_snapshots_only_local =
+                  !services_.snapshots.has_command &&
+                  is_inside_directory(newest->path, services_.data_directory);
+            }
             add_operator_state(services_.store.reader(), &facts);
             e->json(200, cluster_health_json(facts, services_.node_name));
           });

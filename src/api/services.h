@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "api/backend.h"
@@ -35,6 +36,8 @@ namespace dkron::api {
 struct AutomaticSnapshots {
   Path directory{};  // Empty if this server saves none.
   std::function<bool()> are_failing = [] { return false; };
+  std::function<std::optional<Instant>()> last_upload = [] { return std::nullopt; };
+  bool has_command = false;  // Which may copy them elsewhere.
 };
 
 struct Services {

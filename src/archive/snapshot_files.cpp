@@ -23,8 +23,7 @@ std::vector<Path> snapshots_in(const Path& directory) {
   std::vector<Path> files;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    const std::string name = entry.path().filename().string();
-    if (name.starts_with("dkron-") && name.ends_with(kSuffix)) files.push_back(entry.path());
+    if (is_automatic_snapshot(entry.path())) files.push_back(entry.path());
   }
   std::sort(files.begin(), files.end());
   return files;
@@ -76,6 +75,25 @@ std::optional<SnapshotFile> look_at(const Path& path) {
 }
 
 }  // namespace
+
+bool is_automatic_snapshot(const Path& file) {
+  const std::string name = file.filename().string();
+  return name.starts_with("dkron-") && name.ends_with(kSuffix);
+}
+
+Result<std::vector<SnapshotFile>> list_files(const Path& directory) {
+  std::vector<SnapshotFile> files;
+  std::error_code error;
+  std::filesystem::directory_iterator entry(directory, error);
+  for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
+    std::error_code ignored;
+    if (!entry->is_regular_file(ignored)) continue;
+    if (const auto file = look_at(entry->path())) files.push_back(*file);
+  }
+  if (error) return fail_errno(directory.string(), error.value());
+  std::ranges::sort(files, {}, &SnapshotFile::path);
+  return files;
+}
 
 std::optional<SnapshotFile> newest_snapshot(const Path& directory) {
   const auto files = snapshots_in(directory);

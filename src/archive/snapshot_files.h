@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "archive/archive.h"
 #include "store/store.h"
@@ -16,6 +17,12 @@ struct SnapshotFile {
   Instant written_at;
   std::uint64_t size_bytes = 0;
 };
+
+// Whether the file has the name of an automatic snapshot. Only those are ever deleted.
+bool is_automatic_snapshot(const Path& file);
+
+// Every regular file in the directory, ordered by name.
+Result<std::vector<SnapshotFile>> list_files(const Path& directory);
 
 std::optional<SnapshotFile> newest_snapshot(const Path& directory);
 

@@ -8,7 +8,7 @@ add_executable(dkron
   recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
   api_addresses.cpp debug_collector.cpp debug_command.cpp node_command.cpp raft_calls.cpp scheduler_command.cpp
   secret_command.cpp secret_input.cpp
-  snapshot_command.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
+  snapshot_command.cpp snapshot_location.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_migrate dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")

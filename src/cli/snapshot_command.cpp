@@ -1,11 +1,15 @@
 // `dkron snapshot ...`: the state of a cluster as a file (docs/operations/backup.md).
 #include <algorithm>
 #include <array>
+#include <boost/json.hpp>
 #include <cstdio>
 #include <set>
 
+#include "archive/s3_files.h"
 #include "cli/commands.h"
+#include "cli/snapshot_location.h"
 #include "cli/snapshot_support.h"
+#include "cli/table.h"
 #include "model/job_json.h"
 #include "model/rows.h"
 #include "recover/report.h"
@@ -19,6 +23,7 @@ constexpr std::array kSaveOptions{
     Option{"stale", Type::Bool, "",
            "Save without contacting the leader. The latest changes may be missing."},
     Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
+constexpr std::array kSnapshotListOptions{kFormat};
 constexpr std::array kSnapshotInspectOptions{kFormat,
                                              Option{"jobs", Type::Bool, "", "Also list the jobs"}};
 
@@ -48,11 +53,12 @@ std::string tell_left_out(const std::vector<ToldEntry>& entries, std::uint64_t s
          lines;
 }
 
-Result<int> save_stopped(const Path& data_directory, const Path& file) {
+Result<int> save_stopped(const Path& data_directory, const SnapshotLocation& location) {
   std::string problem;
-  const auto contents = save_state_of(data_directory, file, &problem);
+  const auto contents = save_state_of(data_directory, location.file(), &problem);
   if (!contents) return fail(contents.error());
-  print_line("saved and verified " + file.string() + ": " + summary_of(*contents));
+  if (auto stored = location.store(); !stored) return fail(stored.error());
+  print_line("saved and verified " + location.name() + ": " + summary_of(*contents));
   if (!problem.empty()) print_line("warning: the latest changes may be missing: " + problem);
   if (const auto found = recover::inspect(data_directory))
     print(tell_left_out(found->uncertain, 0));
@@ -60,16 +66,17 @@ Result<int> save_stopped(const Path& data_directory, const Path& file) {
 }
 
 Result<int> save(const Flags& flags) {
-  const auto file = single_file(flags);
+  const auto file = single_file(flags).and_then(SnapshotLocation::of);
   if (!file) return fail(file.error());
   if (flags.has("data-dir")) return save_stopped(flags.get("data-dir", kSaveOptions), *file);
   const bool is_stale = config::read_bool(flags.get("stale", kSaveOptions));
   const ApiClient client = client_of(flags);
   // Asked for first: whatever a leader commits meanwhile is in the snapshot then.
   const auto uncertain = is_stale ? find_uncertain(client) : std::vector<ToldEntry>();
-  const auto contents = save_snapshot(client, *file, is_stale);
+  const auto contents = save_snapshot(client, file->file(), is_stale);
   if (!contents) return fail(contents.error());
-  print_line("saved and verified " + *file + ": " + summary_of(*contents));
+  if (auto stored = file->store(); !stored) return fail(stored.error());
+  print_line("saved and verified " + file->name() + ": " + summary_of(*contents));
   if (!uncertain) {
     print_line("warning: cannot check the server's log for entries that the snapshot omits: " +
                uncertain.error().message);
@@ -156,15 +163,15 @@ Result<void> print_jobs(const Path& file, bool as_json) {
 Result<int> inspect_snapshot(const Flags& flags) {
   const auto as_json = wants_json(flags, kSnapshotInspectOptions);
   if (!as_json) return fail(as_json.error());
-  const auto file = single_file(flags);
+  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
   if (!file) return fail(file.error());
-  const auto contents = archive::decode(*file);
+  const auto contents = archive::decode(file->file());
   if (!contents) return fail(contents.error());
   print(*as_json ? to_json(*contents) : to_text(*contents));
   const bool with_jobs = config::read_bool(flags.get("jobs", kSnapshotInspectOptions));
   if (with_jobs) {
     print(*as_json ? ",\"jobs\":[" : "Jobs:\n");
-    if (auto printed = print_jobs(*file, *as_json); !printed) return fail(printed.error());
+    if (auto printed = print_jobs(file->file(), *as_json); !printed) return fail(printed.error());
     if (*as_json) print("]");
   }
   if (*as_json) print("}\n");
@@ -179,7 +186,9 @@ Result<int> extract_jobs(const Flags& flags) {
   std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
   const bool takes_all = missing.empty();
   std::string body = "[";
-  const auto read = archive::decode(flags.positional[0], [&](const archive::Row& row) {
+  const auto file = SnapshotLocation::fetch(flags.positional[0]);
+  if (!file) return fail(file.error());
+  const auto read = archive::decode(file->file(), [&](const archive::Row& row) {
     store::JobDefinition definition;
     if (!row.key.starts_with("j/") || !definition.ParseFromString(row.value)) return;
     if (!takes_all && missing.erase(definition.name()) == 0) return;
@@ -193,19 +202,49 @@ Result<int> extract_jobs(const Flags& flags) {
   return 0;
 }
 
+// ---- list
+
+Result<std::vector<archive::SnapshotFile>> list_snapshot_location(const std::string& name) {
+  if (!config::is_s3_url(name)) return archive::list_files(name);
+  const auto prefix = config::parse_s3_url(name);
+  if (!prefix) return fail(prefix.error());
+  auto client = archive::S3Client::open(prefix->bucket);
+  if (!client) return fail(client.error());
+  return archive::list_objects(*client, *prefix);
+}
+
+Result<int> list_snapshots(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSnapshotListOptions);
+  if (!as_json) return fail(as_json.error());
+  if (flags.positional.size() != 1) return usage_error("expected one directory or s3:// prefix");
+  const auto files = list_snapshot_location(flags.positional.front());
+  if (!files) return fail(files.error());
+  json::array objects;
+  std::vector<std::vector<std::string>> rows;
+  for (const archive::SnapshotFile& file : *files) {
+    const std::string time = to_seconds_text(file.written_at);
+    rows.push_back({file.path.string(), time, std::to_string(file.size_bytes)});
+    objects.emplace_back(json::object{
+        {"file", file.path.string()}, {"written_at", time}, {"bytes", file.size_bytes}});
+  }
+  print_line(*as_json ? json::serialize(objects)
+                      : format_table({"FILE", "WRITTEN", "BYTES"}, rows));
+  return 0;
+}
+
 // ---- verify
 
 Result<int> verify(const Flags& flags) {
-  const auto file = single_file(flags);
+  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
   if (!file) return fail(file.error());
-  const auto verified = archive::verify(*file);
+  const auto verified = archive::verify(file->file());
   if (!verified) return fail(verified.error());
   for (const std::string& warning : verified->report.warnings) print_line("warning: " + warning);
   for (const std::string& problem : verified->report.problems) print_line("problem: " + problem);
   if (!verified->report.problems.empty()) {
-    return fail(ErrorCode::Corrupt, *file + ": the snapshot cannot be restored");
+    return fail(ErrorCode::Corrupt, file->name() + ": the snapshot cannot be restored");
   }
-  print_line(*file + " is valid: " + summary_of(verified->contents));
+  print_line(file->name() + " is valid: " + summary_of(verified->contents));
   return 0;
 }
 
@@ -245,6 +284,12 @@ Command snapshot_command() {
       "apply` accepts. Needs no running server.",
       {}, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
+  Command listing = snapshot_subcommand(
+      "list", "List the files in a snapshot directory or S3 prefix",
+      "Lists the files in a directory or under s3://BUCKET/PREFIX, without reading them. Needs no\n"
+      "running server. The other snapshot commands accept these names as FILE.",
+      kSnapshotListOptions, list_snapshots);
+  listing.arguments = "LOCATION";
   Command saving =
       snapshot_subcommand("save", "Save a snapshot of the cluster state to a file",
                           "Saves a point-in-time snapshot of the jobs, calendars, executions and "
@@ -265,6 +310,7 @@ Command snapshot_command() {
                      {"api-addr", FlagRule::Kind::Excludes, "as-new-cluster"}};
   group.commands = {
       std::move(saving),
+      std::move(listing),
       snapshot_subcommand(
           "inspect", "Show the contents of a snapshot",
           "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/api_addresses.h"
+#include "cli/snapshot_location.h"
 #include "cli/snapshot_support.h"
 #include "recover/recovery.h"
 
@@ -113,16 +114,19 @@ Result<bool> is_confirmed(const Flags& flags) {
 }
 
 // Creates an empty file under an unused name, so that no other restore can take that name.
-Result<Path> reserve_safety_file(const Path& file) {
+Result<SnapshotLocation> reserve_safety_file(const std::string& file) {
   std::string time = to_seconds_text(system_clock().wall());
   std::erase_if(time, [](char c) { return c == ':' || c == '-'; });
-  const std::string stem = file.string() + ".before-" + time;
+  const std::string stem = file + ".before-" + time;
+  // A name in S3 cannot be reserved, so it gets a random part.
+  if (config::is_s3_url(file))
+    return SnapshotLocation::of(stem + "-" + std::to_string(system_random().below(1'000'000)));
   for (int number = 1;; ++number) {
     const std::string name = number == 1 ? stem : stem + "-" + std::to_string(number);
     const int fd = ::open(name.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
     if (fd >= 0) {
       ::close(fd);
-      return Path(name);
+      return SnapshotLocation::of(name);
     }
     if (errno != EEXIST) return fail_errno(name, errno);
   }
@@ -213,16 +217,16 @@ std::span<const Option> restore_options() {
 }
 
 Result<int> restore_snapshot(const Flags& flags) {
-  const auto name = single_file(flags);
-  if (!name) return fail(name.error());
-  const Path file = *name;
+  const auto source = single_file(flags).and_then(SnapshotLocation::fetch);
+  if (!source) return fail(source.error());
+  const Path& file = source->file();
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
   if (auto checked = check(file); !checked) return fail(checked.error());
   const ApiClient servers = client_of(flags);
-  const auto reserved = reserve_safety_file(file);
+  const auto reserved = reserve_safety_file(source->name());
   if (!reserved) return fail(reserved.error());
-  const Path& safety = *reserved;
+  const Path& safety = reserved->file();
   std::error_code ignored;
   const auto present = save_snapshot(servers, safety, false);
   if (!present) {
@@ -244,10 +248,12 @@ Result<int> restore_snapshot(const Flags& flags) {
   }
   // Anew: while the question stood, the cluster went on.
   if (auto saved = save_snapshot(client, safety, false); !saved) return fail(saved.error());
-  print_line("saved the current state to " + safety.string());
+  if (auto stored = reserved->store(); !stored)
+    return fail(stored.error().code, stored.error().message + "; nothing was changed");
+  print_line("saved the current state to " + reserved->name());
   std::fflush(stdout);  // What follows takes its time.
   if (auto sent = Upload(client).run(file); !sent) return fail(sent.error());
-  print_line("restored " + file.string());
+  print_line("restored " + source->name());
   std::fflush(stdout);
   std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());
   return 0;

@@ -1,5 +1,5 @@
 dkron_library(config
-  SOURCES address.cpp address_template.cpp agent_options.cpp config.cpp dotenv_settings.cpp fallback.cpp file.cpp
+  SOURCES s3_location.cpp address.cpp address_template.cpp agent_options.cpp config.cpp dotenv_settings.cpp fallback.cpp file.cpp
           flags.cpp interfaces.cpp merge.cpp mistakes.cpp option.cpp read_security.cpp
           processor_files.cpp read_executors.cpp read_login.cpp secrets.cpp
   DEPS dkron_base dkron_codec re2::re2)

@@ -209,7 +209,8 @@ constexpr std::array kOptions = {
            "Command to run after each automatic snapshot.\n"
            "It receives the path of the snapshot as its last argument."},
     Option{"snapshot-dir", Type::String, "",
-           "Directory for automatic snapshots. Defaults to snapshots/ in data-dir."},
+           "Directory or s3://BUCKET/PREFIX for automatic snapshots.\n"
+           "Defaults to snapshots/ in data-dir."},
     Option{"snapshot-interval", Type::Duration, "0s",
            "How often the leader saves an automatic snapshot. 0 disables them."},
     Option{"snapshot-keep", Type::Int, "7", "Number of automatic snapshots to keep"},

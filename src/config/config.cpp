@@ -14,6 +14,7 @@
 #include "config/read_login.h"
 #include "config/read_security.h"
 #include "config/readings.h"
+#include "config/s3_location.h"
 
 namespace dkron::config {
 namespace {
@@ -356,6 +357,10 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   loaded.has_explicit_data_dir = directory && directory->has_value();
   config.snapshots.directory =
       text("snapshot-dir").empty() ? config.data_dir / "snapshots" : Path(text("snapshot-dir"));
+  if (is_s3_url(text("snapshot-dir"))) {
+    const auto location = parse_s3_url(text("snapshot-dir"));
+    if (!location) return invalid("config: snapshot-dir: " + location.error().message);
+  }
   config.snapshots.command = text("snapshot-command");
   config.datacenter = text("datacenter");
   config.region = text("region");

@@ -106,6 +106,11 @@ std::string aws_service_url(const std::string& service, const std::string& regio
          (region.starts_with("cn-") ? ".cn" : "");
 }
 
+bool is_aws_region(const std::string& text) {
+  return text.size() <= 64 &&
+         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
 Result<Addresses> aws_provider(const Query& query) {
   return find_aws_instances(query, &process_environment);
 }

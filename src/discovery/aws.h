@@ -22,6 +22,9 @@ Result<Addresses> find_aws_instances(const Query& query, const Environment& envi
 // The public endpoint of a service, such as "ec2".
 std::string aws_service_url(const std::string& service, const std::string& region);
 
+// Whether the text can be the name of a region, and so a part of a host name.
+bool is_aws_region(const std::string& text);
+
 enum class AwsAddressType { PrivateV4, PublicV4, PublicV6 };
 
 // The addresses in one answer: one of each running instance, all when they are PublicV6. Corrupt

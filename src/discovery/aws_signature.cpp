@@ -48,16 +48,6 @@ std::string canonical_value(std::string_view value) {
   return text;
 }
 
-// Every byte of a segment that is not plain is escaped, also the '%' of an earlier escape.
-std::string canonical_path(std::string_view path) {
-  std::string text;
-  for (const char c : path) {
-    const std::string_view piece(&c, 1);
-    text += c == '/' ? "/" : c == ' ' ? "%20" : net::encode_query(piece);
-  }
-  return text;
-}
-
 struct Signed {
   std::string names;  // "host;x-amz-date"
   std::string lines;  // "host:example.com\n..."
@@ -76,6 +66,18 @@ Signed canonical_headers(const AwsRequest& request, const net::Headers& headers)
 
 }  // namespace
 
+std::string encode_for_aws(std::string_view text) {
+  std::string encoded;
+  for (const char c : text) encoded += c == ' ' ? "%20" : net::encode_query({&c, 1});
+  return encoded;
+}
+
+std::string encode_aws_path(std::string_view path) {
+  std::string encoded;
+  for (const char c : path) encoded += c == '/' ? "/" : encode_for_aws({&c, 1});
+  return encoded;
+}
+
 net::Headers sign_aws_request(const AwsRequest& request, const AwsCredentials& credentials,
                               const std::string& region, const std::string& service, Instant now) {
   const Civil c = TimeZone::utc().to_civil(now).civil;
@@ -86,9 +88,14 @@ net::Headers sign_aws_request(const AwsRequest& request, const AwsCredentials& c
   if (!credentials.session_token.empty()) {
     headers.emplace_back("X-Amz-Security-Token", credentials.session_token);
   }
+  const bool is_s3 = service == "s3";
+  const std::string body_hash = sha256_hex(request.body);
+  if (is_s3) headers.emplace_back("X-Amz-Content-Sha256", body_hash);
   const Signed names = canonical_headers(request, headers);
-  const std::string canonical = request.method + "\n" + canonical_path(request.path) + "\n\n" +
-                                names.lines + "\n" + names.names + "\n" + sha256_hex(request.body);
+  // Every service but S3 expects the path to be encoded a second time.
+  const std::string canonical = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method,
+                                            is_s3 ? request.path : encode_aws_path(request.path),
+                                            request.query, names.lines, names.names, body_hash);
   const std::string scope = day + "/" + region + "/" + service + "/aws4_request";
   const std::string to_sign =
       fmt::format("{}\n{}\n{}\n{}", kAlgorithm, moment, scope, sha256_hex(canonical));

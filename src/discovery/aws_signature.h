@@ -1,10 +1,11 @@
 // Signature version 4 of AWS: proves with a request that the sender has a secret key.
 //
-// As documented under "AWS Signature Version 4 for API requests". For requests without a query,
-// as those of the Query API are, whose parameters stand in the body. Pure functions, thread-safe.
+// As documented under "AWS Signature Version 4 for API requests".
+// Pure functions, thread-safe.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/time.h"
 #include "net/http.h"
@@ -23,7 +24,13 @@ struct AwsRequest {
   std::string path;      // "/"
   net::Headers headers;  // All of them are signed; without Host.
   std::string body;
+  std::string query{};  // Sorted by name, encoded with encode_for_aws(), and with "=" in each item.
 };
+
+// Percent-encodes every byte except letters, digits and "-._~".
+std::string encode_for_aws(std::string_view text);
+// The same, but keeps slashes.
+std::string encode_aws_path(std::string_view path);
 
 // The headers of the request with X-Amz-Date, X-Amz-Security-Token and Authorization.
 net::Headers sign_aws_request(const AwsRequest& request, const AwsCredentials& credentials,

@@ -24,9 +24,11 @@ Result<void> hand_over(const std::string& command, const Path& file, Duration li
 
 }  // namespace
 
-SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings)
+SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings,
+                                   const Path& data_directory)
     : services_(std::move(services)),
       settings_(std::move(settings)),
+      destination_(settings_.directory, data_directory),
       timer_(services_.loop.make_timer()),
       age_(services_.metrics.gauge(
           "dkron.snapshot_age_seconds",
@@ -46,15 +48,17 @@ void SnapshotSchedule::start() {
 
 void SnapshotSchedule::stop() {
   ++term_;
+  *std::exchange(is_canceled_, std::make_shared<std::atomic<bool>>(false)) = true;
   is_failing_ = false;
   timer_->cancel();
 }
 
 // The server may have led before, or share its directory with others.
 void SnapshotSchedule::look_at_files() {
-  const bool accepted = services_.workers.try_post(
-      [this, term = term_, directory = settings_.directory, post = services_.loop.poster()] {
-        post([this, term, newest = archive::newest_snapshot(directory)] {
+  const bool accepted =
+      services_.workers.try_post([this, term = term_, destination = destination_,
+                                  is_canceled = is_canceled_, post = services_.loop.poster()] {
+        post([this, term, newest = destination.newest(*is_canceled)] {
           if (term != term_) return;
           if (!newest) return save_in(Duration(0));
           newest_at_ = newest->written_at;
@@ -72,12 +76,16 @@ void SnapshotSchedule::save_in(Duration pause) {
 void SnapshotSchedule::save() {
   const bool accepted = services_.workers.try_post(
       [this, term = term_, settings = settings_, meta = services_.describe_state(),
-       store = &services_.store, post = services_.loop.poster()] {
-        const auto file = archive::write_snapshot(*store, meta, settings.directory);
+       destination = destination_, is_canceled = is_canceled_, store = &services_.store,
+       post = services_.loop.poster()] {
+        auto file = archive::write_snapshot(*store, meta, destination.local_directory());
+        if (file) {
+          const auto kept = destination.keep(file->path, settings.keep, *is_canceled);
+          if (!kept) file = fail(kept.error());
+        }
         Result<Saved> saved = file ? Result<Saved>(Saved{meta.time, file->size_bytes})
                                    : Result<Saved>(fail(file.error()));
         if (file) {
-          archive::remove_old_snapshots(settings.directory, settings.keep, file->path);
           const auto handed = hand_over(settings.command, file->path, kCommandLimit);
           if (!handed) {
             saved->has_command_failed = true;

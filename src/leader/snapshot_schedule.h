@@ -1,17 +1,20 @@
 // SnapshotSchedule: the leader saves the state to files, at an interval, and keeps the newest ones.
 //
-// Each file is read again and checked as a whole before it gets its name, and then handed to a
-// command of the operator, who takes it to another machine. A failure is a warning; the next
+// Each file is read again and checked as a whole before it gets its name, and is then uploaded
+// to S3 or passed to the operator's command. A failure is a warning; the next
 // attempt follows. Writes on a worker's thread, one file at a time; all else is the main loop's
 // thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "archive/archive.h"
+#include "archive/snapshot_destination.h"
 #include "base/clock.h"
 #include "base/task_loop.h"
 #include "config/config.h"
@@ -33,7 +36,8 @@ class SnapshotSchedule {
     telemetry::Metrics& metrics;
     std::function<archive::Meta()> describe_state;
   };
-  SnapshotSchedule(Services services, config::Snapshots settings);
+  SnapshotSchedule(Services services, config::Snapshots settings, const Path& data_directory);
+  ~SnapshotSchedule() { *is_canceled_ = true; }
 
   // This server leads from now on, or no longer. Goes on with the files that are in the directory.
   void start();
@@ -41,6 +45,11 @@ class SnapshotSchedule {
   void refresh_metrics() const;
   // Whether this server leads and its last snapshot, or the command for it, has failed.
   bool is_failing() const { return is_failing_; }
+  // The time of the newest snapshot in S3, as far as this server knows.
+  std::optional<Instant> last_upload() const {
+    return destination_.is_remote() && !newest_at_.is_zero() ? std::optional(newest_at_)
+                                                             : std::nullopt;
+  }
 
  private:
   struct Saved {
@@ -55,6 +64,9 @@ class SnapshotSchedule {
 
   Services services_;
   const config::Snapshots settings_;
+  const archive::SnapshotDestination destination_;
+  // Ends the requests to S3 when this server steps down or stops.
+  std::shared_ptr<std::atomic<bool>> is_canceled_ = std::make_shared<std::atomic<bool>>(false);
   std::unique_ptr<Timer> timer_;
   std::uint64_t term_ = 0;  // Tells callbacks of an earlier leadership.
   Instant newest_at_;       // Zero: none is known here.

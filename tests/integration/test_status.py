@@ -57,6 +57,7 @@ class Status(ClusterTest):
     def test_the_last_automatic_snapshot_is_reported(self):
         server = self.cluster(servers=1, arguments=["--snapshot-interval=1h"]).start()["server1"]
         eventually(lambda: "last_snapshot_at" in health(server), "a snapshot is saved")
+        self.assertIn("Warning: the only snapshots are inside the data directory", status(server).stdout)
         self.assertEqual(status(server).returncode, 0)
 
     def test_a_failing_snapshot_command_degrades_the_cluster(self):

@@ -171,9 +171,4 @@ bool is_temporary_aws_error(const Error& error) {
   return error.code == ErrorCode::Unavailable || error.code == ErrorCode::OutcomeUnknown;
 }
 
-bool is_aws_region(const std::string& text) {
-  return text.size() <= 64 &&
-         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-}
-
 }  // namespace dkron::executor

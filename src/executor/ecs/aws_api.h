@@ -65,7 +65,4 @@ class AwsApi {
 
 bool is_temporary_aws_error(const Error& error);
 
-// Whether the text can be the name of a region, and so a part of a host name.
-bool is_aws_region(const std::string& text);
-
 }  // namespace dkron::executor

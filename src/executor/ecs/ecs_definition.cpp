@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "base/go_text.h"
+#include "discovery/aws.h"
 #include "discovery/json_fields.h"
 
 namespace dkron::executor {
@@ -41,7 +42,7 @@ Result<WatchedContainer> find_watched_container(const boost::json::object* defin
                            std::string(discovery::find_text(options, "awslogs-group")),
                            std::string(discovery::find_text(options, "awslogs-region")),
                            std::string(discovery::find_text(options, "awslogs-stream-prefix"))};
-  if (is_aws_region(watched.log_region)) return watched;
+  if (discovery::is_aws_region(watched.log_region)) return watched;
   return invalid("the task definition has an invalid awslogs-region");
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/go_text.h"
+#include "discovery/aws.h"
 #include "discovery/json_fields.h"
 #include "executor/container_settings.h"
 
@@ -115,7 +116,7 @@ Result<EcsTarget> read_ecs_target(const RunContext& context) {
                    "dkron-" + attempt_id(context),
                    setting("taskdefName").empty()};
   if (target.cluster.empty()) target.cluster = "default";
-  if (!is_aws_region(target.identity.region))
+  if (!discovery::is_aws_region(target.identity.region))
     return invalid("region: use a name such as eu-west-1");
   if (!target.identity.role_arn.empty() && !target.identity.role_arn.starts_with("arn:"))
     return invalid("roleArn: use an ARN such as arn:aws:iam::123456789012:role/jobs");

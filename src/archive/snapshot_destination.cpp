@@ -1,0 +1,39 @@
+#include "archive/snapshot_destination.h"
+
+#include <vector>
+
+#include "archive/s3_files.h"
+#include "base/log.h"
+
+namespace dkron::archive {
+
+SnapshotDestination::SnapshotDestination(const Path& setting, const Path& data_directory)
+    : directory_(setting) {
+  if (!config::is_s3_url(setting.string())) return;
+  prefix_ = config::parse_s3_url(setting.string()).value();
+  directory_ = data_directory / "snapshot-uploads";
+}
+
+std::optional<SnapshotFile> SnapshotDestination::newest(const std::atomic<bool>& canceled) const {
+  if (!prefix_) return newest_snapshot(directory_);
+  auto client = S3Client::open(prefix_->bucket, &canceled);
+  if (!client) return std::nullopt;
+  auto files = list_objects(*client, *prefix_).value_or(std::vector<SnapshotFile>());
+  std::erase_if(files, [](const SnapshotFile& file) { return !is_automatic_snapshot(file.path); });
+  return files.empty() ? std::nullopt : std::optional(files.back());
+}
+
+Result<void> SnapshotDestination::keep(const Path& file, std::size_t count,
+                                       const std::atomic<bool>& canceled) const {
+  remove_old_snapshots(directory_, prefix_ ? 1 : count, file);
+  if (!prefix_) return {};
+  auto client = S3Client::open(prefix_->bucket, &canceled);
+  if (!client) return fail(client.error());
+  if (auto sent = upload_file(*client, file, prefix_->child(file.filename())); !sent) return sent;
+  // Without the permission to delete, failing here would upload a snapshot every five minutes.
+  if (const auto removed = remove_old_objects(*client, *prefix_, count, file.filename()); !removed)
+    log::warning("agent: Could not delete old snapshots", {{"error", removed.error()}});
+  return {};
+}
+
+}  // namespace dkron::archive
