@@ -46,6 +46,7 @@ constexpr std::array kBuiltinExecutors = {
     BuiltinExecutor{"grpc", describe_with_loop<executor::grpc_descriptor>},
     BuiltinExecutor{"http", describe_with_loop<executor::http_descriptor>},
     BuiltinExecutor{"kafka", describe_with_loop<executor::kafka_descriptor>},
+    BuiltinExecutor{"kubernetes", describe_with_loop<executor::kubernetes_descriptor>},
     BuiltinExecutor{"nats", describe_with_loop<executor::nats_descriptor>},
     BuiltinExecutor{"rabbitmq", describe_with_loop<executor::rabbitmq_descriptor>},
     BuiltinExecutor{"shell", describe_shell},

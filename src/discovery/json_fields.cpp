@@ -47,4 +47,26 @@ std::optional<double> find_number(const boost::json::object* object, std::string
   return value->to_number<double>();
 }
 
+const boost::json::object* find_item(const boost::json::object* object, std::string_view key,
+                                     std::string_view field, std::string_view value) {
+  const boost::json::array* list = find_array(object, key);
+  if (list == nullptr) return nullptr;
+  for (const boost::json::value& item : *list) {
+    if (find_text(item.if_object(), field) == value) return item.if_object();
+  }
+  return nullptr;
+}
+
+std::vector<std::string> read_variables(const boost::json::object* object, std::string_view key) {
+  std::vector<std::string> entries;
+  const boost::json::array* list = find_array(object, key);
+  if (list == nullptr) return entries;
+  for (const boost::json::value& item : *list) {
+    entries.emplace_back(find_text(item.if_object(), "name"))
+        .append("=")
+        .append(find_text(item.if_object(), "value"));
+  }
+  return entries;
+}
+
 }  // namespace dkron::discovery

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dkron::discovery {
 
@@ -19,5 +20,10 @@ const boost::json::array* find_array(const boost::json::object* object, std::str
 // "" for what is not there, or is no text.
 std::string_view find_text(const boost::json::object* object, std::string_view key);
 std::optional<double> find_number(const boost::json::object* object, std::string_view key);
+// The first object in the list `key` whose text field `field` has this value.
+const boost::json::object* find_item(const boost::json::object* object, std::string_view key,
+                                     std::string_view field, std::string_view value);
+// A list of objects with the fields "name" and "value", as NAME=value entries.
+std::vector<std::string> read_variables(const boost::json::object* object, std::string_view key);
 
 }  // namespace dkron::discovery

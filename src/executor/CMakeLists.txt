@@ -9,13 +9,15 @@ dkron_library(executor
           grpc/go_durations.cpp grpc/grpc_call.cpp grpc/grpc_channel.cpp grpc/grpc_descriptor.cpp grpc/grpc_plan.cpp
           grpc/grpc_reflection.cpp grpc/grpc_schema.cpp grpc/wire_fields.cpp
           http/http.cpp http/http_config.cpp http/http_descriptor.cpp http/http_secrets.cpp http/http_warnings.cpp
-          container_settings.cpp remote.cpp remote_driver.cpp run_environment.cpp
+          container_settings.cpp remote.cpp remote_driver.cpp run_environment.cpp timestamped_log.cpp
+          kubernetes/kube_access.cpp kubernetes/kube_api.cpp kubernetes/kube_descriptor.cpp kubernetes/kube_job.cpp
+          kubernetes/kube_plan.cpp kubernetes/pod_state.cpp kubernetes/pod_watch.cpp
           docker/docker_container.cpp docker/docker_descriptor.cpp docker/docker_engine.cpp docker/docker_image.cpp
           docker/docker_log.cpp docker/docker_plan.cpp docker/docker_sweeper.cpp
           ecs/aws_api.cpp ecs/ecs_definition.cpp ecs/ecs_descriptor.cpp ecs/ecs_log.cpp ecs/ecs_plan.cpp ecs/ecs_task.cpp
           shell/memory_limit.cpp shell/shell.cpp shell/shell_config.cpp shell/shell_descriptor.cpp
           shell/shell_warnings.cpp shell/shell_words.cpp
-  DEPS dkron_base dkron_discovery dkron_model dkron_net dkron_process Boost::json re2::re2
+  DEPS dkron_base dkron_codec dkron_discovery dkron_model dkron_net dkron_process Boost::json re2::re2
        PkgConfig::OPENSSL_ PkgConfig::RDKAFKA PkgConfig::NATS PkgConfig::RABBITMQ
        gRPC::grpc++ protobuf::libprotobuf)
 dkron_test(executor

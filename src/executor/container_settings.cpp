@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
+#include <boost/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -11,6 +12,7 @@
 #include "base/ascii.h"
 #include "base/go_text.h"
 #include "executor/run_environment.h"
+#include "executor/shell/shell_words.h"
 
 namespace dkron::executor {
 namespace {
@@ -113,6 +115,22 @@ Result<std::vector<std::string>> read_pairs(const Config& config, std::string_vi
     return invalid(fmt::format("{}: use A=1,B=2 or a JSON object of strings", key));
   if (pairs->size() > kContainerListLimit) return too_many_items(key);
   return pairs;
+}
+
+Result<std::vector<std::string>> read_container_words(const Config& config, std::string_view key) {
+  // As in a Dockerfile, the words can be a JSON list.
+  boost::system::error_code error;
+  const boost::json::value list = boost::json::parse(find_value(config, key), error);
+  if (list.is_array()) {
+    if (auto words = boost::json::try_value_to<std::vector<std::string>>(list))
+      return std::move(*words);
+    return invalid(fmt::format("{}: the items of a JSON list must be strings", key));
+  }
+  auto split = split_shell_words(find_value(config, key));
+  if (!split) return invalid(fmt::format("{}: a quote or parenthesis is not closed", key));
+  if (split->lossy_operator.empty()) return std::move(split->words);
+  return invalid(fmt::format("{}: no shell interprets {}; quote it, or use sh -c '...'", key,
+                             go::quote(split->lossy_operator)));
 }
 
 std::string attempt_id(const RunContext& context) {

@@ -31,6 +31,8 @@ Result<bool> read_yes_or_no(const Config& config, std::string_view key);
 Result<std::vector<std::string>> read_list(const Config& config, std::string_view key);
 // A setting with the syntax of `env`, as NAME=value entries.
 Result<std::vector<std::string>> read_pairs(const Config& config, std::string_view key);
+// The words of a command line, or of a JSON list.
+Result<std::vector<std::string>> read_container_words(const Config& config, std::string_view key);
 
 // 30 hexadecimal digits that identify this attempt on this node, also after a restart.
 std::string attempt_id(const RunContext& context);

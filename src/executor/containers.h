@@ -9,5 +9,6 @@ namespace dkron::executor {
 // `allows_privileged` is the node setting docker-allow-privileged.
 Descriptor docker_descriptor(TaskLoop& loop, bool allows_privileged);
 Descriptor ecs_descriptor(TaskLoop& loop);
+Descriptor kubernetes_descriptor(TaskLoop& loop);
 
 }  // namespace dkron::executor

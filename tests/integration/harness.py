@@ -150,7 +150,8 @@ class Server:
             self.launched.append(self)
         self.lines = []
         environment = {k: v for k, v in os.environ.items() if not k.startswith("DKRON_")}
-        environment["DOCKER_HOST"] = f"unix://{self.directory}/no-engine"  # Never the machine's own.
+        # Never the machine's own container engine or Kubernetes cluster.
+        environment.update(DOCKER_HOST=f"unix://{self.directory}/none", KUBECONFIG=f"{self.directory}/none")
         environment.update(self.environment)
         self.process = subprocess.Popen(self.command(), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                         cwd=self.directory, env=environment, start_new_session=True)

@@ -17,7 +17,6 @@
 #include "executor/builtin.h"
 #include "executor/container_settings.h"
 #include "executor/shell/memory_limit.h"
-#include "executor/shell/shell_words.h"
 
 namespace dkron::executor {
 namespace {
@@ -34,22 +33,6 @@ std::string container_owner(const RunContext& context) {
   const Path directory = std::filesystem::absolute(context.spool_path.parent_path(), ignored);
   return fmt::format("{:016x}", checksum64(fmt::format("{}\n{}\n{}", host.data(),
                                                        directory.string(), context.node_name)));
-}
-
-Result<std::vector<std::string>> read_container_words(const Config& config, std::string_view key) {
-  // As in a Dockerfile, the words can be a JSON list.
-  boost::system::error_code error;
-  const boost::json::value list = boost::json::parse(find_value(config, key), error);
-  if (list.is_array()) {
-    if (auto words = boost::json::try_value_to<std::vector<std::string>>(list))
-      return std::move(*words);
-    return invalid(fmt::format("{}: the items of a JSON list must be strings", key));
-  }
-  auto split = split_shell_words(find_value(config, key));
-  if (!split) return invalid(fmt::format("{}: a quote or parenthesis is not closed", key));
-  if (split->lossy_operator.empty()) return std::move(split->words);
-  return invalid(fmt::format("{}: no shell interprets {}; quote it, or use sh -c '...'", key,
-                             go::quote(split->lossy_operator)));
 }
 
 Result<void> add_container_program(const RunContext& context, boost::json::object* request) {

@@ -27,8 +27,9 @@ const boost::json::object* first_essential_container(const boost::json::object* 
 Result<WatchedContainer> find_watched_container(const boost::json::object* definition,
                                                 const EcsTarget& target) {
   const boost::json::object* container =
-      target.container.empty() ? first_essential_container(definition)
-                               : find_named(definition, "containerDefinitions", target.container);
+      target.container.empty()
+          ? first_essential_container(definition)
+          : discovery::find_item(definition, "containerDefinitions", "name", target.container);
   if (container == nullptr) {
     return invalid(target.container.empty() ? "the task definition has no essential container"
                                             : "service: the task definition has no container " +
@@ -58,16 +59,6 @@ void add_log_configuration(const std::string& group, const std::string& region,
                          boost::json::object{{"logDriver", "awslogs"}, {"options", options}});
     }
   }
-}
-
-const boost::json::object* find_named(const boost::json::object* parent, const char* key,
-                                      const std::string& name) {
-  const boost::json::array* list = discovery::find_array(parent, key);
-  if (list == nullptr) return nullptr;
-  for (const boost::json::value& entry : *list) {
-    if (discovery::find_text(entry.if_object(), "name") == name) return entry.if_object();
-  }
-  return nullptr;
 }
 
 }  // namespace dkron::executor

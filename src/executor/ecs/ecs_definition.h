@@ -23,8 +23,4 @@ Result<WatchedContainer> find_watched_container(const boost::json::object* defin
 void add_log_configuration(const std::string& group, const std::string& region,
                            boost::json::object* definition);
 
-// The first object in the list `key` whose field "name" has this value; null if there is none.
-const boost::json::object* find_named(const boost::json::object* parent, const char* key,
-                                      const std::string& name);
-
 }  // namespace dkron::executor

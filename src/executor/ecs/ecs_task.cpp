@@ -46,7 +46,8 @@ bool has_task_stopped(const boost::json::object& task) {
 }
 
 RemoteExit read_task_exit(const boost::json::object& task, const std::string& container_name) {
-  const boost::json::object* container = find_named(&task, "containers", container_name);
+  const boost::json::object* container =
+      discovery::find_item(&task, "containers", "name", container_name);
   RemoteExit exit{.was_stopped = discovery::find_text(&task, "stoppedReason") == kStopReason};
   if (const auto code = discovery::find_number(container, "exitCode"))
     exit.code = static_cast<std::int32_t>(std::clamp(*code, -2e9, 2e9));
@@ -62,16 +63,9 @@ RemoteExit read_task_exit(const boost::json::object& task, const std::string& co
 
 std::vector<std::string> read_task_secrets(const boost::json::object& task,
                                            const std::string& container_name) {
-  const boost::json::object* overrides =
-      find_named(discovery::find_object(&task, "overrides"), "containerOverrides", container_name);
-  std::vector<std::string> environment;
-  if (const boost::json::array* variables = discovery::find_array(overrides, "environment")) {
-    for (const boost::json::value& variable : *variables) {
-      environment.push_back(fmt::format("{}={}", discovery::find_text(variable.if_object(), "name"),
-                                        discovery::find_text(variable.if_object(), "value")));
-    }
-  }
-  return find_secrets(environment);
+  const boost::json::object* overrides = discovery::find_item(
+      discovery::find_object(&task, "overrides"), "containerOverrides", "name", container_name);
+  return find_secrets(discovery::read_variables(overrides, "environment"));
 }
 
 class EcsTask final : public RemoteWork {
@@ -223,8 +217,8 @@ class EcsTask final : public RemoteWork {
   // Without a prefix, the stream is named after the container's ID, which is known once it runs.
   void open_log(RemoteCall& call, const boost::json::object& task) {
     if (log_ || watched_.log_group.empty()) return;
-    std::string stream(
-        discovery::find_text(find_named(&task, "containers", watched_.name), "runtimeId"));
+    std::string stream(discovery::find_text(
+        discovery::find_item(&task, "containers", "name", watched_.name), "runtimeId"));
     if (!watched_.log_prefix.empty()) {
       stream = fmt::format("{}/{}/{}", watched_.log_prefix, watched_.name,
                            arn_.substr(arn_.rfind('/') + 1));
