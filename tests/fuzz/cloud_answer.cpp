@@ -46,7 +46,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(discovery::parse_azure_interfaces(text, "role", "dkron", 8946));
   check(discovery::parse_azure_interfaces(text, "", "", 8946));
   if (const auto account = discovery::parse_service_account(text)) {
-    discovery::make_google_assertion(*account, Instant::from_unix(0));
+    discovery::make_google_assertion(*account, "scope", Instant::from_unix(0));
   }
   if (const auto url = discovery::split_api_url(text); url && !url->path.starts_with('/')) {
     std::abort();
