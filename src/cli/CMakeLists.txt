@@ -1,4 +1,15 @@
+# A library of its own, so that a new commit recompiles nothing else.
+set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cpp)
+add_custom_target(dkron_find_commit BYPRODUCTS ${commit_source}
+  COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
+          -P ${PROJECT_SOURCE_DIR}/cmake/dkron_commit.cmake)
+add_library(dkron_commit STATIC ${commit_source})
+set_target_properties(dkron_commit PROPERTIES UNITY_BUILD OFF)
+target_include_directories(dkron_commit PRIVATE ${PROJECT_SOURCE_DIR}/src)
+add_dependencies(dkron_commit dkron_find_commit)
+
 add_executable(dkron
+  health_command.cpp
   acl_calls.cpp tls_command.cpp
   acl_command.cpp agent_command.cpp api_client.cpp api_command.cpp audit_command.cpp calendar_command.cpp command.cpp completion_command.cpp
   completion_scripts.cpp credentials.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
@@ -10,6 +21,7 @@ add_executable(dkron
   secret_command.cpp secret_input.cpp
   snapshot_command.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_migrate dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
+target_link_libraries(dkron PRIVATE dkron_commit)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
 endif()

@@ -38,5 +38,6 @@ Command snapshot_command();
 Command status_command();
 Command tls_command();
 Command version_command();
+Command health_command();
 
 }  // namespace dkron::cli

@@ -1,8 +1,10 @@
 // `dkron completion SHELL`, and the hidden commands that its scripts ask. Their answers have the
 // form of the reference's, so that scripts which it has installed go on working (spec cli 10.7).
 #include <array>
+#include <boost/json.hpp>
 #include <cstdio>
 
+#include "cli/api_command.h"
 #include "cli/commands.h"
 #include "cli/completion_scripts.h"
 
@@ -40,6 +42,26 @@ int offer_flags(const std::vector<Option>& options, const Candidates& candidates
   return kNoFiles;
 }
 
+// Offers nothing if no server responds in time: a shell has no place for an error.
+int offer_job_names(const Flags& flags, const std::string& prefix, const Candidates& candidates) {
+  const auto body = client_of(flags).call(
+      "GET", "/v1/jobs?_start=0&_end=1000&q=" + net::encode_segment(prefix), {}, seconds(2));
+  const auto jobs = parse(body.value_or("[]"));
+  if (!jobs || !jobs->is_array()) return kNoFiles;
+  for (const json::value& value : jobs->as_array()) {
+    if (const json::object* job = value.if_object())
+      candidates.offer(text_of(*job, "name"), text_of(*job, "schedule"));
+  }
+  return kNoFiles;
+}
+
+bool takes_job_name(const Found& found, std::size_t position) {
+  const std::string& names = found.command->arguments;
+  if (!found.path.starts_with("dkron job ")) return false;
+  return names == "NAME..." ||
+         (position == 0 && (names.starts_with("NAME") || names.starts_with("[NAME")));
+}
+
 // `words`: those of the command line up to the cursor, of which the last one is to be completed.
 int complete(const Command& root, std::vector<std::string> words, bool with_texts) {
   const std::string current = words.empty() ? "" : words.back();
@@ -50,6 +72,9 @@ int complete(const Command& root, std::vector<std::string> words, bool with_text
   const std::array last{words.empty() ? std::string() : words.back(), std::string("probe")};
   if (find_word(last, found.options()) == last.size()) return kFiles;
   if (current.starts_with("-")) return offer_flags(found.options(), candidates);
+  if (const auto flags = config::parse_flags(words, found.options());
+      flags && takes_job_name(found, flags->positional.size()))
+    return offer_job_names(*flags, current, candidates);
   for (const Command& sub : found.command->commands) {
     if (!sub.is_hidden) candidates.offer(sub.name, sub.summary);
   }

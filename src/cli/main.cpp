@@ -17,6 +17,7 @@ int main(int argc, char** argv) {
                    dkron::cli::completion_command(),
                    dkron::cli::debug_command(),
                    dkron::cli::doc_command(root),
+                   dkron::cli::health_command(),
                    dkron::cli::help_command(root),
                    dkron::cli::import_command(),
                    dkron::cli::job_command(),
@@ -40,5 +41,7 @@ int main(int argc, char** argv) {
                    dkron::cli::shell_command(),
                    dkron::cli::complete_command(root, true),
                    dkron::cli::complete_command(root, false)};
+  if (arguments.size() == 1 && arguments.front() == "--version")
+    return dkron::cli::dispatch(root, {"version"});
   return dkron::cli::dispatch(root, arguments);
 }

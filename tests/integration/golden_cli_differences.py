@@ -121,10 +121,12 @@ DIFFERENCES = [
     Difference("help for an unknown command is an error", named("help", "help unknown"),
                lambda e: e.update(exit_code=1)),
     Difference("we have a code name of our own (cli 10.5)", named("version"), replaced("Apat", "C++", "stdout")),
+    Difference("the version names the commit", named("version", "version"),
+               replaced("to: 2)\n", "to: 2)\nCommit: <commit>\n", "stdout")),
     Difference("--config is a flag of all commands (cli 2)", named("unknown", "args: --config x version"),
                lambda e: e.update(exit_code=0, stderr="warning: ignoring --config: `dkron version` reads no settings",
                                   stdout="Name: Dkron\nVersion: <version>\nCodename: C++\n"
-                                  "Agent Protocol: 5 (Understands back to: 2)\n"), True),
+                                  "Agent Protocol: 5 (Understands back to: 2)\nCommit: <commit>\n"), True),
     Difference("who is not reached is told at once, with the reason (cli 10.1)", is_unreached,
                replaced("context deadline exceeded", "<reason>")),
     Difference("addresses are checked before anybody is called (cli 10.1)", named("rpc_errors", "leave bad port"),

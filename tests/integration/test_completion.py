@@ -4,10 +4,9 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
-import unittest
 
 import cases
-from harness import BINARY, run_dkron
+from harness import BINARY, ServerTest, run_dkron
 
 ASK = """
 source <(dkron completion bash)
@@ -20,7 +19,7 @@ done
 """
 
 
-class Completion(unittest.TestCase):
+class Completion(ServerTest):
     def setUp(self):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="dkron-shell-"))
         self.addCleanup(shutil.rmtree, self.directory)
@@ -35,6 +34,20 @@ class Completion(unittest.TestCase):
         self.assertEqual(run_dkron("__completeNoDesc", "raft", "list").stdout, "list-peers\n:4\n")
         self.assertEqual(run_dkron("__complete", "key").stdout.splitlines()[0], "keygen\tGenerate an encryption key")
         self.assertEqual(run_dkron("__complete", "agent", "--config", "").stdout, ":0\n")
+
+    def test_job_names_come_from_the_server(self):
+        server = self.server().start()
+        for name in ("backup", "billing", "web-b"):
+            server.set_job(name)
+
+        def complete(*words):
+            return run_dkron("__completeNoDesc", "job", *words, environment={"DKRON_API_ADDR": server.address}).stdout
+
+        self.assertEqual(complete("run", "b"), "backup\nbilling\n:4\n")
+        self.assertEqual(complete("delete", "backup", "w"), "web-b\n:4\n")
+        self.assertEqual(complete("run", "backup", ""), ":0\n")
+        self.assertEqual(complete("apply", ""), ":0\n")
+        self.assertEqual(complete("get", "--api-addr", f"http://{server.ip}:1", ""), ":4\n")
 
     def test_there_is_a_page_for_each_command(self):
         pages = self.directory / "pages"

@@ -215,9 +215,11 @@ class Commands(ServerTest):
         self.assertNotEqual(*keys)
         self.assertEqual(len(base64.b64decode(keys[0].strip(), validate=True)), 32)
 
-    def test_version_has_its_four_lines(self):
+    def test_version_has_its_four_lines_and_the_commit(self):
+        self.assertEqual(run_dkron("--version").stdout, run_dkron("version").stdout)
         self.assertRegex(run_dkron("version").stdout,
-                         r"\AName: Dkron\nVersion: \S+\nCodename: .+\nAgent Protocol: 5 \(Understands back to: 2\)\n\Z")
+                         r"\AName: Dkron\nVersion: \S+\nCodename: .+\nAgent Protocol: 5 \(Understands back to: 2\)\n"
+                         r"Commit: ([0-9a-f]+|unknown)\n\Z")
 
     def test_jobs_from_the_command_line(self):
         s = self.server().start()
