@@ -2,12 +2,25 @@
 install(TARGETS dkron RUNTIME DESTINATION bin)
 install(FILES dkron.service DESTINATION lib/systemd/system)
 install(FILES dkron.yml DESTINATION /etc/dkron PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
-install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/dkron RENAME copyright)
+set(CPACK_PACKAGE_CONTACT "the dkron authors <dkron@example.invalid>")
+string(TIMESTAMP build_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
+configure_file(debian/changelog.in changelog @ONLY)
+install(FILES debian/copyright ${CMAKE_CURRENT_BINARY_DIR}/changelog DESTINATION share/doc/dkron)
+install(FILES ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/dkron RENAME NEWS)
+install(CODE "set(program \"$<TARGET_FILE:dkron>\")\nset(root \"${PROJECT_SOURCE_DIR}\")")
+install(CODE [[
+  set(share "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share")
+  execute_process(COMMAND python3 -B "${root}/packaging/documents.py" "${program}" "${share}" COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND gzip -9nf "${share}/doc/dkron/NEWS" "${share}/doc/dkron/changelog" COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND chmod -R u=rwX,go=rX "${share}/doc/dkron" "${share}/man" "${share}/bash-completion"
+                          "${share}/fish" "${share}/zsh" COMMAND_ERROR_IS_FATAL ANY)
+]])
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME dkron)
-set(CPACK_PACKAGE_CONTACT "the dkron authors <dkron@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "distributed, fault-tolerant job scheduler")
+set(CPACK_DEBIAN_PACKAGE_DESCRIPTION "dkron runs jobs on a schedule across a cluster of machines. If the leader
+fails, another server takes over, and no attempt is started twice.")
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 # Without the epoch: apt takes a file with a colon in its name for none, and installs nothing.

@@ -143,7 +143,8 @@ dkron_soak_test(round_trip round_trip)
 dkron_soak_test(snapshot snapshot)
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
-set_tests_properties(soak.starts soak.serf_peer soak.package PROPERTIES RUN_SERIAL TRUE)
+dkron_soak_test(image image)  # Also needs buildah and podman.
+set_tests_properties(soak.starts soak.serf_peer soak.package soak.image PROPERTIES RUN_SERIAL TRUE)
 add_test(NAME soak.sim CONFIGURATIONS soak COMMAND dkron_sim --all --seconds=3600)
 set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")
 

@@ -13,6 +13,7 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
+#include "agent/launcher.h"
 #include "agent/plugins.h"
 #include "agent/security.h"
 #include "agent/start_checks.h"
@@ -199,8 +200,9 @@ Result<int> Agent::begin_anew(const rlimit& open_files) {
   arguments.push_back(nullptr);
   ::close_range(STDERR_FILENO + 1, ~0U, 0);
   ::setrlimit(RLIMIT_NOFILE, &open_files);
-  ::execv("/proc/self/exe", arguments.data());
-  return fail_errno("/proc/self/exe", errno);
+  const std::string program = find_launcher().value_or("/proc/self/exe").string();
+  ::execv(program.c_str(), arguments.data());
+  return fail_errno(program, errno);
 }
 
 // From the first moment on: a signal during a long start is handled behind it.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "agent/executors.h"
+#include "agent/launcher.h"
 #include "agent/plugin_executor.h"
 #include "base/log.h"
 #include "processor/processor.h"
@@ -58,7 +59,8 @@ void override_plugin(plugin::Plugin& plugin) {
 std::vector<plugin::PluginFile> find_plugins(const config::Config& config,
                                              std::vector<std::string>* warnings) {
   std::error_code error;
-  const Path program = std::filesystem::read_symlink("/proc/self/exe", error);
+  const Path program =
+      find_launcher().value_or(std::filesystem::read_symlink("/proc/self/exe", error));
   return plugin::find_plugins(
       {config.config_dir / "plugins", program.parent_path(), config.plugin_dir}, warnings);
 }

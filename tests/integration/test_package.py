@@ -20,7 +20,9 @@ HERE = "10.77.0.254/24"  # The test's own place on the switch.
 
 def make_package(directory):
     run("cpack", "-B", str(directory), cwd=BUILD)
-    return next(directory.glob("dkron_*.deb"))
+    package = next(directory.glob("dkron_*.deb"))
+    run("lintian", "--fail-on=error", str(package))
+    return package
 
 
 class Package(unittest.TestCase):
@@ -148,8 +150,8 @@ def main():
     if "DKRON_TEST_SYSTEMS" in os.environ:
         own_namespace()
         unittest.main(verbosity=2)
-    if os.geteuid() != 0 or shutil.which("debootstrap") is None:
-        print("whole systems need root and debootstrap")
+    if os.geteuid() != 0 or shutil.which("debootstrap") is None or shutil.which("lintian") is None:
+        print("whole systems need root, debootstrap and lintian")
         sys.exit(CANNOT)
     with tempfile.TemporaryDirectory(prefix="dkron-systems-") as name:
         directory = pathlib.Path(name)

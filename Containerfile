@@ -1,0 +1,35 @@
+# The dkron image: ./dev image, or docker build -f Containerfile. See docs/operations/containers.md.
+ARG BASE=debian:12-slim
+# Must be Debian 12 or 13. The final image can have any base that has a shell.
+ARG BUILD_BASE=${BASE}
+
+FROM ${BUILD_BASE} AS build
+WORKDIR /src
+COPY packaging/install-deps packaging/
+RUN packaging/install-deps --package
+COPY . .
+ARG DKRON_COMMIT=
+RUN cmake --preset release -DDKRON_TESTS=OFF -DDKRON_BENCH=OFF \
+ && cmake --build build/release --target dkron \
+ && packaging/bundle build/release/dkron /bundle
+
+# --build-context bundle=DIRECTORY replaces this stage with an unpacked .tar.gz, and nothing is compiled.
+FROM scratch AS bundle
+COPY --from=build /bundle /
+
+FROM ${BASE}
+COPY --from=bundle / /usr/local/
+COPY packaging/healthcheck /usr/local/bin/dkron-healthcheck
+RUN echo 'dkron:x:65532:65532:dkron:/tmp:/bin/sh' >>/etc/passwd \
+ && echo 'dkron:x:65532:' >>/etc/group \
+ && mkdir -p /etc/dkron /dkron.data \
+ && chown 65532:65532 /dkron.data
+LABEL org.opencontainers.image.title=dkron org.opencontainers.image.licenses=Apache-2.0
+USER 65532:65532
+# The default data directory is dkron.data in the working directory.
+WORKDIR /
+VOLUME /dkron.data
+EXPOSE 8080 8946 8946/udp 6868
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/local/bin/dkron-healthcheck"]
+ENTRYPOINT ["/usr/local/bin/dkron"]
+CMD ["--help"]
