@@ -2,6 +2,7 @@
 // program PREFIX/lib/dkron/dkron with the bundled loader. The program cannot start without it.
 #pragma once
 
+#include <filesystem>
 #include <optional>
 
 #include "base/file.h"
