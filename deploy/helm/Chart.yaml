@@ -1,0 +1,7 @@
+apiVersion: v2
+name: dkron
+description: A distributed job scheduler
+type: application
+version: 1.0.0
+appVersion: "1.0.0"
+kubeVersion: ">=1.25.0-0"

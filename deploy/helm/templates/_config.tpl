@@ -1,0 +1,36 @@
+{{/* The configuration file. Takes the root and "server" or "agent". */}}
+{{- define "dkron.config" -}}
+{{- $root := first . -}}
+{{- $role := last . -}}
+{{- $values := get $root.Values $role -}}
+{{- $servers := printf "app.kubernetes.io/name=dkron,app.kubernetes.io/instance=%s,app.kubernetes.io/component=server" $root.Release.Name -}}
+{{- $config := dict
+  "data-dir" "/dkron.data"
+  "retry-join" (list (printf "provider=k8s label_selector=%q" $servers))
+  "drain-timeout" (printf "%ds" (int $values.drainSeconds))
+  "acl-enabled" $root.Values.auth.enabled -}}
+{{- if eq $role "server" -}}
+  {{- $_ := set $config "server" true -}}
+  {{- /* The same for three and five servers, so that scaling restarts no pod. */ -}}
+  {{- $_ := set $config "bootstrap-expect" (min 3 (int $root.Values.server.replicas)) -}}
+  {{- if $root.Values.serviceMonitor.enabled -}}
+    {{- $_ := set $config "enable-prometheus" true -}}
+  {{- end -}}
+  {{- if $root.Values.jobSecrets.enabled -}}
+    {{- $_ := set $config "secrets-key-file" "/run/dkron/job-secrets/key" -}}
+  {{- end -}}
+{{- end -}}
+{{- $reserved := list "server" "node-name" "bind-addr" "advertise-addr" "rpc-port" "encrypt" "username" "password"
+  "cert-file" "key-file" "trusted-ca-file" "disable-http-tls" "client-cert-auth" -}}
+{{- range $key, $value := $values.config -}}
+  {{- if or (hasKey $config $key) (has $key $reserved) -}}
+    {{- fail (printf "%s.config cannot set %s, because the chart depends on it; remove it" $role $key) -}}
+  {{- end -}}
+  {{- $_ := set $config $key $value -}}
+{{- end -}}
+{{- $isPrivate := and $root.Values.tls.enabled $root.Values.gossipEncryption.enabled -}}
+{{- if and $root.Values.auth.enabled (not $isPrivate) (not (get $config "allow-insecure-cluster")) -}}
+  {{- fail (printf "auth needs tls and gossipEncryption; enable both, or set %s.config.allow-insecure-cluster" $role) -}}
+{{- end -}}
+{{- toPrettyJson $config -}}
+{{- end -}}

@@ -1,0 +1,199 @@
+{{/* The pod template of servers and agents. Takes the root and "server" or "agent". */}}
+{{- define "dkron.pod" -}}
+{{- $root := first . -}}
+{{- $role := last . -}}
+{{- $isServer := eq $role "server" -}}
+{{- $all := $root.Values -}}
+{{- $values := get $all $role -}}
+{{- $name := include "dkron.name" $root -}}
+{{- $image := printf "%s:%s" $all.image.repository ($all.image.tag | default $root.Chart.AppVersion) -}}
+metadata:
+  labels:
+    {{- merge (include "dkron.selector" . | fromYaml) $values.podLabels | toYaml | nindent 4 }}
+  annotations:
+    {{- $own := dict "checksum/config" (include "dkron.config" . | sha256sum) "kubectl.kubernetes.io/default-container" "dkron" }}
+    {{- merge $own $values.podAnnotations | toYaml | nindent 4 }}
+spec:
+  serviceAccountName: {{ $name }}-{{ $role }}
+  # The variables of a Service named dkron-* would look like settings.
+  enableServiceLinks: false
+  terminationGracePeriodSeconds: {{ add $values.drainSeconds 30 }}
+  securityContext: {{ toJson $all.podSecurityContext }}
+  {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+  {{- with get $values $field }}
+  {{ $field }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
+  {{- with $all.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - name: {{ quote . }}
+    {{- end }}
+  {{- end }}
+  {{- if and $isServer (ne $all.server.antiAffinity "none") }}
+  affinity:
+    {{- include "dkron.antiAffinity" $root | nindent 4 }}
+  {{- end }}
+  {{- if $all.tls.enabled }}
+  initContainers:
+    # A certificate names its node, and an agent's name is not known in advance. Only this container sees the CA's key.
+    - name: certificate
+      image: {{ quote $image }}
+      imagePullPolicy: {{ $all.image.pullPolicy }}
+      # It runs again with the old files in place when the node restarts.
+      command: [/bin/sh, -c, 'rm -f /run/dkron/tls/*.pem && exec /usr/local/bin/dkron tls cert create "$@"', certificate]
+      args:
+        - --{{ $role }}
+        - --node-name=$(POD_NAME)
+        - --days={{ $all.tls.days }}
+        - --dir=/run/dkron/tls
+        - --ca-file=/run/dkron/issuer/tls.crt
+        - --ca-key-file=/run/dkron/issuer/tls.key
+        {{- if $isServer }}
+        - --ip=$(POD_IP)
+        - --dns={{ $name }}-api
+        {{- range $host := list (printf "%s-api" $name) (printf "$(POD_NAME).%s-peers" $name) }}
+        {{- range $suffix := list "" ".svc" (printf ".svc.%s" $all.clusterDomain) }}
+        - --dns={{ $host }}.{{ $root.Release.Namespace }}{{ $suffix }}
+        {{- end }}
+        {{- end }}
+        {{- range $all.tls.dnsNames }}
+        - --dns={{ . }}
+        {{- end }}
+        {{- end }}
+      env:
+        {{- include "dkron.podVariables" . | nindent 8 }}
+      securityContext: {{ toJson $all.securityContext }}
+      resources: {{ toJson $values.resources }}
+      volumeMounts:
+        - {name: issuer, mountPath: /run/dkron/issuer, readOnly: true}
+        - {name: tls, mountPath: /run/dkron/tls}
+  {{- end }}
+  containers:
+    - name: dkron
+      image: {{ $values.image | default $image | quote }}
+      imagePullPolicy: {{ $all.image.pullPolicy }}
+      command: [/usr/local/bin/dkron]
+      args:
+        - agent
+        - --config=/etc/dkron/dkron.json
+        - --node-name=$(POD_NAME)
+        - --bind-addr=[$(POD_IP)]:8946
+        - --advertise-addr=[$(POD_IP)]:8946
+      env:
+        {{- include "dkron.environment" . | nindent 8 }}
+      ports:
+        - {name: gossip-tcp, containerPort: 8946}
+        - {name: gossip-udp, containerPort: 8946, protocol: UDP}
+        - {name: rpc, containerPort: 6868}
+        {{- if $isServer }}
+        - {name: api, containerPort: 8080}
+        {{- end }}
+      {{- if $isServer }}
+      {{- include "dkron.serverProbes" $root | nindent 6 }}
+      {{- else }}
+      readinessProbe:
+        tcpSocket: {port: rpc}
+        periodSeconds: 5
+      {{- end }}
+      securityContext: {{ toJson $all.securityContext }}
+      resources: {{ toJson $values.resources }}
+      volumeMounts:
+        - {name: data, mountPath: /dkron.data}
+        - {name: tmp, mountPath: /tmp}
+        - {name: config, mountPath: /etc/dkron, readOnly: true}
+        {{- if $all.tls.enabled }}
+        - {name: ca, mountPath: /run/dkron/ca, readOnly: true}
+        - {name: tls, mountPath: /run/dkron/tls, readOnly: true}
+        {{- end }}
+        {{- if and $isServer $all.jobSecrets.enabled }}
+        - {name: job-secrets, mountPath: /run/dkron/job-secrets, readOnly: true}
+        {{- end }}
+        {{- range $values.volumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
+  volumes:
+    - {name: tmp, emptyDir: {}}
+    - {name: config, configMap: {name: {{ $name }}-{{ $role }}}}
+    {{- if not $isServer }}
+    - {name: data, emptyDir: {}}
+    {{- end }}
+    {{- if $all.tls.enabled }}
+    - {name: tls, emptyDir: {medium: Memory}}
+    - name: issuer
+      secret: {secretName: {{ include "dkron.secretName" (list $root "tls") }}, defaultMode: 0440}
+    - name: ca
+      secret: {secretName: {{ include "dkron.secretName" (list $root "tls") }}, items: [{key: tls.crt, path: ca.crt}]}
+    {{- end }}
+    {{- if and $isServer $all.jobSecrets.enabled }}
+    - name: job-secrets
+      secret: {secretName: {{ include "dkron.secretName" (list $root "jobSecrets") }}, defaultMode: 0440}
+    {{- end }}
+    {{- range $values.volumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end -}}
+
+{{- define "dkron.podVariables" -}}
+- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+{{- end -}}
+
+{{/* Commands read the same variables, so `kubectl exec POD -- dkron status` needs no flags on a server. */}}
+{{- define "dkron.environment" -}}
+{{- $root := first . -}}
+{{- $role := last . -}}
+{{- include "dkron.podVariables" . }}
+{{- if $root.Values.tls.enabled }}
+- {name: DKRON_CERT_FILE, value: "/run/dkron/tls/{{ $role }}-$(POD_NAME).pem"}
+- {name: DKRON_KEY_FILE, value: "/run/dkron/tls/{{ $role }}-$(POD_NAME)-key.pem"}
+- {name: DKRON_TRUSTED_CA_FILE, value: /run/dkron/ca/ca.crt}
+{{- end }}
+{{- if $root.Values.gossipEncryption.enabled }}
+- name: DKRON_ENCRYPT
+  valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $root "gossipEncryption") }}, key: key}}
+{{- end }}
+{{- if eq $role "server" }}
+- {name: DKRON_API_ADDR, value: "{{ include "dkron.scheme" $root }}://localhost:8080"}
+{{- if $root.Values.auth.enabled }}
+{{- range list "username" "password" }}
+- name: DKRON_{{ upper . }}
+  valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $root "auth") }}, key: {{ . }}}}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range (get $root.Values $role).env }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* Only readiness depends on a leader, so a server is never restarted for lack of one. */}}
+{{- define "dkron.serverProbes" -}}
+{{- $scheme := include "dkron.scheme" . | upper -}}
+startupProbe:
+  httpGet: {path: /health/live, port: api, scheme: {{ $scheme }}}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 900
+livenessProbe:
+  httpGet: {path: /health/live, port: api, scheme: {{ $scheme }}}
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: {path: /health/ready, port: api, scheme: {{ $scheme }}}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 3
+{{- end -}}
+
+{{- define "dkron.antiAffinity" -}}
+{{- $labels := include "dkron.selector" (list . "server") | fromYaml -}}
+{{- $term := dict "topologyKey" .Values.server.topologyKey "labelSelector" (dict "matchLabels" $labels) -}}
+podAntiAffinity:
+  {{- if eq .Values.server.antiAffinity "required" }}
+  requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+  {{- else }}
+  preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+  {{- end }}
+{{- end -}}

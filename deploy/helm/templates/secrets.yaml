@@ -1,0 +1,28 @@
+{{- range $section := list "auth" "tls" "gossipEncryption" "jobSecrets" }}
+{{- $values := get $.Values $section }}
+{{- if and $values.enabled (not $values.existingSecret) }}
+{{- $metadata := include "dkron.metadata" (list $ (kebabcase $section)) }}
+{{- $stored := lookup "v1" "Secret" $.Release.Namespace (fromYaml $metadata).name }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- $metadata | nindent 2 }}
+  annotations:
+    # The volumes outlive the release, and are of no use without the keys.
+    helm.sh/resource-policy: keep
+data:
+  {{- if $stored }}
+  {{- toYaml $stored.data | nindent 2 }}
+  {{- else if eq $section "auth" }}
+  username: {{ b64enc "admin" }}
+  password: {{ randAlphaNum 32 | b64enc }}
+  {{- else if eq $section "tls" }}
+  {{- $ca := genCA (printf "%s CA" (include "dkron.name" $)) 7300 }}
+  tls.crt: {{ b64enc $ca.Cert }}
+  tls.key: {{ b64enc $ca.Key }}
+  {{- else }}
+  key: {{ randBytes 32 | b64enc }}
+  {{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,103 @@
+# docs/operations/kubernetes.md explains these values, and values.schema.json checks them.
+
+image:
+  repository: dkron
+  tag: ""  # Defaults to the chart's appVersion.
+  pullPolicy: IfNotPresent
+  pullSecrets: []  # Names of Secrets.
+
+clusterDomain: cluster.local
+
+# The next four sections each generate a Secret once, unless existingSecret names one.
+auth:
+  enabled: true
+  existingSecret: ""  # Keys: username, password.
+tls:
+  enabled: true
+  existingSecret: ""  # A self-signed CA. Keys: tls.crt, tls.key.
+  days: 730  # Validity of a pod's certificate, which is issued when the pod starts.
+  dnsNames: []  # Further names at which clients reach the API.
+gossipEncryption:
+  enabled: true
+  existingSecret: ""  # Key: key.
+jobSecrets:
+  enabled: true
+  existingSecret: ""  # Key: key.
+
+server:
+  replicas: 3  # 1, 3 or 5.
+  antiAffinity: required  # required, preferred or none.
+  topologyKey: kubernetes.io/hostname
+  minReadySeconds: 5
+  storage:
+    size: 10Gi
+    className: ""  # Defaults to the cluster's default class.
+  # Settings of dkron. They are stored in a ConfigMap, so pass credentials through env.
+  config:
+    executors-allow: [http]  # A shell job on a server could read the keys.
+  drainSeconds: 30
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+  env: []
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  podLabels: {}
+  serviceAccountAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+
+agent:
+  replicas: 2  # null leaves the number to an autoscaler.
+  image: ""  # A full reference to an image with dkron and the tools of your jobs. Defaults to the servers' image.
+  config: {}
+  drainSeconds: 30
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+  env: []
+  volumes: []
+  volumeMounts: []
+  podAnnotations: {}
+  podLabels: {}
+  serviceAccountAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  priorityClassName: ""
+
+# Set a field to null to leave it to the platform.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: {drop: [ALL]}
+
+# Lets the agents run Jobs in these namespaces, which must exist. Whoever can create a Job in a namespace can read its
+# Secrets, so do not list the release's own.
+kubernetesExecutor:
+  enabled: false
+  namespaces: []
+
+service:
+  type: ClusterIP
+  port: 8080
+  annotations: {}
+
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+
+serviceMonitor:
+  enabled: false
+  tokenSecret: ""  # Required with auth. Key: token.
+  interval: 30s
+  labels: {}

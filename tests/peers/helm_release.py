@@ -1,0 +1,80 @@
+"""The chart as the release `dkron` on a real control plane, with its pods running."""
+
+import json
+import subprocess
+import unittest
+
+from addresses import take_address
+from harness import DEADLINE_S, ROOT
+from kubernetes_cluster import PROGRAMS, Cluster
+from kubernetes_pods import Kubelet
+
+CHART = ROOT / "deploy/helm"
+NAMESPACE = "scheduler"
+SERVERS = [f"dkron-server-{number}" for number in range(5)]
+# The pods share the host's network, so a server cannot listen on all addresses.
+VALUES = {"server": {"minReadySeconds": 0, "env": [{"name": "DKRON_HTTP_ADDR", "value": "$(POD_IP):8080"}]},
+          "agent": {"replicas": 1}}
+
+
+class ReleaseTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = Cluster(self, take_address())
+        self.create("/api/v1/namespaces", {"metadata": {
+            "name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+        self.kubelet = Kubelet(self, self.cluster, NAMESPACE)
+        self.pods = self.kubelet.pods
+
+    def create(self, path, body):
+        answer = self.cluster.request("POST", path, body)
+        self.assertEqual(answer.status, 201, answer.text)
+        return answer.json
+
+    def helm(self, *arguments):
+        return subprocess.run([PROGRAMS / "helm", *arguments, f"--namespace={NAMESPACE}"], input=json.dumps(VALUES),
+                              env={"KUBECONFIG": self.cluster.kubeconfig, "HOME": self.cluster.directory},
+                              capture_output=True, text=True, timeout=DEADLINE_S)
+
+    def try_deploy(self, *settings):
+        return self.helm("upgrade", "--install", "dkron", CHART, "--values=-", *(f"--set={s}" for s in settings))
+
+    def deploy(self, *settings):
+        return self.output(self.try_deploy(*settings))
+
+    def output(self, result):
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        return result.stdout
+
+    def dkron(self, *arguments):
+        return self.output(self.pods[SERVERS[0]].dkron(*arguments))
+
+    def agents(self):
+        return [pod for name, pod in self.pods.items() if name not in SERVERS]
+
+    def ready_servers(self):
+        return [name for name in SERVERS if name in self.pods and self.pods[name].is_ready]
+
+    def wait_healthy(self, count=3):
+        """Until so many servers are ready and are the only voters, and the agent has joined them."""
+        def is_healthy():
+            if self.ready_servers() != SERVERS[:count] or [agent.is_ready for agent in self.agents()] != [True]:
+                return False
+            first = self.pods[SERVERS[0]]
+            status = first.dkron("status", "--format=json")
+            if status.returncode != 0 or json.loads(status.stdout)["failure_tolerance"] != count // 2:
+                return False
+            return any(self.agents()[0].name in line and "alive" in line for line in self.dkron("members").splitlines())
+        self.kubelet.until(is_healthy, f"{count} healthy servers and an agent")
+
+    def save_job(self):
+        """A shell job that needs the key of the job secrets, and fails if it can see the CA's key."""
+        job = {"name": "report", "schedule": "@manually", "executor": "shell", "secrets": {"env": {"WORD": "word"}},
+               "executor_config": {"shell": "true", "command":
+                                   'test "$WORD" = swordfish && test ! -e /run/dkron/issuer && echo "on $POD_NAME"'}}
+        first = self.pods[SERVERS[0]]
+        for text, command in (("swordfish", "secret set word"), (json.dumps(job), "job apply -")):
+            self.output(first.execute("sh", "-c", f'echo "$0" | dkron {command} --api-addr=https://$POD_IP:8080', text))
+
+    def assert_job_runs(self):
+        self.dkron("job", "run", "report", "--wait")
+        self.assertIn(f"on {self.agents()[0].name}", self.dkron("job", "logs", "report"))

@@ -1,0 +1,107 @@
+"""The procedures of docs/operations/kubernetes.md, on the chart's pods. `./dev soak -R soak.helm` runs them."""
+
+import cases
+from harness import eventually
+from helm_release import SERVERS, ReleaseTest
+
+
+class Running(ReleaseTest):
+    def setUp(self):
+        super().setUp()
+        self.deploy()
+        self.wait_healthy()
+        self.save_job()
+
+    def addresses(self):
+        return {pod.ip for pod in self.pods.values()}
+
+    def test_all_addresses_change_at_once(self):
+        before = self.addresses()
+        self.kubelet.crash(*self.pods)
+        self.wait_healthy()
+        self.assertFalse(before & self.addresses())
+        self.assert_job_runs()
+
+    def test_the_agent_finds_servers_that_have_all_moved(self):
+        self.kubelet.crash(*SERVERS[:3])
+        self.wait_healthy()
+        self.assert_job_runs()
+
+    def test_a_rolling_update_stops_one_server_at_a_time(self):
+        before = self.addresses()
+        self.deploy("server.config.log-format=json", "agent.config.log-format=json")
+
+        def is_replaced():
+            untouched = [name for name in SERVERS[:3] if name in self.pods and not self.pods[name].is_stopping]
+            self.assertGreaterEqual(len(untouched), 2)
+            return not before & self.addresses()
+
+        self.kubelet.until(is_replaced, "every pod is replaced")
+        self.wait_healthy()
+        self.assert_job_runs()
+
+    def test_the_budget_allows_one_eviction(self):
+        def evict(name, query=""):
+            return self.cluster.request(
+                "POST", f"/api/v1/namespaces/{self.kubelet.namespace}/pods/{name}/eviction{query}",
+                {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}).status
+
+        self.kubelet.until(lambda: evict(SERVERS[0], "?dryRun=All") == 201, "the budget has seen three ready servers")
+        self.assertEqual([evict(name) for name in SERVERS[:2]], [201, 429])
+
+    def test_scaling_from_three_to_five_and_back(self):
+        before = self.addresses()
+        self.deploy("server.replicas=5")
+        self.wait_healthy(5)
+        self.assertIn(f"dkron leave --node {SERVERS[4]}", self.deploy("server.replicas=3"))
+        self.kubelet.until(lambda: not set(SERVERS[3:]) & set(self.pods), "two pods have ended")
+        for name in SERVERS[3:]:
+            self.kubelet.until(lambda: self.pods[SERVERS[0]].dkron("leave", f"--node={name}").returncode == 0,
+                               f"{name} is removed")
+        self.wait_healthy()
+        self.assertEqual(self.addresses(), before)
+        self.assert_job_runs()
+
+    def test_two_lost_volumes_are_recovered_from_the_third(self):
+        self.assert_job_runs()
+        for name in SERVERS[1:3]:
+            self.kubelet.call("DELETE", f"persistentvolumeclaims/data-{name}")
+        self.kubelet.crash(*SERVERS[1:3])
+        self.kubelet.until(lambda: all(name in self.pods and self.pods[name].probe("livenessProbe")
+                                       for name in SERVERS[:3]) and not self.ready_servers(), "no server is ready")
+        self.kubelet.until(lambda: self.pods[SERVERS[0]].dkron("recover", "--dry-run").returncode == 0, "a plan")
+        self.assertIn(f"Recovered the cluster from {SERVERS[0]}", self.dkron("recover", "--yes"))
+        self.wait_healthy()
+        self.assert_job_runs()
+
+
+class Variants(ReleaseTest):
+    def test_one_server_grows_to_three(self):
+        self.deploy("server.replicas=1")
+        self.wait_healthy(1)
+        self.save_job()
+        first = self.pods[SERVERS[0]]
+        self.deploy()
+        self.kubelet.until(lambda: first not in self.pods.values(), "the first server restarts")
+        self.wait_healthy()
+        self.assert_job_runs()
+
+    def test_existing_secrets_are_used(self):
+        self.deploy()
+        sections = {"auth": "auth", "tls": "tls", "gossipEncryption": "gossip-encryption", "jobSecrets": "job-secrets"}
+        self.output(self.helm("uninstall", "dkron"))
+        for suffix in sections.values():
+            kept = self.kubelet.secret(f"dkron-{suffix}")
+            self.kubelet.call("POST", "secrets", {"metadata": {"name": f"own-{suffix}"}, "stringData": kept})
+            self.kubelet.call("DELETE", f"secrets/dkron-{suffix}")
+        eventually(lambda: not self.kubelet.get("pods")["items"], "the pods of the first release are gone")
+        self.deploy(*(f"{section}.existingSecret=own-{suffix}" for section, suffix in sections.items()))
+        self.wait_healthy()
+        self.save_job()
+        self.assert_job_runs()
+        self.assertEqual([s for s in self.kubelet.get("secrets")["items"] if s["metadata"]["name"].startswith("dkron")],
+                         [])
+
+
+if __name__ == "__main__":
+    cases.main()

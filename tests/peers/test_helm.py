@@ -1,0 +1,62 @@
+"""The Helm chart against a real control plane. soak_helm.py has the slow scenarios."""
+
+import subprocess
+import unittest
+
+import cases
+from harness import DEADLINE_S
+from helm_release import CHART, NAMESPACE, SERVERS, ReleaseTest
+from kubernetes_cluster import PROGRAMS
+
+SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets"]
+
+
+class Values(unittest.TestCase):
+    def test_values_that_cannot_work_are_refused(self):
+        for setting, error in (("server.replicas=2", "/server/replicas"),
+                               ("server.replica=3", "'replica' not allowed"),
+                               ("tls.enabled=false", "auth needs tls and gossipEncryption"),
+                               ("agent.config.data-dir=/data", "agent.config cannot set data-dir"),
+                               ("ingress.enabled=true", "ingress.host is empty"),
+                               ("serviceMonitor.enabled=true", "serviceMonitor.tokenSecret is empty"),
+                               ("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces is empty")):
+            with self.subTest(setting):
+                result = subprocess.run([PROGRAMS / "helm", "template", CHART, f"--set={setting}"], env={},
+                                        capture_output=True, text=True, timeout=DEADLINE_S)
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn(error, result.stderr)
+
+
+class Release(ReleaseTest):
+    def may(self, role, verb, resource, namespace=NAMESPACE):
+        kind, _, subresource = resource.partition("/")
+        return self.create("/apis/authorization.k8s.io/v1/subjectaccessreviews", {"spec": {
+            "user": f"system:serviceaccount:{NAMESPACE}:dkron-{role}",
+            "resourceAttributes": {"namespace": namespace, "verb": verb, "group": "batch" if kind == "jobs" else "",
+                                   "resource": kind, "subresource": subresource}}})["status"]["allowed"]
+
+    def test_the_defaults_form_a_secured_cluster_that_an_upgrade_keeps(self):
+        self.deploy()
+        self.wait_healthy()
+        first = self.pods[SERVERS[0]]
+        self.assertIn("authentication on, TLS on, gossip encryption on", self.output(
+            first.execute("dkron", "agent", "--check-config", f"--advertise-addr={first.ip}")))
+        anonymous = first.execute("env", "-u", "DKRON_USERNAME", "-u", "DKRON_PASSWORD", "dkron", "job", "list",
+                                  f"--api-addr=https://{first.ip}:8080")
+        self.assertIn("authentication required", anonymous.stderr)
+        self.save_job()
+        self.assert_job_runs()
+        self.assertFalse(self.may("server", "get", "secrets") or self.may("agent", "create", "jobs", "default"))
+
+        secrets = [self.kubelet.secret(name) for name in SECRETS]
+        self.deploy("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces={default}",
+                    "ingress.enabled=true", "ingress.host=dkron.example.com", "ingress.tlsSecret=web")
+        self.assertEqual([self.kubelet.secret(name) for name in SECRETS], secrets)
+        self.kubelet.until(lambda: self.may("agent", "create", "jobs", "default"), "the agents may create Jobs")
+        self.assertTrue(self.may("agent", "get", "pods/log", "default"))
+        self.assertFalse(self.may("agent", "create", "jobs") or self.may("server", "create", "jobs", "default"))
+        self.assertIn("would lose quorum", self.try_deploy("server.replicas=1").stderr)
+
+
+if __name__ == "__main__":
+    cases.main()
