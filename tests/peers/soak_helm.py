@@ -29,11 +29,13 @@ class Running(ReleaseTest):
 
     def test_a_rolling_update_stops_one_server_at_a_time(self):
         before = self.addresses()
+        have_served = {self.pods[name] for name in SERVERS[:3]}
         self.deploy("server.config.log-format=json", "agent.config.log-format=json")
 
         def is_replaced():
-            untouched = [name for name in SERVERS[:3] if name in self.pods and not self.pods[name].is_stopping]
-            self.assertGreaterEqual(len(untouched), 2)
+            # Readiness can lapse during an election, so a server counts from when it was ready until it is stopped.
+            have_served.update(self.pods[name] for name in self.ready_servers())
+            self.assertGreaterEqual(sum(not pod.is_stopping for pod in have_served), 2)
             return not before & self.addresses()
 
         self.kubelet.until(is_replaced, "every pod is replaced")
