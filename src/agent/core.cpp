@@ -4,6 +4,7 @@
 
 #include "agent/advertised_plugins.h"
 #include "agent/executors.h"
+#include "agent/metrics/node_gauges.h"
 #include "agent/node_security.h"
 #include "agent/plugins.h"
 #include "base/log.h"
@@ -34,6 +35,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       peers_(system_clock(), config().region),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
+  add_node_gauges(metrics_, config());
 }
 
 Core::~Core() {
@@ -151,6 +153,7 @@ Result<void> Core::open_tls() {
       {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
+  show_certificate_expiry(metrics_, *tls_);
   if (const auto fault = net::find_certificate_fault(tls_->texts())) log::warning("tls: " + *fault);
   return {};
 }
@@ -333,6 +336,7 @@ Result<void> Core::reload(const config::Config& config) {
     return {};
   }
   client_->set_tls(client_tls());
+  show_certificate_expiry(metrics_, *tls_);
   return {};
 }
 

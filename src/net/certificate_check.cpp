@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 
+#include <ctime>
 #include <memory>
 
 namespace dkron::net {
@@ -23,9 +24,13 @@ CertificateStack read_certificate_stack(const std::string& pem) {
   return stack;
 }
 
-}  // namespace
+struct VerifiedChain {
+  bool is_valid = false;
+  int error = X509_V_OK;
+  CertificateStack certificates;  // The node's own, and its issuers as far as they were found.
+};
 
-std::optional<std::string> find_certificate_fault(const TlsTexts& texts) {
+VerifiedChain verify_own_chain(const TlsTexts& texts) {
   const CertificateStack chain = read_certificate_stack(texts.certificate);
   const CertificateStack trusted = read_certificate_stack(texts.trusted);
   const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> context(
@@ -34,10 +39,31 @@ std::optional<std::string> find_certificate_fault(const TlsTexts& texts) {
   ::X509_STORE_CTX_set0_trusted_stack(context.get(), trusted.get());
   const bool is_valid = ::X509_verify_cert(context.get()) == 1;
   ::ERR_clear_error();
-  if (is_valid) return std::nullopt;
+  return {is_valid, ::X509_STORE_CTX_get_error(context.get()),
+          CertificateStack(::X509_STORE_CTX_get1_chain(context.get()))};
+}
+
+}  // namespace
+
+std::optional<std::string> find_certificate_fault(const TlsTexts& texts) {
+  const VerifiedChain chain = verify_own_chain(texts);
+  if (chain.is_valid) return std::nullopt;
   return std::string("cert-file does not verify against trusted-ca-file (") +
-         ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(context.get())) +
+         ::X509_verify_cert_error_string(chain.error) +
          "), so nodes with the same trusted-ca-file will reject this node";
+}
+
+std::int64_t certificate_expiry(const TlsTexts& texts) {
+  const CertificateStack chain = verify_own_chain(texts).certificates;
+  std::int64_t earliest = 0;
+  for (int i = 0; i < sk_X509_num(chain.get()); ++i) {
+    std::tm fields{};
+    if (::ASN1_TIME_to_tm(::X509_get0_notAfter(sk_X509_value(chain.get(), i)), &fields) != 1)
+      continue;
+    const std::int64_t expiry = ::timegm(&fields);
+    if (earliest == 0 || expiry < earliest) earliest = expiry;
+  }
+  return earliest;
 }
 
 }  // namespace dkron::net
