@@ -15,7 +15,7 @@ def close_objects(schema):
     if not isinstance(schema, dict):
         return schema
     closed = {key: close_objects(value) for key, value in schema.items()}
-    if isinstance(closed.get("properties"), dict) and closed.get("type") == "object":
+    if isinstance(closed.get("properties"), dict) and closed.get("type") in ("object", ["object", "null"]):
         closed.setdefault("additionalProperties", False)
     return closed
 
@@ -27,6 +27,15 @@ def place_definitions(schema):
     if isinstance(schema, dict):
         return {key: place_definitions(value) for key, value in schema.items()}
     return schema.replace("#/components/schemas/", "#/$defs/") if isinstance(schema, str) else schema
+
+
+def call_described(server, method, target, body=None):
+    """The JSON of a successful response, which must match the server's description of it."""
+    answer = server.call(method, target, body)
+    problem = Description(server.get("/v1/openapi.json")).find_problem(method, target, answer)
+    if problem or answer.status >= 300:
+        raise AssertionError(f"{method} {target}: {answer.status} {problem}: {answer.text[:2000]}")
+    return answer.json
 
 
 class Description:

@@ -7,6 +7,7 @@ import time
 import cases
 from cluster import ClusterTest, start_together
 from fencing import is_fenced, job_names, recover, wait_fenced, wait_no_leader
+from golden_schema import call_described
 from harness import eventually, run_dkron, soon
 from test_recovery import recover_alone
 
@@ -52,6 +53,8 @@ class OnlineRecovery(ClusterTest):
         plan = self.succeed(survivor, "--dry-run")
         self.assertRegex(plan, r"Staleness: +up to \d+s")
         self.assertRegex(plan, r"(?s)\n  once\b.*second time")
+        call_described(survivor, "POST", "/v1/recovery/plan")
+        call_described(survivor, "GET", "/v1/recovery/report")
         self.assertIn("add --yes", self.refuse(survivor))
         self.assertEqual(survivor.leader(), "")
         self.assertIn("The leader is server3", self.succeed(survivor, "--yes"))
@@ -95,6 +98,8 @@ class OnlineRecovery(ClusterTest):
         self.assertIn("this server is fenced", shown.stdout)
 
     def check_diff_and_merge(self, fenced, winner):
+        for route in ("recovery", "recovery/diff", "recoveries"):
+            call_described(winner, "GET", f"/v1/{route}")
         for side in (fenced, winner):
             diff = json.loads(self.succeed(side, "diff", "--format=json"))
             found = {job["name"]: (job["difference"], job["fields"]) for job in diff["jobs"]}
@@ -160,12 +165,12 @@ class OnlineRecovery(ClusterTest):
         behind.start()
         wait_no_leader([behind, ahead])
 
-        plan = behind.call("POST", "/v1/recovery/plan").json
+        plan = call_described(behind, "POST", "/v1/recovery/plan")
         self.assertEqual(plan["chosen"]["node"], ahead.name)
         for body, code in (({"id": "0123"}, 409), ({"pause": True}, 400), ({"paused": "yes"}, 400)):
             self.assertEqual(behind.call("POST", "/v1/recovery/apply", body).status, code, body)
         began = time.monotonic()
-        self.assertEqual(behind.call("POST", "/v1/recovery/apply", {"id": plan["id"]}).status, 200)
+        call_described(behind, "POST", "/v1/recovery/apply", {"id": plan["id"]})
         eventually(lambda: ahead.leader() == ahead.name, "the chosen server leads")
         print(f"a leader {time.monotonic() - began:.2f} s after the confirmation")
         cluster.wait_voters({behind.name, ahead.name})

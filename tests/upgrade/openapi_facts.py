@@ -17,7 +17,7 @@ def operations(document):
 
 def facts(document):
     for method, path, operation in operations(document):
-        route = f"{method} {path}"
+        route = f"{method} {'/v1' if path == '/v1/' else path}"  # Both are served, and described as one.
         yield route
         for parameter in (resolve(document, p) for p in operation["parameters"]):
             where = f"{route} {parameter['in']} parameter {parameter['name']}"

@@ -1,0 +1,79 @@
+"""/v1/openapi.json passes Redocly's linter, is complete, and describes the responses that Dkron 4 does not have."""
+
+import json
+import os
+import subprocess
+import unittest
+
+from golden_schema import call_described
+from harness import DEADLINE_S, ROOT, Server
+
+# These respond only with a redirect or an error, which the linter warns about.
+WITHOUT_SUCCESS = ["/", "/v1/auth/oidc/callback", "/v1/auth/oidc/start", "/v1/secrets/{secret}"]
+
+
+def lint(text):
+    """(severity, rule, JSON pointer, message) for each problem."""
+    environment = {**os.environ, "REDOCLY_TELEMETRY": "off", "REDOCLY_SUPPRESS_UPDATE_NOTICE": "true"}
+    return json.loads(subprocess.check_output(["node", ROOT / "ui/lint-openapi.mjs"],
+                                              input=text, text=True, env=environment, timeout=DEADLINE_S))
+
+
+def find_undescribed(node, where):
+    """The bodies without a schema, and the objects and arrays that do not say what they hold."""
+    if isinstance(node, dict):
+        if where.endswith(" content"):
+            yield from (f"{where} {kind}" for kind, body in node.items() if not body.get("schema"))
+        is_container = node.get("type") in ("object", "array", ["object", "null"], ["array", "null"])
+        if is_container and not node.keys() & {"properties", "additionalProperties", "maxProperties", "items"}:
+            yield where
+        for key, child in node.items():
+            yield from find_undescribed(child, f"{where} {key}")
+    elif isinstance(node, list):
+        for child in node:
+            yield from find_undescribed(child, where)
+
+
+class OpenApi(unittest.TestCase):
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = Server()
+        cls.addClassCleanup(cls.server.close)
+        cls.document = cls.server.start().call("GET", "/v1/openapi.json")
+
+    def test_the_linter_finds_no_error_and_only_the_known_warnings(self):
+        expected = [["warn", "operation-2xx-response", f"#/paths/{path.replace('/', '~1')}/get/responses"]
+                    for path in WITHOUT_SUCCESS]
+        problems = lint(self.document.text)
+        self.assertCountEqual([problem[:3] for problem in problems], expected, problems)
+
+    def test_every_body_has_a_schema(self):
+        self.assertEqual(list(find_undescribed(self.document.json, "")), [])
+
+    def test_responses_match_their_schemas(self):
+        s = self.server
+        s.set_job("first", schedule="@daily")
+        s.set_job("second")
+        s.set_job("child", parents=["first", "second"], parents_needed="any")
+        inputs = {"env": {"COLOR": "red"}, "args": ["one"], "payload": "text"}
+        call_described(s, "POST", "/v1/jobs/first/run?wait=true", inputs)
+        execution = call_described(s, "GET", "/v1/jobs/first/executions")[0]
+        self.assertEqual(execution["inputs"], inputs)
+        self.assertEqual(len(call_described(s, "GET", "/v1/jobs/first/graph")["jobs"]), 2)
+        call_described(s, "PUT", "/v1/calendars/holidays", {"dates": ["2030-01-01"]})
+        for path in ("/debug/vars", "/v1/openapi.json", "/v1/executors", "/v1/plugins", "/v1/cluster/health",
+                     "/v1/cluster/version", "/v1/peers", "/v1/agent/config", "/v1/auth/methods", "/v1/acl/self",
+                     "/v1/scheduler", "/v1/calendars", "/v1/recovery/report", "/v1/schedule/preview?schedule=@daily",
+                     "/v1/jobs/first/history", "/v1/jobs/first/ledger",
+                     "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z",
+                     f"/v1/jobs/first/executions/{execution['id']}"):
+            with self.subTest(path):
+                call_described(s, "GET", path)
+        call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)
+        call_described(s, "DELETE", "/v1/calendars/holidays")
+
+
+if __name__ == "__main__":
+    unittest.main()
