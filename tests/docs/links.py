@@ -1,4 +1,4 @@
-"""Checks the links, anchors and repository paths in the README, the changelog and docs/."""
+"""Checks the links, anchors and repository paths in the README, the changelog, docs/ and the alert rules."""
 
 import pathlib
 import re
@@ -7,6 +7,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 LINK = re.compile(r'\]\(([^)\s]+)\)|\bsrc(?:set)?="([^"]+)"')
+RUNBOOK = re.compile(r"^ +runbook: (.*)$", re.MULTILINE)
 PATH = re.compile(r"(?<![\w/.<>-])(?:src|tests|docs|ui|proto|packaging|cmake)/[\w./*-]*(?![\w./*<{-])")
 BUILD_PRODUCTS = ("ui/node_modules", "ui/dist")
 
@@ -16,18 +17,28 @@ def anchors(page):
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
+def problems_of_link(page, target):
+    name, _, anchor = target.partition("#")
+    file = page.parent / name if name else page
+    if not file.exists():
+        yield f"broken link: {target}"
+    elif anchor and anchor not in anchors(file):
+        yield f"no such heading: {target}"
+
+
+def problems_of_alerts():
+    for rule in (ROOT / "deploy/monitoring/alerts.yml").read_text().split("- alert: ")[1:]:
+        link = RUNBOOK.search(rule)
+        found = problems_of_link(ROOT / "README.md", link[1]) if link and "#" in link[1] else ["no link to a section"]
+        yield from (f"alert {rule.split()[0]}: {problem}" for problem in found)
+
+
 def problems_of(page):
     text = page.read_text()
     for link in LINK.finditer(FENCED.sub("", text)):
         target = link[1] or link[2]
-        if re.match(r"\w+:", target):
-            continue
-        name, _, anchor = target.partition("#")
-        file = page.parent / name if name else page
-        if not file.exists():
-            yield f"broken link: {target}"
-        elif anchor and anchor not in anchors(file):
-            yield f"no such heading: {target}"
+        if not re.match(r"\w+:", target):
+            yield from problems_of_link(page, target)
     for path in PATH.findall(LINK.sub("", text)):
         path = path.rstrip("./")
         is_placeholder = re.search(r"\b(?:[A-Z]{4,}|.*_[A-Z]{4,})\b", path) and not (ROOT / path).exists()
@@ -38,6 +49,7 @@ def problems_of(page):
 def main():
     pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
     problems = [f"{page.relative_to(ROOT)}: {problem}" for page in pages for problem in problems_of(page)]
+    problems += problems_of_alerts()
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 

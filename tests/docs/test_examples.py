@@ -118,6 +118,8 @@ class Examples(PageTest):
             for body in bodies(f"docs/{page}.md", "yaml"):
                 if "/etc/dkron" in body:  # test_tls creates these files and uses the block.
                     continue
+                if "scrape_configs" in body:  # For Prometheus; test_monitoring checks it.
+                    continue
                 path.write_text(body.replace("REPLACE_WITH_THE_OUTPUT_OF_KEYGEN", "A" * 22 + "=="))
                 # The check contacts none of the hosts and providers that the settings name.
                 result = run_dkron("agent", f"--config={path}", "--check-config")

@@ -1,0 +1,175 @@
+# Prometheus alert rules for dkron. See docs/operations/monitoring.md.
+#
+# Servers with the same `job` and `namespace` labels are taken to be one cluster. The `runbook`
+# annotation names the section of the manual that says what to do.
+groups:
+  - name: dkron-cluster
+    rules:
+      # The look back of one day keeps this alert firing when every server is down.
+      - alert: DkronNoLeader
+        expr: |
+          group by (job, namespace) (last_over_time(dkron_build_info[1d]))
+          unless on (job, namespace) dkron_is_leader == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No server is the leader, so no jobs are launched.
+          runbook: docs/operations/outage-recovery.md#diagnosing-the-outage
+
+      - alert: DkronSeveralLeaders
+        expr: sum by (job, namespace) (dkron_is_leader) > 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} servers are leaders, so jobs may run twice."
+          runbook: docs/operations/outage-recovery.md#fenced-servers
+
+      # A single server never has any tolerance, and is left out.
+      - alert: DkronNoFailureTolerance
+        expr: |
+          max by (job, namespace) (
+            dkron_cluster_failure_tolerance and dkron_is_leader == 1 and dkron_raft_peers > 1
+          ) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Quorum is lost if one more server fails.
+          runbook: docs/operations/cluster.md#replacing-a-server
+
+      - alert: DkronServerFenced
+        expr: dkron_server_fenced == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster was recovered without {{ $labels.instance }}.
+          runbook: docs/operations/outage-recovery.md#fenced-servers
+
+      - alert: DkronNodeFailed
+        expr: max by (job, namespace) (dkron_members{status="failed"}) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Nodes that are unreachable: {{ $value }}."
+          runbook: docs/operations/cluster.md#removing-a-node
+
+  - name: dkron-jobs
+    rules:
+      # The same reasons as in GET /v1/jobs?missed_within.
+      - alert: DkronRunsMissed
+        expr: |
+          sum by (job, namespace, reason) (increase(dkron_instants_without_run_total{
+            reason=~"no target|drained|unknown time zone|outside window|superseded|policy skip|overload"
+          }[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Scheduled runs were not launched: {{ $labels.reason }}."
+          runbook: docs/schedules.md#the-ledger
+
+      # The late runs of a single failover leave the window before the alert fires.
+      - alert: DkronRunsLate
+        expr: |
+          sum by (job, namespace) (increase(dkron_launches_total{late="true"}[10m])) > 0
+          or max by (job, namespace) (dkron_jobs_held_back) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Runs keep being launched late, or more are due than the nodes can start.
+          runbook: docs/schedules.md#spreading-load
+
+      # A job's counter appears with its first failure, which increase() cannot see. The second
+      # and third terms find it in a series that is new, and on a server that has just started.
+      - alert: DkronJobFailing
+        expr: |
+          group by (job, namespace, job_name) (
+            increase(dkron_job_executions_failed_total[15m]) > 0
+            or (
+              (dkron_job_executions_failed_total unless dkron_job_executions_failed_total offset 15m)
+              and on (job, instance) dkron_build_info offset 15m
+            )
+            or (
+              dkron_job_executions_failed_total
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: The job {{ $labels.job_name }} failed in the last 15 minutes.
+          runbook: docs/jobs.md#executions-and-output
+
+      - alert: DkronExecutionsLost
+        expr: sum by (job, namespace) (increase(dkron_executions_lost_total[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A node became unreachable while it ran a job, so the result is unknown.
+          runbook: docs/concepts.md#exceptions
+
+  - name: dkron-resources
+    rules:
+      # Only the leader saves snapshots. The age is -1 while it has none.
+      - alert: DkronBackupStale
+        expr: |
+          group by (job, namespace) (
+            (
+              dkron_snapshot_age_seconds > 2 * dkron_snapshot_interval_seconds
+              or dkron_snapshot_age_seconds < 0
+            )
+            and dkron_snapshot_interval_seconds > 0
+            and dkron_is_leader == 1
+          )
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The leader has no snapshot from the last two snapshot intervals.
+          runbook: docs/operations/backup.md#automatic-snapshots
+
+      - alert: DkronBackupFailing
+        expr: sum by (job, namespace) (increase(dkron_snapshot_failures_total[10m])) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Automatic snapshots keep failing.
+          runbook: docs/operations/backup.md#automatic-snapshots
+
+      - alert: DkronDiskLow
+        expr: dkron_disk_free_bytes / dkron_disk_size_bytes < 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Less than 10% of the disk of {{ $labels.instance }} is free.
+          runbook: docs/operations/cluster.md#when-a-disk-is-full
+
+      - alert: DkronDiskFull
+        expr: dkron_disk_free_bytes < 64 * 1024 * 1024 or dkron_run_journal_stalled == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The disk of {{ $labels.instance }} is nearly full or cannot be written.
+          runbook: docs/operations/cluster.md#when-a-disk-is-full
+
+      - alert: DkronCertificateExpiring
+        expr: (dkron_certificate_expiry_time_seconds > 0) - time() < 21 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }}, or its CA, has less than 21 days left.
+          runbook: docs/operations/tls.md#certificates
+
+      - alert: DkronCertificateExpiryImminent
+        expr: (dkron_certificate_expiry_time_seconds > 0) - time() < 3 * 86400
+        labels:
+          severity: critical
+        annotations:
+          summary: The certificate of {{ $labels.instance }}, or its CA, has less than 3 days left.
+          runbook: docs/operations/tls.md#certificates
