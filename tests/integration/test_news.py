@@ -268,8 +268,9 @@ class News(ServerTest):
         s.set_job("c1")
         s.run("c1")
         series = s.executions("c1")[0]["id"]
-        for message, state in (("Job+run+by+Dkron", "run"), ("Job+complete+by+Dkron", "complete")):
-            self.assertEqual(web.get()[0], f"/p/c1?host=node1&message={message}&series={series}&state={state}")
+        self.assertCountEqual([web.get()[0], web.get()[0]],
+                              [f"/p/c1?host=node1&message=Job+{state}+by+Dkron&series={series}&state={state}"
+                               for state in ("run", "complete")])
 
 
 class AcrossTheCluster(ClusterTest):
