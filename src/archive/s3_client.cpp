@@ -1,11 +1,14 @@
 #include "archive/s3_client.h"
 
 #include <fmt/format.h>
+#include <openssl/evp.h>
+#include <openssl/md5.h>
 #include <poll.h>
 
 #include <pugixml.hpp>
 #include <utility>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "discovery/aws.h"
 #include "discovery/aws_credentials.h"
@@ -17,6 +20,7 @@ constexpr int kS3Tries = 5;
 constexpr int kS3FirstBackoffMs = 100;
 constexpr Duration kS3LoginLimit = seconds(15);
 constexpr Duration kS3ConnectLimit = seconds(10);
+constexpr Duration kS3StallLimit = seconds(30);
 constexpr Duration kS3RequestLimit = minutes(5);
 constexpr Duration kS3DownloadLimit = minutes(60);
 constexpr std::size_t kS3MessageLimitBytes = 300;
@@ -34,6 +38,15 @@ std::optional<Error> find_s3_error(const net::FetchResult& response) {
                                  : fmt::format("status {}", response.status);
   return Error{is_temporary ? ErrorCode::Unavailable : ErrorCode::InvalidArgument,
                text.substr(0, kS3MessageLimitBytes)};
+}
+
+// A bucket with Object Lock refuses uploads without it. A system in FIPS mode has no MD5.
+void add_content_md5(discovery::AwsRequest* request) {
+  std::string digest(MD5_DIGEST_LENGTH, '\0');
+  if (::EVP_Digest(request->body.data(), request->body.size(),
+                   reinterpret_cast<unsigned char*>(digest.data()), nullptr, ::EVP_md5(),
+                   nullptr) == 1)
+    request->headers.emplace_back("Content-MD5", encode_base64(digest));
 }
 
 }  // namespace
@@ -82,6 +95,7 @@ Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
                         : endpoint_);
   if (!api) return fail(api.error());
   discovery::AwsRequest to_sign{request.method, api->host, api->path, {}, request.body};
+  if (request.method == "PUT") add_content_md5(&to_sign);
   if (!to_sign.path.ends_with('/')) to_sign.path += '/';
   to_sign.path +=
       discovery::encode_aws_path(is_in_host ? request.key : bucket_ + "/" + request.key);
@@ -100,6 +114,7 @@ Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
   options.body = std::move(to_sign.body);
   options.timeout = request.make_receiver ? kS3DownloadLimit : kS3RequestLimit;
   options.connect_timeout = kS3ConnectLimit;
+  options.stall_timeout = kS3StallLimit;
   options.redirect_limit = 0;
   options.uses_proxy = true;
   options.hides_url = true;

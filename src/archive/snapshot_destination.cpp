@@ -29,7 +29,12 @@ Result<void> SnapshotDestination::keep(const Path& file, std::size_t count,
   if (!prefix_) return {};
   auto client = S3Client::open(prefix_->bucket, &canceled);
   if (!client) return fail(client.error());
-  if (auto sent = upload_file(*client, file, prefix_->child(file.filename())); !sent) return sent;
+  const config::S3Location object = prefix_->child(file.filename());
+  if (auto sent = upload_file(*client, file, object); !sent) {
+    // The next leader would take an unverified object for a good snapshot.
+    static_cast<void>(client->send({"DELETE", object.key}));
+    return sent;
+  }
   // Without the permission to delete, failing here would upload a snapshot every five minutes.
   if (const auto removed = remove_old_objects(*client, *prefix_, count, file.filename()); !removed)
     log::warning("agent: Could not delete old snapshots", {{"error", removed.error()}});

@@ -1,6 +1,7 @@
 #include "archive/snapshot_files.h"
 
 #include <fcntl.h>
+#include <re2/re2.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -77,8 +78,8 @@ std::optional<SnapshotFile> look_at(const Path& path) {
 }  // namespace
 
 bool is_automatic_snapshot(const Path& file) {
-  const std::string name = file.filename().string();
-  return name.starts_with("dkron-") && name.ends_with(kSuffix);
+  static const RE2 kName(R"(dkron-\d{8}T\d{6}Z-\d+\.snapshot)");
+  return RE2::FullMatch(file.filename().string(), kName);
 }
 
 Result<std::vector<SnapshotFile>> list_files(const Path& directory) {

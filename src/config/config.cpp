@@ -360,6 +360,9 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (is_s3_url(text("snapshot-dir"))) {
     const auto location = parse_s3_url(text("snapshot-dir"));
     if (!location) return invalid("config: snapshot-dir: " + location.error().message);
+  } else if (text("snapshot-dir").find("://") != std::string::npos) {
+    loaded.warnings.emplace_back(
+        "snapshot-dir is used as a local directory; the only supported URL is s3://BUCKET/PREFIX");
   }
   config.snapshots.command = text("snapshot-command");
   config.datacenter = text("datacenter");

@@ -45,6 +45,7 @@ struct FetchOptions {
   // Sees the body of the last answer as it comes, which FetchResult has all the same. Not to block.
   std::function<void(std::string_view)> on_part;
   Duration connect_timeout{0};  // Includes the name lookup and TLS. 0 = only `timeout` applies.
+  Duration stall_timeout{0};    // The longest time without progress, in whole seconds. 0 = none.
   // Called right before a request is sent. If it never was, the server has received nothing.
   std::function<void()> on_connected;
   // Reads past `body_limit_bytes`, so that `on_part` sees everything and a broken end is an error.

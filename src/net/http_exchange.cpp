@@ -258,6 +258,9 @@ void Exchange::Impl::set_up(const Hop& hop) {
     const auto limit = std::chrono::ceil<milliseconds>(options_.connect_timeout);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(limit.count()));
   }
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, options_.stall_timeout > Duration(0) ? 1L : 0L);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME,
+                   static_cast<long>(std::chrono::ceil<seconds>(options_.stall_timeout).count()));
   curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, &Exchange::Impl::on_connected);
   curl_easy_setopt(curl, CURLOPT_PREREQDATA, this);
   if (!options_.verify_peer) {

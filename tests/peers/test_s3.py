@@ -69,7 +69,7 @@ class S3(ServerTest):
 
     def test_automatic_snapshots_are_uploaded_and_old_ones_deleted(self):
         s = self.node.start()
-        for name in ("dkron-20200101T000000Z-1.snapshot", "dkron-20200102T000000Z-2.snapshot", "manual.snapshot"):
+        for name in ("dkron-20200101T000000Z-1.snapshot", "dkron-20200102T000000Z-2.snapshot", "dkron-old.snapshot"):
             self.snapshot("save", f"{PREFIX}/{name}", f"--api-addr={s.address}")
         s.stop()
         self.minio.kill()
@@ -85,7 +85,7 @@ class S3(ServerTest):
 
         def has_only_new_ones():
             names = [file["file"].rpartition("/")[2] for file in self.files()]
-            return len(names) == 3 and names[0] > "dkron-2021" and names[2] == "manual.snapshot"
+            return len(names) == 3 and names[0] > "dkron-2021" and names[2] == "dkron-old.snapshot"
 
         eventually(has_only_new_ones, "the old automatic snapshots are deleted")
 
