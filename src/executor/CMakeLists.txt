@@ -25,6 +25,6 @@ dkron_test(executor
           blocking_test.cpp broker_settings_test.cpp kafka/kafka_test.cpp pubsub/pubsub_test.cpp
           grpc/grpc_test.cpp
           http/http_test.cpp shell/memory_limit_test.cpp
-          remote_test.cpp docker/docker_test.cpp ecs/ecs_test.cpp
+          remote_test.cpp docker/docker_test.cpp ecs/ecs_test.cpp kubernetes/kube_test.cpp
           shell/shell_test.cpp shell/shell_words_test.cpp
   DEPS dkron_executor)

@@ -1,6 +1,7 @@
 #include "executor/kubernetes/kube_access.h"
 
 #include <sys/mman.h>
+#include <filesystem>
 
 #include <algorithm>
 #include <cerrno>
@@ -8,6 +9,7 @@
 
 #include "base/base64.h"
 #include "base/go_text.h"
+#include "base/log.h"
 #include "codec/document.h"
 #include "discovery/cloud.h"
 #include "discovery/k8s.h"
@@ -87,7 +89,12 @@ Result<KubeAccess> read_kubeconfig(const Path& path, std::string name) {
       find_kubeconfig_entry(root, "user", kubeconfig_field(*context, "user").text);
   if (cluster == nullptr || user == nullptr)
     return invalid("the cluster or user of the context " + go::quote(name) + " is missing");
+  for (const char* key : {"tls-server-name", "proxy-url"}) {
+    if (!kubeconfig_field(*cluster, key).text.empty())
+      return invalid(std::string(key).append(" is not supported"));
+  }
   KubeAccess access;
+  access.context = name;
   access.default_namespace = kubeconfig_field(*context, "namespace").text;
   access.options.url = kubeconfig_field(*cluster, "server").text;
   while (access.options.url.ends_with('/')) access.options.url.pop_back();
@@ -139,7 +146,11 @@ Result<KubeAccess> load_kube_access(const std::string& context) {
 }
 
 bool has_kube_access() {
-  return load_kube_access("").has_value();
+  const auto access = load_kube_access("");
+  std::error_code ignored;
+  if (!access && std::filesystem::exists(kubeconfig_path(), ignored))
+    log::info("kubernetes: This node cannot run Jobs", {{"error", access.error()}});
+  return access.has_value();
 }
 
 }  // namespace dkron::executor

@@ -14,6 +14,7 @@ namespace dkron::executor {
 
 struct KubeAccess {
   net::FetchOptions options;  // Its URL is that of the server.
+  std::string context;        // Empty for a service account.
   std::string default_namespace;
   std::vector<UniqueFd> files;  // Hold the embedded certificates that `options` refers to.
 };

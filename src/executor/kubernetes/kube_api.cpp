@@ -14,12 +14,13 @@ namespace {
 constexpr std::size_t kKubeMessageLimitBytes = 1024;
 constexpr std::size_t kKubeResponseLimitBytes = std::size_t{64} * 1024 * 1024;
 
-ErrorCode code_of_kube_status(int status) {
+ErrorCode code_of_kube_status(int status, std::string_view reason) {
   switch (status) {
     case 401: return ErrorCode::Unauthenticated;
     case 403: return ErrorCode::Forbidden;
     case 404: return ErrorCode::NotFound;
-    case 409: return ErrorCode::Conflict;
+    // Concurrent requests can also conflict over a resource quota.
+    case 409: return reason == "AlreadyExists" ? ErrorCode::Conflict : ErrorCode::Overloaded;
     case 429: return ErrorCode::Overloaded;
     default: return status >= 500 ? ErrorCode::OutcomeUnknown : ErrorCode::InvalidArgument;
   }
@@ -71,7 +72,8 @@ Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& re
   }
   const auto status = discovery::parse_object(response->body);
   const std::string_view message = discovery::find_text(status ? &*status : nullptr, "message");
-  return fail(code_of_kube_status(response->status),
+  const std::string_view reason = discovery::find_text(status ? &*status : nullptr, "reason");
+  return fail(code_of_kube_status(response->status, reason),
               fmt::format("{}: status {}{}{}", request.what, response->status,
                           message.empty() ? "" : ": ", message.substr(0, kKubeMessageLimitBytes)));
 }

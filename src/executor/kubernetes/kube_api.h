@@ -31,8 +31,9 @@ struct KubeRequest {
   bool wants_unfinished_line = false;  // The last one, if the response is complete.
 };
 
-// Status 404 is NotFound, 409 is Conflict, 403 is Forbidden, and 429 is Overloaded. A request that
-// may have had an effect is OutcomeUnknown, and one that was not sent is Unavailable.
+// Status 404 is NotFound, 403 is Forbidden, and an object that exists is a Conflict. A refusal that
+// may pass, such as 429, is Overloaded. A request that may have had an effect is OutcomeUnknown,
+// and one that was not sent is Unavailable.
 Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& request,
                                  const std::atomic<bool>& canceled);
 

@@ -16,7 +16,12 @@ constexpr Duration kPodlessCheckInterval = seconds(30);
 // A log stream hangs if its node dies, so the pod's state is checked at least this often.
 constexpr Duration kPodLogStreamLimit = seconds(60);
 constexpr Duration kLongestKubeBackoff = seconds(10);
+// In a burst of pods, the kubelet reports errors that pass, such as "pull QPS exceeded".
+constexpr Duration kPodStartErrorLimit = minutes(1);
+constexpr Duration kPodDeletionMargin = minutes(1);
 constexpr int kPodLogTries = 5;
+// For a refused connection or token: the API server may be restarting, or the token rotating.
+constexpr int kKubeAccessTries = 4;
 
 bool is_temporary_kube_error(const Error& error) {
   return error.code == ErrorCode::Overloaded || error.code == ErrorCode::OutcomeUnknown;
@@ -38,18 +43,21 @@ class KubeJob final : public RemoteWork {
       pod = watch_->find(identity_.attempt_id);
     } while (!pod && pod.error().code == ErrorCode::Canceled && call.pause(milliseconds(20)));
     if (!pod && pod.error().code == ErrorCode::Forbidden) return fail(pod.error());
-    for (Duration backoff = kPodCheckInterval;;
-         backoff = std::min(2 * backoff, kLongestKubeBackoff)) {
-      const auto created =
-          send(call, {"cannot create the Job", "POST", "/apis/batch/v1", "/jobs", manifest_});
+    Duration backoff = kPodCheckInterval;
+    for (int tries = 1;; ++tries, backoff = std::min(2 * backoff, kLongestKubeBackoff)) {
+      const auto created = send(call, {"cannot create the Job", "POST", "/apis/batch/v1",
+                                       "/jobs?fieldValidation=Strict", manifest_});
       const ErrorCode code = created ? ErrorCode::Ok : created.error().code;
       if (created || code == ErrorCode::Conflict || code == ErrorCode::OutcomeUnknown)
         may_exist_ = true;
       if (created || code == ErrorCode::Conflict) return identity_.name;
-      if (is_temporary_kube_error(created.error()) && !is_start_overdue() && call.pause(backoff))
-        continue;
-      if (may_exist_) return identity_.name;  // follow() finds out.
-      return fail(created.error());
+      const bool may_pass = code == ErrorCode::Unavailable || code == ErrorCode::Unauthenticated
+                                ? tries < kKubeAccessTries
+                                : is_temporary_kube_error(created.error());
+      if (may_pass && !is_start_overdue() && call.pause(backoff)) continue;
+      if (!may_exist_) return fail(created.error());
+      creation_error_ = created.error().message;
+      return identity_.name;  // follow() finds out.
     }
   }
 
@@ -60,17 +68,16 @@ class KubeJob final : public RemoteWork {
     if (!*found) return follow_without_pod(call);
     const PodState& pod = **found;
     if (pod.exit || pod.is_deleted) return finish(call, pod);
+    if (!pod.deletion_deadline.is_zero() &&
+        system_clock().wall() > pod.deletion_deadline + kPodDeletionMargin)
+      return fail(ErrorCode::Unavailable, "the pod was deleted, but its node does not respond");
     if (pod.has_started) {
       // Errors are reported after the exit, if they last until then.
       const auto copied = copy_log(call, pod);
       call.pause(copied ? kPodCheckInterval : Duration(seconds(1)));
       return std::nullopt;
     }
-    if (pod.cannot_start) return abandon(call, "the pod cannot start: " + pod.waiting_reason);
-    if (!is_start_overdue()) return wait(call);
-    return abandon(call, "the pod did not start within " +
-                             format_duration(identity_.start_timeout) +
-                             (pod.waiting_reason.empty() ? "" : ": ") + pod.waiting_reason);
+    return follow_waiting_pod(call, pod);
   }
 
   Result<void> stop(RemoteCall& call) override {
@@ -78,8 +85,9 @@ class KubeJob final : public RemoteWork {
     // After a restart, the pod may turn out to have finished in time.
     if (!pod && pod.error().code == ErrorCode::Canceled) return fail(pod.error());
     if (pod && *pod && (*pod)->exit) return {};
-    has_sent_stop_ = true;
-    return remove(call);
+    auto removed = remove(call);
+    if (removed || removed.error().code == ErrorCode::OutcomeUnknown) has_sent_stop_ = true;
+    return removed;
   }
 
   Result<void> clean_up(RemoteCall& call) override {
@@ -88,7 +96,7 @@ class KubeJob final : public RemoteWork {
 
  private:
   Result<std::string> send(const RemoteCall& call, const KubeRequest& request) const {
-    return send_to_kube(identity_.target, request, call.interrupted());
+    return send_to_kube(watch_->target(), request, call.interrupted());
   }
 
   bool is_start_overdue() const {
@@ -115,8 +123,27 @@ class KubeJob final : public RemoteWork {
     return RemoteExit{.reason = std::move(reason)};
   }
 
+  Result<std::optional<RemoteExit>> follow_waiting_pod(RemoteCall& call, const PodState& pod) {
+    const Duration now = system_clock().steady();
+    if (!pod.has_start_error) {
+      start_error_.clear();
+    } else if (start_error_.empty()) {
+      // The first message has the cause; later ones may only mention the backoff.
+      start_error_ = pod.waiting_reason;
+      start_error_since_ = now;
+    }
+    if (!start_error_.empty() &&
+        (is_start_overdue() || now - start_error_since_ >= kPodStartErrorLimit))
+      return abandon(call, "the pod cannot start: " + start_error_);
+    if (!is_start_overdue()) return wait(call);
+    return abandon(call, "the pod did not start within " +
+                             format_duration(identity_.start_timeout) +
+                             (pod.waiting_reason.empty() ? "" : ": ") + pod.waiting_reason);
+  }
+
   Result<std::optional<RemoteExit>> follow_without_pod(RemoteCall& call) {
     if (has_sent_stop_) return RemoteExit{.was_stopped = true};
+    if (is_start_overdue() && !creation_error_.empty()) return abandon(call, creation_error_);
     if (is_start_overdue()) {
       return abandon(call, "the Job got no pod within " + format_duration(identity_.start_timeout) +
                                "; check the namespace's quota, service accounts and events");
@@ -124,6 +151,8 @@ class KubeJob final : public RemoteWork {
     if (system_clock().steady() < next_job_check_) return wait(call);
     const auto body =
         send(call, {"cannot get the Job", "GET", "/apis/batch/v1", "/jobs/" + identity_.name});
+    if (!body && body.error().code == ErrorCode::NotFound && !creation_error_.empty())
+      return RemoteExit{.reason = creation_error_};
     if (!body) return fail(body.error());
     next_job_check_ = system_clock().steady() + kPodlessCheckInterval;
     const auto job = discovery::parse_object(*body);
@@ -144,13 +173,15 @@ class KubeJob final : public RemoteWork {
   std::optional<RemoteExit> finish(RemoteCall& call, const PodState& pod) {
     RemoteExit exit = pod.exit.value_or(RemoteExit{.reason = "the pod was deleted"});
     exit.was_stopped = has_sent_stop_;
-    if (!pod.has_started || pod.is_deleted) return exit;
-    Result<void> copied = copy_log(call, pod);
+    if (!pod.has_started) return exit;
+    Result<void> copied =
+        pod.is_deleted ? fail(ErrorCode::NotFound, "the pod was deleted") : copy_log(call, pod);
     for (int tries = 1; !copied && is_temporary_kube_error(copied.error()) &&
                         tries < kPodLogTries && call.pause(tries * kPodCheckInterval);
          ++tries)
       copied = copy_log(call, pod);
     if (call.interrupted()) return std::nullopt;
+    if (log_) call.write(log_->finish());
     if (copied) {
       call.end_output();
     } else if (!has_sent_stop_) {
@@ -178,10 +209,7 @@ class KubeJob final : public RemoteWork {
       call.write(log_->read(line));
       return true;
     };
-    const auto copied = send(call, request);
-    if (!copied) return fail(copied.error());
-    if (pod.exit) call.write(log_->finish());
-    return {};
+    return send(call, request).map([](const std::string&) {});
   }
 
   const std::shared_ptr<PodWatch> watch_;
@@ -192,6 +220,9 @@ class KubeJob final : public RemoteWork {
   Duration next_job_check_ =
       created_at_ + (manifest_.empty() ? Duration(0) : kPodlessCheckInterval);
   std::optional<TimestampedLog> log_;
+  std::string creation_error_;  // Set if it is unknown whether the Job was created.
+  std::string start_error_;
+  Duration start_error_since_{0};
   bool may_exist_;
   bool has_sent_stop_ = false;
 };

@@ -103,7 +103,9 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
     return invalid("template: restartPolicy must be Never; use the job's retries instead");
   if (const std::string_view account = find_value(config, "serviceAccount"); !account.empty())
     spec["serviceAccountName"] = account;
-  spec["terminationGracePeriodSeconds"] = std::chrono::ceil<seconds>(identity.kill_grace).count();
+  const std::int64_t grace = std::chrono::ceil<seconds>(identity.kill_grace).count();
+  if (spec.emplace("terminationGracePeriodSeconds", grace).first->value() != grace)
+    return invalid("template: remove terminationGracePeriodSeconds, and set kill_grace instead");
   boost::json::object& metadata = child_object(*pod, "metadata");
   child_object(metadata, "labels")[kPodAttemptLabel] = identity.attempt_id;
   child_object(metadata, "labels")[kPodNodeLabel] = identity.node_id;

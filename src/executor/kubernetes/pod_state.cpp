@@ -14,7 +14,7 @@ namespace dkron::executor {
 namespace {
 
 constexpr std::size_t kPodReasonLimitBytes = 1024;
-constexpr std::string_view kFinalWaitingReasons =
+constexpr std::string_view kPodStartErrors =
     "ErrImagePull ImagePullBackOff ErrImageNeverPull InvalidImageName CreateContainerConfigError";
 
 // "REASON: MESSAGE"
@@ -42,12 +42,36 @@ void read_pod_waiting(const boost::json::object* status, PodState* pod) {
     for (const boost::json::value& container : *containers) {
       const boost::json::object* waiting =
           discovery::find_object(discovery::find_object(container.if_object(), "state"), "waiting");
-      if (waiting == nullptr || pod->cannot_start) continue;
+      if (waiting == nullptr || pod->has_start_error) continue;
       pod->waiting_reason = explain_pod_state(waiting);
-      pod->cannot_start = std::ranges::count(go::fields(kFinalWaitingReasons),
-                                             discovery::find_text(waiting, "reason")) > 0;
+      pod->has_start_error = std::ranges::count(go::fields(kPodStartErrors),
+                                                discovery::find_text(waiting, "reason")) > 0;
     }
   }
+}
+
+std::string explain_missing_container(const boost::json::object* status) {
+  if (const auto* containers = discovery::find_array(status, "initContainerStatuses")) {
+    for (const boost::json::value& container : *containers) {
+      const boost::json::object* terminated = discovery::find_object(
+          discovery::find_object(container.if_object(), "state"), "terminated");
+      const double code = discovery::find_number(terminated, "exitCode").value_or(0);
+      if (code == 0) continue;
+      return fmt::format("the init container {} exited with status {}: {}",
+                         discovery::find_text(container.if_object(), "name"), code,
+                         explain_pod_state(terminated));
+    }
+  }
+  return "the pod failed before its container ran";
+}
+
+// A program that Kubernetes stopped has not finished its work, even if it exits with 0.
+void note_pod_deletion(const boost::json::object* status, Instant deleted_at, RemoteExit* exit) {
+  if (!exit->at || *exit->at < deleted_at) return;
+  const std::string cause =
+      explain_pod_state(discovery::find_item(status, "conditions", "type", "DisruptionTarget"));
+  exit->reason = "the pod was deleted while it ran" + (cause.empty() ? "" : ": " + cause);
+  if (exit->code == 0) exit->code.reset();
 }
 
 RemoteExit read_pod_exit(const boost::json::object* status, const boost::json::object* terminated) {
@@ -60,7 +84,7 @@ RemoteExit read_pod_exit(const boost::json::object* status, const boost::json::o
   } else if (discovery::find_text(status, "phase") == "Succeeded") {
     exit.code = 0;
   } else if (exit.reason.empty()) {
-    exit.reason = "the pod failed before its container ran";
+    exit.reason = explain_missing_container(status);
   }
   if (const auto at = parse_rfc3339(discovery::find_text(terminated, "finishedAt"))) exit.at = *at;
   return exit;
@@ -89,6 +113,12 @@ PodState read_pod_state(const boost::json::object* pod) {
     state.exit = read_pod_exit(status, terminated);
   } else if (!state.has_started) {
     read_pod_waiting(status, &state);
+  }
+  if (const auto deadline = parse_rfc3339(discovery::find_text(metadata, "deletionTimestamp"))) {
+    state.deletion_deadline = *deadline;
+    const double grace = discovery::find_number(metadata, "deletionGracePeriodSeconds").value_or(0);
+    const seconds grace_period(static_cast<std::int64_t>(std::clamp(grace, 0.0, 1e9)));
+    if (state.exit) note_pod_deletion(status, *deadline - grace_period, &*state.exit);
   }
   return state;
 }

@@ -23,7 +23,8 @@ struct PodState {
   bool has_started = false;        // The container has, so it has a log.
   std::optional<RemoteExit> exit;  // Set once the container or the pod has ended.
   std::string waiting_reason;      // Why it has not started, if Kubernetes says so.
-  bool cannot_start = false;       // Waiting longer would not help.
+  bool has_start_error = false;    // Such as a failed image pull, which the kubelet retries.
+  Instant deletion_deadline;       // Zero unless the pod is being deleted.
   bool is_deleted = false;
 };
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "discovery/json_fields.h"
+#include "executor/kubernetes/kube_access.h"
 #include "net/http.h"
 
 namespace dkron::executor {
@@ -20,6 +21,11 @@ std::string_view kube_metadata(const boost::json::object* object, std::string_vi
 }  // namespace
 
 void PodWatch::run() {
+  if (const auto access = load_kube_access(target().context)) {
+    const std::lock_guard lock(mutex_);
+    target_.context = access->context;
+    if (target_.name_space.empty()) target_.name_space = access->default_namespace;
+  }
   for (Duration backoff = kFirstWatchBackoff;;) {
     const bool must_list = resource_version_.empty();
     const Result<void> outcome = must_list ? list() : watch();
@@ -61,10 +67,16 @@ bool PodWatch::has_ended() {
   return is_stopped_;
 }
 
+KubeTarget PodWatch::target() {
+  const std::lock_guard lock(mutex_);
+  return target_;
+}
+
 Result<std::optional<PodState>> PodWatch::find(const std::string& attempt_id) {
   const std::lock_guard lock(mutex_);
-  if (!health_) return fail(health_.error());
   const auto found = pods_.find(attempt_id);
+  if (found != pods_.end() && found->second.exit) return found->second;  // That cannot go stale.
+  if (!health_) return fail(health_.error());
   return found == pods_.end() ? std::nullopt : std::optional(found->second);
 }
 
@@ -79,7 +91,7 @@ Result<void> PodWatch::list() {
     const std::string path =
         pods_path().append("&limit=250&continue=").append(net::encode_query(next));
     const auto body =
-        send_to_kube(target_, {"cannot list pods", "GET", "/api/v1", path}, is_stopped_);
+        send_to_kube(target(), {"cannot list pods", "GET", "/api/v1", path}, is_stopped_);
     if (!body) return fail(body.error());
     const auto page = discovery::parse_object(*body);
     const boost::json::array* items = discovery::find_array(page ? &*page : nullptr, "items");
@@ -126,7 +138,7 @@ Result<void> PodWatch::watch() {
     update(std::move(pod));
     return true;
   };
-  const auto ended = send_to_kube(target_, request, is_stopped_);
+  const auto ended = send_to_kube(target(), request, is_stopped_);
   return ended || resource_version_.empty() ? Result<void>() : fail(ended.error());
 }
 

@@ -20,7 +20,7 @@ namespace dkron::executor {
 class PodWatch {
  public:
   PodWatch(KubeTarget target, std::string node_id)
-      : target_(std::move(target)), node_id_(std::move(node_id)) {}
+      : node_id_(std::move(node_id)), target_(std::move(target)) {}
 
   void run();
   void stop();
@@ -29,6 +29,10 @@ class PodWatch {
   bool subscribe(const std::string& attempt_id);
   void unsubscribe(const std::string& attempt_id);
   bool has_ended();
+
+  // With the defaults that applied when the watch began, so that runs stay in their cluster and
+  // namespace if the kubeconfig's current context changes.
+  KubeTarget target();
 
   // Nothing if the attempt has no pod. Fails while the knowledge may be stale: with Canceled before
   // the first response, and otherwise with Forbidden or Unavailable.
@@ -40,13 +44,13 @@ class PodWatch {
   void update(PodState pod);
   std::string pods_path() const;
 
-  const KubeTarget target_;
   const std::string node_id_;
   std::string resource_version_;  // Only for run(). Empty when the pods must be listed.
 
   std::atomic<bool> is_stopped_{false};
   std::mutex mutex_;
   std::condition_variable has_stopped_;
+  KubeTarget target_;
   std::set<std::string> subscribers_;
   std::map<std::string, PodState> pods_;  // By attempt. Deleted ones stay while it is subscribed.
   Result<void> health_ = fail(ErrorCode::Canceled, "the pods have not been listed yet");
