@@ -29,6 +29,7 @@ server:
   antiAffinity: required  # required, preferred or none.
   topologyKey: kubernetes.io/hostname
   minReadySeconds: 5
+  repairRevision: 0  # Allows the upgrade to this revision of the release although a server is not ready.
   storage:
     size: 10Gi
     className: ""  # Defaults to the cluster's default class.
@@ -51,6 +52,11 @@ server:
 agent:
   replicas: 2  # null leaves the number to an autoscaler.
   image: ""  # A full reference to an image with dkron and the tools of your jobs. Defaults to the servers' image.
+  # Makes the agents a StatefulSet with volumes, so that a replaced agent finds its Kubernetes Jobs again.
+  persistence:
+    enabled: false
+    size: 1Gi
+    className: ""  # Defaults to the cluster's default class.
   config: {}
   drainSeconds: 30
   resources:

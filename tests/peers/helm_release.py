@@ -48,16 +48,27 @@ class ReleaseTest(unittest.TestCase):
     def dkron(self, *arguments):
         return self.output(self.pods[SERVERS[0]].dkron(*arguments))
 
+    def pipe(self, text, command):
+        script = f'echo "$0" | dkron {command} --api-addr=https://$POD_IP:8080'
+        self.output(self.pods[SERVERS[0]].execute("sh", "-c", script, text))
+
     def agents(self):
         return [pod for name, pod in self.pods.items() if name not in SERVERS]
 
     def ready_servers(self):
         return [name for name in SERVERS if name in self.pods and self.pods[name].is_ready]
 
+    def counted_ready(self):
+        """The number of ready servers that the chart sees."""
+        servers = self.cluster.request("GET", f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/dkron-server").json
+        return servers["status"].get("readyReplicas", 0)
+
     def wait_healthy(self, count=3):
         """Until so many servers are ready and are the only voters, and the agent has joined them."""
         def is_healthy():
             if self.ready_servers() != SERVERS[:count] or [agent.is_ready for agent in self.agents()] != [True]:
+                return False
+            if self.counted_ready() != count:
                 return False
             first = self.pods[SERVERS[0]]
             status = first.dkron("status", "--format=json")
@@ -71,9 +82,8 @@ class ReleaseTest(unittest.TestCase):
         job = {"name": "report", "schedule": "@manually", "executor": "shell", "secrets": {"env": {"WORD": "word"}},
                "executor_config": {"shell": "true", "command":
                                    'test "$WORD" = swordfish && test ! -e /run/dkron/issuer && echo "on $POD_NAME"'}}
-        first = self.pods[SERVERS[0]]
-        for text, command in (("swordfish", "secret set word"), (json.dumps(job), "job apply -")):
-            self.output(first.execute("sh", "-c", f'echo "$0" | dkron {command} --api-addr=https://$POD_IP:8080', text))
+        self.pipe("swordfish", "secret set word")
+        self.pipe(json.dumps(job), "job apply -")
 
     def assert_job_runs(self):
         self.dkron("job", "run", "report", "--wait")

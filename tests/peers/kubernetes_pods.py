@@ -170,6 +170,7 @@ class Kubelet:
         self.cluster = cluster
         self.namespace = namespace
         self.pods = {}  # By name.
+        self.pending = set()  # Names of pods that are not started.
         cluster.request("POST", "/api/v1/nodes", {"metadata": {"name": NODE}})
 
     def call(self, method, path, body=None, content_type="application/json"):
@@ -205,7 +206,7 @@ class Kubelet:
         name, is_deleted = manifest["metadata"]["name"], "deletionTimestamp" in manifest["metadata"]
         pod = self.pods.get(name)
         if pod is None:
-            if not is_deleted:
+            if not is_deleted and name not in self.pending:
                 self._start(manifest)
         elif pod.process.poll() is not None:
             self.test.assertEqual((pod.is_stopping, pod.process.returncode), (True, 0), f"{name}:\n{pod.log()}")

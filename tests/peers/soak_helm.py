@@ -1,8 +1,11 @@
 """The procedures of docs/operations/kubernetes.md, on the chart's pods. `./dev soak -R soak.helm` runs them."""
 
+import json
+
 import cases
 from harness import eventually
 from helm_release import SERVERS, ReleaseTest
+from kubernetes_pods import MERGE
 
 
 class Running(ReleaseTest):
@@ -41,6 +44,26 @@ class Running(ReleaseTest):
         self.kubelet.until(is_replaced, "every pod is replaced")
         self.wait_healthy()
         self.assert_job_runs()
+
+    def test_an_upgrade_is_refused_while_a_server_is_down(self):
+        self.kubelet.pending.add(SERVERS[0])
+        self.kubelet.crash(SERVERS[0])
+        self.kubelet.until(lambda: self.counted_ready() == 2, "two servers are ready")
+        self.assertRegex(self.try_deploy("server.config.log-format=json").stderr,
+                         r"only 2 of 3 servers are ready.* --set server.repairRevision=2 ")
+        self.deploy("server.repairRevision=2")
+        self.assertIn("server.repairRevision=3", self.try_deploy("server.repairRevision=2").stderr)
+
+    def test_a_killed_agent_is_cleared_from_the_members(self):
+        name = self.agents()[0].name
+
+        def is_failed():
+            return any(name in line and "failed" in line for line in self.dkron("members").splitlines())
+
+        self.kubelet.crash(name)
+        self.kubelet.until(is_failed, "the agent has failed")
+        self.dkron("leave", f"--node={name}")
+        self.kubelet.until(lambda: not is_failed(), "the agent is cleared")
 
     def test_the_budget_allows_one_eviction(self):
         def evict(name, query=""):
@@ -84,9 +107,57 @@ class Variants(ReleaseTest):
         self.save_job()
         first = self.pods[SERVERS[0]]
         self.deploy()
-        self.kubelet.until(lambda: first not in self.pods.values(), "the first server restarts")
         self.wait_healthy()
+        self.assertIs(self.pods[SERVERS[0]], first)
         self.assert_job_runs()
+
+    def test_three_empty_servers_of_five_wait_for_the_survivors(self):
+        self.deploy("server.replicas=5")
+        self.wait_healthy(5)
+        self.save_job()
+        survivors, lost = SERVERS[:2], SERVERS[2:]
+        self.kubelet.pending.update(survivors)
+        for name in lost:
+            self.kubelet.call("DELETE", f"persistentvolumeclaims/data-{name}")
+        self.kubelet.crash(*self.pods)
+        self.kubelet.until(lambda: all(name in self.pods and "found 3 of 5" in self.pods[name].log() for name in lost),
+                           "the empty servers wait")
+        self.kubelet.pending.clear()
+        self.kubelet.until(lambda: all(name in self.pods for name in survivors) and
+                           self.pods[SERVERS[0]].dkron("recover", "--dry-run").returncode == 0, "a plan")
+        self.dkron("recover", "--yes")
+        self.wait_healthy(5)
+        self.assert_job_runs()
+
+    def test_a_persistent_agent_finds_its_kubernetes_job_after_a_rollout(self):
+        def items(path):
+            return self.cluster.request("GET", path).json["items"]
+
+        pods, jobs = "/api/v1/namespaces/default/pods", "/apis/batch/v1/namespaces/default/jobs"
+        settings = ["server.replicas=1", "agent.persistence.enabled=true", "agent.drainSeconds=1",
+                    "kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces={default}"]
+        self.deploy(*settings)
+        self.wait_healthy(1)
+        self.pipe(json.dumps({"name": "batch", "schedule": "@manually", "executor": "kubernetes",
+                              "executor_config": {"image": "app", "namespace": "default"}}), "job apply -")
+        self.dkron("job", "run", "batch")
+        pod = self.kubelet.until(lambda: items(pods), "the Job has a pod")[0]["metadata"]["name"]
+
+        old = self.pods["dkron-agent-0"]
+        self.deploy(*settings, "agent.config.log-format=json")
+        self.kubelet.until(lambda: self.pods.get(old.name, old) is not old, "the agent is replaced")
+        self.wait_healthy(1)
+        ended = {"name": "job", "image": "app", "imageID": "", "ready": False, "restartCount": 0,
+                 "state": {"terminated": {"exitCode": 0}}}
+        self.cluster.request("PATCH", f"{pods}/{pod}/status",
+                             {"status": {"phase": "Succeeded", "containerStatuses": [ended]}}, MERGE)
+        self.kubelet.until(lambda: not items(jobs), "the new agent has deleted the Job")
+
+        def counts():
+            job = json.loads(self.dkron("job", "get", "batch"))
+            return job["success_count"], job["error_count"]
+
+        self.kubelet.until(lambda: counts() == (1, 0), "one success and no lost run")
 
     def test_existing_secrets_are_used(self):
         self.deploy()

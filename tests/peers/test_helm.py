@@ -1,7 +1,11 @@
 """The Helm chart against a real control plane. soak_helm.py has the slow scenarios."""
 
+import socket
+import ssl
 import subprocess
 import unittest
+
+import yaml
 
 import cases
 from harness import DEADLINE_S
@@ -11,7 +15,18 @@ from kubernetes_cluster import PROGRAMS
 SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets"]
 
 
+def render(*arguments):
+    return subprocess.run([PROGRAMS / "helm", "template", *arguments, CHART], env={}, capture_output=True, text=True,
+                          timeout=DEADLINE_S)
+
+
 class Values(unittest.TestCase):
+    def test_each_release_is_its_own_prometheus_job(self):
+        result = render("blue", "--set=serviceMonitor.enabled=true,serviceMonitor.tokenSecret=token")
+        objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(result.stdout)}
+        label = objects["ServiceMonitor", "blue-dkron-server"]["spec"]["jobLabel"]
+        self.assertEqual(objects["Service", "blue-dkron-peers"]["metadata"]["labels"][label], "blue")
+
     def test_values_that_cannot_work_are_refused(self):
         for setting, error in (("server.replicas=2", "/server/replicas"),
                                ("server.replica=3", "'replica' not allowed"),
@@ -21,8 +36,7 @@ class Values(unittest.TestCase):
                                ("serviceMonitor.enabled=true", "serviceMonitor.tokenSecret is empty"),
                                ("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces is empty")):
             with self.subTest(setting):
-                result = subprocess.run([PROGRAMS / "helm", "template", CHART, f"--set={setting}"], env={},
-                                        capture_output=True, text=True, timeout=DEADLINE_S)
+                result = render(f"--set={setting}")
                 self.assertNotEqual(result.returncode, 0)
                 self.assertIn(error, result.stderr)
 
@@ -44,6 +58,9 @@ class Release(ReleaseTest):
         anonymous = first.execute("env", "-u", "DKRON_USERNAME", "-u", "DKRON_PASSWORD", "dkron", "job", "list",
                                   f"--api-addr=https://{first.ip}:8080")
         self.assertIn("authentication required", anonymous.stderr)
+        # The manual and DKRON_API_ADDR use localhost, which these pods do not have to themselves.
+        context = ssl.create_default_context(cadata=self.kubelet.secret("dkron-tls")["tls.crt"])
+        context.wrap_socket(socket.create_connection((first.ip, 8080), DEADLINE_S), server_hostname="localhost").close()
         self.save_job()
         self.assert_job_runs()
         self.assertFalse(self.may("server", "get", "secrets") or self.may("agent", "create", "jobs", "default"))
@@ -54,6 +71,7 @@ class Release(ReleaseTest):
         self.assertEqual([self.kubelet.secret(name) for name in SECRETS], secrets)
         self.kubelet.until(lambda: self.may("agent", "create", "jobs", "default"), "the agents may create Jobs")
         self.assertTrue(self.may("agent", "get", "pods/log", "default"))
+        self.assertFalse(self.may("agent", "list", "jobs", "default") or self.may("agent", "get", "pods", "default"))
         self.assertFalse(self.may("agent", "create", "jobs") or self.may("server", "create", "jobs", "default"))
         self.assertIn("would lose quorum", self.try_deploy("server.replicas=1").stderr)
 

@@ -11,8 +11,8 @@
   "acl-enabled" $root.Values.auth.enabled -}}
 {{- if eq $role "server" -}}
   {{- $_ := set $config "server" true -}}
-  {{- /* The same for three and five servers, so that scaling restarts no pod. */ -}}
-  {{- $_ := set $config "bootstrap-expect" (min 3 (int $root.Values.server.replicas)) -}}
+  {{- /* With a lower number, empty servers could form a second cluster while the others are down. */ -}}
+  {{- $_ := set $config "bootstrap-expect" (int $root.Values.server.replicas) -}}
   {{- if $root.Values.serviceMonitor.enabled -}}
     {{- $_ := set $config "enable-prometheus" true -}}
   {{- end -}}

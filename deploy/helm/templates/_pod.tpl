@@ -11,7 +11,9 @@ metadata:
   labels:
     {{- merge (include "dkron.selector" . | fromYaml) $values.podLabels | toYaml | nindent 4 }}
   annotations:
-    {{- $own := dict "checksum/config" (include "dkron.config" . | sha256sum) "kubectl.kubernetes.io/default-container" "dkron" }}
+    {{- /* Only an empty server uses bootstrap-expect, so scaling need not restart a pod. */}}
+    {{- $checksum := omit (include "dkron.config" . | fromJson) "bootstrap-expect" | toJson | sha256sum }}
+    {{- $own := dict "checksum/config" $checksum "kubectl.kubernetes.io/default-container" "dkron" }}
     {{- merge $own $values.podAnnotations | toYaml | nindent 4 }}
 spec:
   serviceAccountName: {{ $name }}-{{ $role }}
@@ -115,7 +117,7 @@ spec:
   volumes:
     - {name: tmp, emptyDir: {}}
     - {name: config, configMap: {name: {{ $name }}-{{ $role }}}}
-    {{- if not $isServer }}
+    {{- if not (or $isServer $all.agent.persistence.enabled) }}
     - {name: data, emptyDir: {}}
     {{- end }}
     {{- if $all.tls.enabled }}
@@ -132,6 +134,20 @@ spec:
     {{- range $values.volumes }}
     - {{ toJson . }}
     {{- end }}
+{{- end -}}
+
+{{/* Takes values with a size and a className. */}}
+{{- define "dkron.dataClaim" -}}
+- metadata:
+    name: data
+  spec:
+    accessModes: [ReadWriteOnce]
+    {{- with .className }}
+    storageClassName: {{ quote . }}
+    {{- end }}
+    resources:
+      requests:
+        storage: {{ .size }}
 {{- end -}}
 
 {{- define "dkron.podVariables" -}}

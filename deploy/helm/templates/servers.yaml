@@ -5,6 +5,12 @@
 {{- if le (mul 2 $replicas) (int .spec.replicas) }}
 {{- fail (printf "going from %d servers to %d would lose quorum; restore a snapshot in a new release instead" (int .spec.replicas) $replicas) }}
 {{- end }}
+{{- /* The controller replaces a ready server even while another is down, and ignores the disruption budget. The override
+names a revision so that --reuse-values does not carry it into later upgrades. */}}
+{{- $ready := dig "status" "readyReplicas" 0 . | int }}
+{{- if and (lt $ready (int .spec.replicas)) (ne (int $.Values.server.repairRevision) $.Release.Revision) }}
+{{- fail (printf "only %d of %d servers are ready, so an upgrade could lose quorum; wait for them, or add --set server.repairRevision=%d if this upgrade repairs them" $ready (int .spec.replicas) $.Release.Revision) }}
+{{- end }}
 {{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -22,16 +28,7 @@ spec:
   template:
     {{- include "dkron.pod" $server | nindent 4 }}
   volumeClaimTemplates:
-    - metadata:
-        name: data
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.server.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources:
-          requests:
-            storage: {{ .Values.server.storage.size }}
+    {{- include "dkron.dataClaim" .Values.server.storage | nindent 4 }}
 {{- if gt $replicas 1 }}
 ---
 apiVersion: policy/v1

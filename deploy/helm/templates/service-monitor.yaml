@@ -5,7 +5,7 @@ metadata:
   {{- $metadata := include "dkron.metadata" (list . "server") | fromYaml }}
   {{- merge $metadata (dict "labels" .Values.serviceMonitor.labels) | toYaml | nindent 2 }}
 spec:
-  jobLabel: app.kubernetes.io/name
+  jobLabel: app.kubernetes.io/instance
   selector:
     matchLabels:
       {{- include "dkron.selector" (list . "peers") | nindent 6 }}
