@@ -101,7 +101,9 @@ dkron_integration_test(failover TIMEOUT 400 CORES 0.2 SECONDS 60 ARGUMENTS --rou
 dkron_integration_test(life_kill TIMEOUT 600 CORES 0.5 SECONDS 90 ARGUMENTS --rounds 25)
 dkron_integration_test(outage TIMEOUT 900 CORES 0.3 SECONDS 80 ARGUMENTS --rounds 5)
 dkron_integration_test(kill TIMEOUT 600 CORES 0.6 SECONDS 60 ARGUMENTS --rounds 50)
-set_tests_properties(integration.disk integration.partition integration.meeting PROPERTIES SKIP_RETURN_CODE 77)
+dkron_integration_test(packaging_scripts TIMEOUT 60 CORES 0.3 SECONDS 1)
+set_tests_properties(integration.disk integration.partition integration.meeting integration.packaging_scripts
+                     PROPERTIES SKIP_RETURN_CODE 77)
 dkron_integration_test(serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16)
 dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70
                        ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16)
@@ -145,6 +147,7 @@ dkron_soak_test(round_trip round_trip)
 dkron_soak_test(snapshot snapshot)
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
+dkron_soak_test(portable portable)
 dkron_soak_test(image image)  # Also needs buildah and podman.
 set_tests_properties(soak.starts soak.serf_peer soak.package soak.image PROPERTIES RUN_SERIAL TRUE)
 add_test(NAME soak.helm CONFIGURATIONS soak COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peers/run ${CMAKE_CURRENT_SOURCE_DIR}/peers/soak_helm.py)

@@ -7,19 +7,10 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import BINARY, ROOT, Server, eventually
+from chroot_server import ChrootServer
+from harness import BINARY, ROOT, eventually
 
 PREFIX = "/any where/dkron"
-ENTER = 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && exec chroot "$0" "$@"'
-
-
-class BundledServer(Server):
-    """Its directory is its root, and it starts through a symbolic link."""
-
-    def command(self):
-        flags = [flag for flag in super().command()[1:] if not flag.startswith("--data-dir")]
-        return ["env", "-i", "PATH=/usr/sbin:/usr/bin:/bin", "unshare", "--mount", "sh", "-c", ENTER, self.directory,
-                "/bin/dkron", *flags]
 
 
 class Bundle(unittest.TestCase):
@@ -39,7 +30,7 @@ class Bundle(unittest.TestCase):
     def test_it_runs_jobs_without_anything_from_the_host(self):
         self.assertEqual(os.geteuid(), 0, "chroot needs root")
         root = self.make_root()
-        server = BundledServer(root)
+        server = ChrootServer(root, "/bin/dkron")  # A symbolic link.
         self.addCleanup(server.close)
         server.start()
         server.wait_log(f"{PREFIX}/bin/dkron-executor-forgotten")

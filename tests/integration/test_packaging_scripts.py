@@ -1,0 +1,50 @@
+"""What packaging/install-deps and packaging/image do with their input. Nothing is installed or built."""
+
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from harness import DEADLINE_S, ROOT
+from network import own_namespace
+
+# Without a PATH to any program, the script could not install anything even if it accepted the system.
+WITH_OWN_ETC = 'mount --bind "$0" /etc && PATH=$0 exec "$1"'
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dkron-scripts-")))
+
+    def execute(self, *command):
+        return subprocess.run(command, env={"PATH": f"{self.directory}:{os.environ['PATH']}"}, capture_output=True,
+                              text=True, timeout=DEADLINE_S)
+
+    def test_another_system_is_told_what_to_do_instead(self):
+        for name, release in (("an unknown system", None),
+                              ("Other 12", "ID=other\nID_LIKE=debian\nVERSION_ID=12"),
+                              ("Debian 11", "ID=debian\nVERSION_ID=11"),
+                              ("Debian sid", "ID=debian")):
+            with self.subTest(name):
+                if release:
+                    (self.directory / "os-release").write_text(f'PRETTY_NAME="{name}"\n{release}\n')
+                result = self.execute("unshare", "--mount", "sh", "-c", WITH_OWN_ETC, self.directory,
+                                      ROOT / "packaging/install-deps")
+                self.assertEqual(result.returncode, 1, result.stderr)
+                self.assertIn(f"needs Debian 12 or 13, and this is {name}.", result.stderr)
+                self.assertIn("./dev image", result.stderr)
+
+    def test_the_image_has_separate_bases_for_building_and_running(self):
+        (self.directory / "buildah").symlink_to("/bin/echo")
+        arguments = self.execute(ROOT / "dev", "image", "--base=alpine", "--build-base=debian:13").stdout.split()
+        self.assertIn("--build-arg=BASE=alpine", arguments)
+        self.assertIn("--build-arg=BUILD_BASE=debian:13", arguments)
+        refused = self.execute(ROOT / "dev", "image", "--bundle=dkron.tar.gz", "--build-base=debian:13")
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("--build-base has no effect with --bundle", refused.stderr)
+
+
+if __name__ == "__main__":
+    own_namespace()
+    unittest.main()
