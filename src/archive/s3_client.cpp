@@ -59,6 +59,8 @@ Result<S3Client> S3Client::open(std::string bucket, const std::atomic<bool>* can
   client.bucket_ = std::move(bucket);
   client.canceled_ = canceled;
   client.endpoint_ = session.setting("", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  if (!client.endpoint_.empty() && !discovery::split_api_url(client.endpoint_))
+    return invalid("AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL is not an http or https URL");
   client.region_ = session.setting("", {"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (client.region_.empty()) client.region_ = "us-east-1";
   if (!discovery::is_aws_region(client.region_)) return invalid("AWS_REGION is not a region");

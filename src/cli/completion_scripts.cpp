@@ -10,7 +10,18 @@ constexpr char kBash[] =
 # last a colon and a number, where 4 means that files are no candidates.
 __start_dkron() {
     local current=${COMP_WORDS[COMP_CWORD]} line width=0 files=yes
-    local -a names=() texts=()
+    local -a names=() texts=() words=()
+    # Bash splits words at ":" and "=", as in --api-addr=host:8080.
+    local word previous=
+    for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+        if [[ -n $previous && ($word == [:=] || $previous == [:=]) ]]; then
+            words[-1]+=$word
+        else
+            words+=("$word")
+        fi
+        previous=$word
+    done
+    [[ $previous == = ]] && words[-1]=${words[-1]%=}
     while IFS= read -r line; do
         case $line in
             :4) files=no ;;
@@ -21,7 +32,7 @@ __start_dkron() {
                 ((${#names[-1]} > width)) && width=${#names[-1]}
                 ;;
         esac
-    done < <("${COMP_WORDS[0]}" %ask% "${COMP_WORDS[@]:1:COMP_CWORD-1}" "$current" 2>/dev/null)
+    done < <("${COMP_WORDS[0]}" %ask% "${words[@]}" "$current" 2>/dev/null)
     COMPREPLY=("${names[@]}")
     local i
     # A description may only be shown while there is a choice: a single candidate is inserted.

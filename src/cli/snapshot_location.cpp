@@ -36,6 +36,9 @@ Result<void> SnapshotLocation::store() const {
   if (!remote_) return {};
   auto client = archive::S3Client::open(remote_->bucket);
   if (!client) return fail(client.error());
+  // In some stores, an object hides those whose prefix it is. Listing may not be permitted.
+  if (const auto files = archive::list_objects(*client, *remote_); files && !files->empty())
+    return invalid(name_ + " is a directory; add a file name, as in " + name_ + "/NAME.snapshot");
   return archive::upload_file(*client, file_, *remote_);
 }
 

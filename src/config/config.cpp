@@ -141,6 +141,20 @@ Result<void> read_logging(const Settings& settings, Config* config) {
   return {};
 }
 
+Result<void> check_snapshot_directory(const std::string& text, Duration interval,
+                                      std::vector<std::string>* warnings) {
+  if (is_s3_url(text)) {
+    const auto location = parse_s3_url(text);
+    if (!location) return invalid("config: snapshot-dir: " + location.error().message);
+    if (interval == Duration(0))
+      warnings->emplace_back("nothing is saved to snapshot-dir without snapshot-interval");
+  } else if (text.find(":/") != std::string::npos) {
+    warnings->emplace_back(
+        "snapshot-dir is used as a local directory; the only supported URL is s3://BUCKET/PREFIX");
+  }
+  return {};
+}
+
 Result<void> read_times(const Settings& settings, Config* config,
                         std::vector<std::string>* warnings) {
   const std::pair<std::string_view, Duration*> times[] = {
@@ -357,13 +371,6 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   loaded.has_explicit_data_dir = directory && directory->has_value();
   config.snapshots.directory =
       text("snapshot-dir").empty() ? config.data_dir / "snapshots" : Path(text("snapshot-dir"));
-  if (is_s3_url(text("snapshot-dir"))) {
-    const auto location = parse_s3_url(text("snapshot-dir"));
-    if (!location) return invalid("config: snapshot-dir: " + location.error().message);
-  } else if (text("snapshot-dir").find("://") != std::string::npos) {
-    loaded.warnings.emplace_back(
-        "snapshot-dir is used as a local directory; the only supported URL is s3://BUCKET/PREFIX");
-  }
   config.snapshots.command = text("snapshot-command");
   config.datacenter = text("datacenter");
   config.region = text("region");
@@ -385,6 +392,10 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_logging(*settings, &config); !read) return fail(read.error());
   if (auto read = read_times(*settings, &config, &loaded.warnings); !read)
     return fail(read.error());
+  if (auto checked = check_snapshot_directory(text("snapshot-dir"), config.snapshots.interval,
+                                              &loaded.warnings);
+      !checked)
+    return fail(checked.error());
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)
     return fail(read.error());
   auto security = read_security(sources, file, *settings);

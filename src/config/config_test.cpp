@@ -239,6 +239,14 @@ TEST_F(ConfigTest, takes_certificates_together_or_not_at_all) {
   EXPECT_NE(error_of({"--auto-tls"}), "");
 }
 
+TEST_F(ConfigTest, a_snapshot_url_that_would_not_be_used_is_reported) {
+  for (const std::string url : {"s3:/backups", "S3://backups", "gs://backups"})
+    EXPECT_EQ(load_with({"--snapshot-dir=" + url, "--snapshot-interval=1h"})->warnings.size(), 1U);
+  EXPECT_EQ(load_with({"--snapshot-dir=s3://backups"})->warnings.size(), 1U);
+  EXPECT_TRUE(load_with({"--snapshot-dir=s3://abc", "--snapshot-interval=1h"})->warnings.empty());
+  EXPECT_NE(error_of({"--snapshot-dir=s3://"}), "");
+}
+
 TEST_F(ConfigTest, a_small_bare_duration_means_seconds_in_every_source) {
   sources_.environment = {{"DKRON_DRAIN_TIMEOUT", "1.5\r"}};
   write("c.yml",

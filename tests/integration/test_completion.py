@@ -43,6 +43,11 @@ class Completion(ServerTest):
         def complete(*words):
             return run_dkron("__completeNoDesc", "job", *words, environment={"DKRON_API_ADDR": server.address}).stdout
 
+        words = f"dkron job run --api-addr = {server.address.replace(':', ' : ')} w"
+        script = (f"source <(dkron completion bash); COMP_WORDS=({words}); COMP_CWORD={len(words.split()) - 1}; "
+                  "__start_dkron; echo $COMPREPLY")
+        self.assertEqual(subprocess.check_output(["bash", "--norc", "-c", script], text=True,
+                                                 env={"PATH": f"{self.directory}:/usr/bin:/bin"}), "web-b\n")
         self.assertEqual(complete("run", "b"), "backup\nbilling\n:4\n")
         self.assertEqual(complete("delete", "backup", "w"), "web-b\n:4\n")
         self.assertEqual(complete("run", "backup", ""), ":0\n")

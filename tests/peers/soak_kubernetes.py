@@ -21,7 +21,7 @@ class ManyJobs(KubernetesTest):
 
     def pod_watches(self):
         metrics = self.cluster.request("GET", "/metrics").text
-        return re.findall(r'(?m)^apiserver_longrunning_requests\{.*resource="pods",scope="namespace".*WATCH"\} (\d+)',
+        return re.findall(r'(?m)^apiserver_longrunning_requests\{.*resource="pods",scope="namespace".*WATCH.* (\d+)',
                           metrics)
 
     def test_they_share_one_watch(self):

@@ -43,7 +43,7 @@ class Kubernetes(KubernetesTest):
         self.assertRegex(self.output({"timeout": "1s"}, False), "^kubernetes: timed out after 1s")
         self.assertIn('namespaces "other" not found', self.output({"namespace": "other"}, False))
         self.assertIn("spec.template.spec.nodeSelecter", self.output(
-            {"template": json.dumps({"spec": {"nodeSelecter": {}, "containers": [{"name": "job"}]}})}, False))
+            {"template": json.dumps({"spec": {"nodeSelecter": {}}})}, False))
         self.assertEqual(self.finish(unschedulable, False)["output"],
                          "kubernetes: the pod did not start within 5s: Unschedulable: no memory\n")
 

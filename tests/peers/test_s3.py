@@ -65,6 +65,7 @@ class S3(ServerTest):
         self.assertIn("NoSuchKey", self.snapshot("verify", PREFIX + "/missing", status=1))
         self.assertIn("NoSuchBucket", self.snapshot("save", "s3://other/file", api, status=1))
         self.assertIn("does not name a file", self.snapshot("save", PREFIX + "/", api, status=1))
+        self.assertIn("is a directory", self.snapshot("save", PREFIX, api, status=1))
         self.assertIn("SignatureDoesNotMatch", self.snapshot("list", PREFIX, status=1, AWS_SECRET_ACCESS_KEY="wrong"))
 
     def test_automatic_snapshots_are_uploaded_and_old_ones_deleted(self):

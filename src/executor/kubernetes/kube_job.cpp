@@ -145,7 +145,7 @@ class KubeJob final : public RemoteWork {
     if (has_sent_stop_) return RemoteExit{.was_stopped = true};
     if (is_start_overdue() && !creation_error_.empty()) return abandon(call, creation_error_);
     if (is_start_overdue()) {
-      return abandon(call, "the Job got no pod within " + format_duration(identity_.start_timeout) +
+      return abandon(call, "no pod was created within " + format_duration(identity_.start_timeout) +
                                "; check the namespace's quota, service accounts and events");
     }
     if (system_clock().steady() < next_job_check_) return wait(call);

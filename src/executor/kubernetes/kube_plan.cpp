@@ -68,8 +68,9 @@ Result<void> add_pod_resources(const Config& config, boost::json::object& contai
   for (const std::string key : {"cpu", "memory"}) {
     const std::string value(find_value(config, key));
     if (value.empty()) continue;
-    if (!RE2::FullMatch(value, kQuantity))
-      return invalid(key + ": use a quantity such as 2, 500m or 512Mi");
+    // To Kubernetes, a memory of 512m is half a byte.
+    if (!RE2::FullMatch(value, kQuantity) || (key == "memory" && value.ends_with('m')))
+      return invalid(key + ": use a quantity such as " + (key == "cpu" ? "2 or 500m" : "512Mi"));
     boost::json::object& resources = child_object(container, "resources");
     child_object(resources, "requests")[key] = value;
     if (key == "memory") child_object(resources, "limits")[key] = value;
@@ -81,14 +82,18 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
                                               const KubeIdentity& identity) {
   const Config& config = context.config;
   const std::string_view text = find_value(config, "template");
-  auto pod = discovery::parse_object(text.empty() ? R"({"spec": {"containers": [{"name": "job"}]}})"
-                                                  : text);
-  boost::json::array* containers =
-      pod ? &child_array(child_object(*pod, "spec"), "containers") : nullptr;
-  if (containers == nullptr || containers->empty() ||
-      discovery::find_text(containers->front().if_object(), "name").empty())
-    return invalid("template: use a JSON object whose spec.containers has a container with a name");
-  boost::json::object& container = containers->front().get_object();
+  auto pod = discovery::parse_object(text.empty() ? R"({"spec": {}})" : text);
+  if (!pod || discovery::find_object(&*pod, "spec") == nullptr)
+    return invalid("template: use a JSON object with the field spec");
+  boost::json::value& containers =
+      child_object(*pod, "spec")
+          .emplace("containers", boost::json::array(1, boost::json::object()))
+          .first->value();
+  if (!containers.is_array() || containers.get_array().empty() ||
+      !containers.get_array().front().is_object())
+    return invalid("template: spec.containers must be a list of objects");
+  boost::json::object& container = containers.get_array().front().get_object();
+  container.emplace("name", "job");
   if (const std::string_view image = find_value(config, "image"); !image.empty())
     container["image"] = image;
   if (discovery::find_text(&container, "image").empty()) return invalid("image is empty");

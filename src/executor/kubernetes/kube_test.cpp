@@ -56,6 +56,7 @@ TEST(KubeSettings, a_wrong_setting_is_named) {
       {"namespace", "../other"},
       {"cpu", "two"},
       {"memory", "1 GB"},
+      {"memory", "512m"},
       {"start_timeout", "soon"},
       {"template", "spec: {}"},
       {"template", spec + R"("restartPolicy": "Always"}})"},
