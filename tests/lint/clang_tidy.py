@@ -14,6 +14,18 @@ import subprocess
 
 # Two files with an entry point cannot share a unit.
 ENTRY_POINT = re.compile(r"^(int main|extern \"C\" int LLVMFuzzerTestOneInput)\(", re.MULTILINE)
+# Checks that .clang-tidy's patterns select in version 19 only. They are off, so that both versions agree.
+ADDED_AFTER_16 = """
+    bugprone-casting-through-void bugprone-chained-comparison bugprone-compare-pointer-to-member-virtual-function
+    bugprone-crtp-constructor-accessibility bugprone-empty-catch bugprone-inc-dec-in-conditions
+    bugprone-incorrect-enable-if bugprone-multi-level-implicit-pointer-conversion
+    bugprone-multiple-new-in-one-expression bugprone-non-zero-enum-to-bool-conversion
+    bugprone-optional-value-conversion bugprone-pointer-arithmetic-on-polymorphic-object
+    bugprone-return-const-ref-from-parameter bugprone-suspicious-stringview-data-usage
+    bugprone-switch-missing-default-case bugprone-unique-ptr-array-mismatch bugprone-unsafe-functions
+    bugprone-unused-local-non-trivial-variable performance-avoid-endl performance-enum-size
+    performance-noexcept-destructor performance-noexcept-swap
+""".split()
 
 
 def group_into_units(root: pathlib.Path, files: list[str]) -> dict[str, list[str]]:
@@ -50,6 +62,8 @@ class ClangTidy:
         own_files = "(^|/)(" + "|".join(re.escape(file) for file in files) + ")$"
         command = [f"clang-tidy-{self.version}", "--quiet", f"--config-file={self.root / '.clang-tidy'}",
                    f"--header-filter={own_files}", str(unit), "--", *self.flags]
+        if self.version != "16":
+            command.insert(1, "--checks=" + ",".join(f"-{check}" for check in ADDED_AFTER_16))
         passed, digest = unit.with_suffix(".passed"), self.digest(unit, paths, command)
         if passed.exists() and passed.read_text() == digest:
             return subprocess.CompletedProcess(command, 0, "")

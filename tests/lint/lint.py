@@ -62,10 +62,13 @@ def plan_checks(files: list[str], build: pathlib.Path) -> dict[str, Check]:
         (["mypy", "--strict", "--scripts-are-modules", f"--cache-dir={build / 'lint/mypy'}"],
          list(filter(needs_types, written_in("python"))), ROOT),
         (["node_modules/.bin/eslint", "--max-warnings=0"], written_in("typescript"), ROOT / "ui"),
-        ([f"clang-format-{version}", "--dry-run", "-Werror"], written_in("c++"), ROOT),
         (["flake8"], written_in("python"), ROOT),
         (["shellcheck"], written_in("shell"), ROOT),
     ]
+    if version == "16":
+        tools.append((["clang-format-16", "--dry-run", "-Werror"], written_in("c++"), ROOT))
+    else:
+        print(f"lint: the formatting is not checked, because clang-format {version} formats differently from 16")
     for command, selected, directory in tools:
         if selected:
             checks[pathlib.PurePath(command[0]).name] = functools.partial(run_tool, command, selected, directory)
