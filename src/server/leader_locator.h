@@ -43,6 +43,7 @@ class LeaderLocator {
   // Calls `here(done)` on the leader and `forward(address, done)` elsewhere. A request is forwarded
   // only once, so that two servers that disagree about the leader cannot pass it back and forth.
   template <class Done, class Here, class Forward>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): most callers take ownership of `done`.
   void route(bool was_forwarded, Done done, const Here& here, const Forward& forward) {
     if (is_leader()) return here(std::move(done));
     if (was_forwarded) return done(fail(ErrorCode::Unavailable, std::string(rpc::kNotTheLeader)));

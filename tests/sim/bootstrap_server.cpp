@@ -59,7 +59,8 @@ class BootstrapServer::Client final : public rpc::test::FakeClient {
 
  private:
   template <class T, class Handler>
-  void call(const std::string& address, std::function<void(Result<T>)> done, Handler handle) {
+  void call(const std::string& address, std::function<void(Result<T>)> done,
+            const Handler& handle) {
     BootstrapWorld& world = own_.world_;
     const auto delay = [&world] {
       return any_duration(world.random, microseconds(100), world.rpc_delay);
@@ -70,7 +71,8 @@ class BootstrapServer::Client final : public rpc::test::FakeClient {
     };
     own_.loop_.post_after(kRepeatableLimit,
                           [finish] { finish(fail(ErrorCode::OutcomeUnknown, "timed out")); });
-    const auto respond = [&world, delay, finish, post = own_.loop_.poster()](Result<T> result) {
+    const auto respond = [&world, delay, finish,
+                          post = own_.loop_.poster()](const Result<T>& result) {
       world.time.after(delay(), [=] { post([=] { finish(result); }); });
     };
     // A sender that dies may have sent only some of its requests.

@@ -41,7 +41,7 @@ class FencingProcess : protected rpc::RecoveryClient {
   // Runs `handle(process, respond)` at that address. A cut link drops the request or the response.
   template <class T, class Handler>
   void call(const std::string& address, Duration timeout, std::function<void(Result<T>)> done,
-            Handler handle);
+            const Handler& handle);
 
   FencingWorld& world_;
   FencingHost& host_;
@@ -68,7 +68,7 @@ class FencingProcess : protected rpc::RecoveryClient {
 
 template <class T, class Handler>
 void FencingProcess::call(const std::string& address, Duration timeout,
-                          std::function<void(Result<T>)> done, Handler handle) {
+                          std::function<void(Result<T>)> done, const Handler& handle) {
   FencingWorld& world = world_;
   const FencingHost& from = host_;
   const FencingHost& to = world.host_at(address);
@@ -77,7 +77,8 @@ void FencingProcess::call(const std::string& address, Duration timeout,
     if (const auto first = std::exchange(*pending, nullptr)) first(result);
   };
   loop_.post_after(timeout, [finish] { finish(fail(ErrorCode::OutcomeUnknown, "timed out")); });
-  const auto respond = [&world, &from, &to, finish, post = loop_.poster()](Result<T> result) {
+  const auto respond = [&world, &from, &to, finish,
+                        post = loop_.poster()](const Result<T>& result) {
     world.time.after(world.any(world.rpc_delay), [&world, &from, &to, finish, post, result] {
       if (world.network.is_open(to.name(), from.name())) post([=] { finish(result); });
     });

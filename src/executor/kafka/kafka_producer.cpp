@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 namespace dkron::executor {
@@ -40,7 +41,7 @@ class KafkaProducer final : public BlockingConnection {
     rd_kafka_conf_set_dr_msg_cb(conf.get(), on_delivery);
     handle_ = rd_kafka_new(RD_KAFKA_PRODUCER, conf.get(), error.data(), error.size());
     if (handle_ == nullptr) return invalid(fmt::format("kafka: {}", error.data()));
-    static_cast<void>(conf.release());  // The handle owns it.
+    std::ignore = conf.release();  // The handle owns it.
     return {};
   }
 
