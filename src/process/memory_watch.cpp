@@ -49,8 +49,8 @@ void MemoryWatch::Impl::run(const std::weak_ptr<Impl>& self) {
     for (const auto& [id, one] : watched) {
       const auto family = families.find(one.group);
       if (family == families.end() || family->second.bytes <= one.limit_bytes) continue;
-      post([self, id = id, bytes = family->second.bytes, strays = family->second.strays] {
-        if (const auto alive = self.lock()) alive->tell(id, bytes);
+      post([self, key = id, bytes = family->second.bytes, strays = family->second.strays] {
+        if (const auto alive = self.lock()) alive->tell(key, bytes);
         // After the owner has killed the group. Otherwise a parent that waits for one of these
         // could exit with status 0 first.
         for (const pid_t stray : strays) ::kill(stray, SIGKILL);
