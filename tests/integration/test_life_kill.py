@@ -52,6 +52,10 @@ class KilledLife(ClusterTest):
         for name in life.steps:
             self.assertEqual(leader.call("POST", f"/v1/jobs/{name}/toggle?disabled=true").status, 200)
         leader.call("POST", "/v1/jobs/replaced/cancel")  # It would last, without a successor.
+        # A queued time gets its outcome in a log entry of its own, after the run that it waits for has ended.
+        eventually(lambda: ("skipped", "queued") not in
+                   [(row["outcome"], row["reason"]) for row in leader.get("/v1/jobs/queued/ledger")],
+                   "no time is queued")
         eventually(lambda: not leader.get("/v1/busy"), "all runs end")
         checks = Checks(self, life, leader, promised_runs(clients), clients.watcher.lost, ended_at, bool(arguments))
         clients.watcher.end()
