@@ -1,6 +1,6 @@
 dkron_library(api
   SOURCES acl_policies.cpp acl_tokens.cpp audit.cpp browser_policy.cpp guard.cpp json_fields.cpp
-          token_request.cpp
+          token_request.cpp backfill.cpp
           api.cpp bulk_cancel.cpp calendars.cpp cluster.cpp cluster_health.cpp
           cluster_health_route.cpp cluster_version.cpp event_data.cpp
           event_feed.cpp event_stream.cpp exchange.cpp executions.cpp executors.cpp

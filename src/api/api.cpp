@@ -37,6 +37,7 @@ Api::Api(Services services, Access access)
   add_job_routes();
   add_execution_routes();
   add_ledger_routes();
+  add_backfill_routes();
   add_history_routes();
   add_live_run_routes();
   add_bulk_cancel_route();

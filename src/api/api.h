@@ -48,6 +48,7 @@ class Api {
   void add_restore_route();          // restore.cpp
   void add_execution_routes();       // executions.cpp
   void add_ledger_routes();          // ledger.cpp
+  void add_backfill_routes();        // backfill.cpp
   void add_history_routes();         // history.cpp
   void add_live_run_routes();        // live_runs.cpp
   void add_bulk_cancel_route();      // bulk_cancel.cpp

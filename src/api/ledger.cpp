@@ -22,7 +22,8 @@ constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
 constexpr Duration kLongestOutage = hours(24);
 
 std::string_view outcome_name(const LedgerEntry& entry) {
-  if (entry.is_pending) return "pending";
+  if (entry.is_backfill) return "backfilled";
+  if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
   switch (entry.row.outcome()) {
     case LedgerRow::LAUNCHED: return "launched";
     case LedgerRow::LATE: return "late";
@@ -80,6 +81,11 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   append_group(out, "blocked_by", row.blocked_by());
   if (!row.blocked_by_job().empty())
     model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
+  if (!entry.result.empty()) {
+    model::append_json_member(out, "result", entry.result);
+  } else if (entry.has_run()) {
+    *out += ",\"result\":null";
+  }
   *out += '}';
 }
 
@@ -107,8 +113,7 @@ std::string name_blocker(const LedgerRow& row) {
 
 std::string explain_launched(const LedgerRow& row) {
   const std::string text = "It was launched as run " + std::to_string(row.group());
-  if (row.reason() == LedgerRow::QUEUED)
-    return text + " after " + name_blocker(row) + " finished (concurrency queue).";
+  if (row.reason() == LedgerRow::QUEUED) return text + " after " + name_blocker(row) + " finished.";
   return text + (row.outcome() == LedgerRow::LATE ? ", late." : ".");
 }
 
@@ -158,9 +163,10 @@ std::string explain_paused(const LedgerEntry& entry, Instant at,
 std::string explain(const LedgerEntry& entry, Instant at, const store::SchedulerState& scheduler) {
   const LedgerRow& row = entry.row;
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
+  if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
   if (row.reason() == LedgerRow::QUEUED) {
-    return "It is waiting for " + name_blocker(row) + " to finish (concurrency queue)" +
+    return "It is waiting for " + name_blocker(row) + " to finish" +
            (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
   }
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
@@ -241,6 +247,13 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     text = explain_unrecorded(at, job, now);
   }
   if (!text) return text;
+  const auto backfilled = find_backfill_entry(reader, job, at);
+  if (!backfilled) return fail(backfilled.error());
+  if (*backfilled) {
+    *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
+            std::to_string((*backfilled)->row.group()) + ".";
+    if (!entry) entry = *backfilled;
+  }
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <string_view>
 #include <utility>
 
 #include "model/rows.h"
 #include "scheduler/plan.h"
+#include "state/backfill_rows.h"
 #include "state/run_history.h"
 #include "state/views.h"
 
@@ -15,6 +17,9 @@ namespace {
 
 using model::get_time;
 using store::LedgerRow;
+
+// A time that has been due for longer is not merely about to be launched.
+constexpr Duration kLaunchDelay = seconds(1);
 
 LedgerEntry with_range(LedgerEntry entry, const scheduler::Step& range) {
   model::set_time(entry.row.mutable_first(), range.first);
@@ -29,6 +34,20 @@ scheduler::Step uncounted_range(Instant first, Instant last) {
   return {.first = first, .last = last, .count_is_minimum = true, .next = {}};
 }
 
+LedgerEntry backfill_entry(const state::BackfilledRuns::value_type& backfilled) {
+  const auto& [at, run] = backfilled;
+  LedgerEntry entry = with_range({}, {.first = at, .last = at, .next = {}});
+  entry.row.set_group(run.group());
+  entry.is_backfill = true;
+  entry.result = run.result().empty() ? "running" : run.result();
+  return entry;
+}
+
+void sort_newest_first(std::vector<LedgerEntry>* entries) {
+  std::ranges::stable_sort(*entries, std::greater<>(),
+                           [](const LedgerEntry& entry) { return get_time(entry.row.last()); });
+}
+
 class LedgerCorrector {
  public:
   static Result<LedgerCorrector> read(const store::Reader& reader, const model::Job& job,
@@ -40,13 +59,18 @@ class LedgerCorrector {
     LedgerCorrector corrector;
     // A run for a time in the future was launched by a wrong clock, and that time is still to come.
     for (const state::RunRecord& run : *runs) {
+      corrector.results_.emplace(run.group, run.result());
       if (run.has_node && !run.scheduled_at.is_zero() && run.scheduled_at <= now)
         corrector.runs_.emplace(run.scheduled_at, run.group);
     }
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
-    if (*pause) corrector.pending_ = corrector.find_pending(job, now);
+    if (*pause) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
+    } else if (job.wait_for_node > Duration(0) && now - job.next > kLaunchDelay) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
+    }
     return corrector;
   }
 
@@ -70,8 +94,11 @@ class LedgerCorrector {
         if (row.reason() == LedgerRow::RESTORED) entries.back().row.set_reason(row.reason());
       }
     }
-    std::ranges::stable_sort(entries, std::greater<>(),
-                             [](const LedgerEntry& entry) { return get_time(entry.row.last()); });
+    for (LedgerEntry& entry : entries) {
+      const auto result = results_.find(entry.row.group());
+      if (result != results_.end()) entry.result = result->second;
+    }
+    sort_newest_first(&entries);
     return entries;
   }
 
@@ -109,12 +136,13 @@ class LedgerCorrector {
     return scheduler::following(*schedule_, scheduler::newest_due(*schedule_, first, limit));
   }
 
-  std::optional<LedgerEntry> find_pending(const model::Job& job, Instant now) const {
+  std::optional<LedgerEntry> find_pending(const model::Job& job, Instant now,
+                                          LedgerRow::Reason reason) const {
     if (!schedule_ || job.disabled) return std::nullopt;
     const Instant first = first_after(job.next, job.last_instant);
     if (first.is_zero() || first > now) return std::nullopt;
     LedgerEntry entry = with_range({.row = {}, .is_pending = true}, range_of(first, now));
-    entry.row.set_reason(LedgerRow::PAUSED);
+    entry.row.set_reason(reason);
     return entry;
   }
 
@@ -148,6 +176,7 @@ class LedgerCorrector {
   }
 
   Runs runs_;
+  std::map<std::int64_t, std::string_view> results_;  // By group.
   std::optional<cron::Schedule> schedule_;
   Instant decided_until_;
   std::optional<LedgerEntry> pending_;
@@ -161,7 +190,21 @@ Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader
   if (!corrector) return fail(corrector.error());
   const auto page = state::list_ledger(reader, job.uid, 0, UINT64_MAX);
   if (!page) return fail(page.error());
-  return corrector->correct(page->rows);
+  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
+  if (!backfilled) return fail(backfilled.error());
+  std::vector<LedgerEntry> entries;
+  for (const auto& run : *backfilled) entries.push_back(backfill_entry(run));
+  for (LedgerEntry& entry : corrector->correct(page->rows)) entries.push_back(std::move(entry));
+  sort_newest_first(&entries);
+  return entries;
+}
+
+Result<std::optional<LedgerEntry>> find_backfill_entry(const store::Reader& reader,
+                                                       const model::Job& job, Instant at) {
+  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
+  if (!backfilled) return fail(backfilled.error());
+  const auto run = backfilled->find(at);
+  return run == backfilled->end() ? std::nullopt : std::optional(backfill_entry(*run));
 }
 
 Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader,

@@ -19,8 +19,11 @@ Leader::Leader(Services services)
       groups_(services_.clock),
       launcher_(runner_services_, groups_),
       runner_(runner_services_, groups_),
-      office_({services_.raft, runner_services_, launcher_, runner_, [this] { start_duties(); },
-               [this] { stop_duties(); }, &services_.timings, services_.recall_runs}),
+      backfiller_(runner_services_, groups_),
+      success_watch_(runner_services_),
+      office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
+               [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
+               services_.recall_runs}),
       control_({runner_services_, groups_, services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor}),
@@ -86,6 +89,8 @@ void Leader::on_applied(const state::Change& change) {
   state::notify(control_, change);
   state::notify(remote_, change);
   state::notify(runner_, change);
+  state::notify(backfiller_, change);
+  state::notify(success_watch_, change);
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);
 }
@@ -116,6 +121,14 @@ void Leader::log_change(const state::Change& change) const {
   if (finished != nullptr && finished->execution.node_name.empty()) {
     log::error("job: Error running job",
                {{"job", finished->execution.job_name}, {"error", "no node matches"}});
+  }
+  if (const auto* disabled = std::get_if<state::JobAutoDisabled>(&change)) {
+    log::warning("job: Disabled the job",
+                 {{"job", disabled->job_name}, {"reason", disabled->reason}});
+  }
+  if (const auto* overdue = std::get_if<state::SuccessOverdue>(&change)) {
+    log::warning("job: No successful run within the expected time",
+                 {{"job", overdue->job_name}, {"within", format_duration(overdue->within)}});
   }
   const auto* skipped = std::get_if<state::InstantsSkipped>(&change);
   if (skipped != nullptr && skipped->reason == store::LedgerRow::CONCURRENCY) {

@@ -121,6 +121,8 @@ class Leader {
   runner::GroupIds groups_;
   runner::Launcher launcher_;
   runner::Runner runner_;
+  runner::Backfiller backfiller_;
+  runner::SuccessWatch success_watch_;
   Office office_;
   LeaderControl control_;
   ResultRecorder results_;

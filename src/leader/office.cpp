@@ -110,6 +110,8 @@ void Office::enter(std::size_t open_runs) {
                                             {"overdue_jobs", overdue}});
     ledger_cleaner_.start();
     state_cleaner_.start();
+    services_.backfiller.start();
+    services_.success_watch.start();
   }
   observe(&telemetry::Timings::establish, elected_at_);
   services_.on_taken();
@@ -126,18 +128,22 @@ void Office::lay_down() {
   services_.on_lost();
   if (!is_held_) return;
   is_held_ = false;
-  services_.launcher.stop();
-  ledger_cleaner_.stop();
-  state_cleaner_.stop();
+  stop_proposers();
   observe(&telemetry::Timings::revoke, since);
 }
 
 void Office::stop_launching() {
   may_launch_ = false;
+  stop_proposers();
+  services_.runs.stop();
+}
+
+void Office::stop_proposers() {
   services_.launcher.stop();
   ledger_cleaner_.stop();
   state_cleaner_.stop();
-  services_.runs.stop();
+  services_.backfiller.stop();
+  services_.success_watch.stop();
 }
 
 void Office::try_again_later(const char* step, const Error& error) {

@@ -13,10 +13,12 @@
 #include <utility>
 
 #include "raft/node.h"
+#include "runner/backfiller.h"
 #include "runner/launcher.h"
 #include "runner/ledger_cleaner.h"
 #include "runner/runner.h"
 #include "runner/state_cleaner.h"
+#include "runner/success_watch.h"
 #include "telemetry/timings.h"
 
 namespace dkron::leader {
@@ -28,6 +30,8 @@ class Office {
     runner::Services runner;
     runner::Launcher& launcher;
     runner::Runner& runs;
+    runner::Backfiller& backfiller;
+    runner::SuccessWatch& success_watch;
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
@@ -55,6 +59,7 @@ class Office {
   void take_over(Result<state::OpenWork> work);
   void enter(std::size_t open_runs);
   void lay_down();
+  void stop_proposers();
   void observe(telemetry::Timer telemetry::Timings::*timer, Duration since) const;
   void try_again_later(const char* step, const Error& error);
 

@@ -249,7 +249,8 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
 
 // Counted while nobody can have begun it; whose stream broke is followed for as long as may be.
 bool RemoteRuns::may_offer_again(const Attempt& attempt) const {
-  return attempt.may_run || !services_.offers.retries || attempt.tries <= *services_.offers.retries;
+  return attempt.may_run || attempt.opened.job->wait_for_node > Duration(0) ||
+         !services_.offers.retries || attempt.tries <= *services_.offers.retries;
 }
 
 void RemoteRuns::order_later(Attempt& attempt) {
@@ -360,11 +361,11 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (attempt.has_ended) return propose_end(attempt);
   const Duration now = services_.clock.steady();
   const bool is_gone = peer == nullptr || !peer->is_alive();
+  const Duration timeout = std::max(services_.lost_after, attempt.opened.job->wait_for_node);
   attempt.was_away |= is_gone;
   if (attempt.is_waiting && attempt.stop_because.empty() && !is_gone &&
-      now - attempt.ordered_at >= services_.lost_after) {
-    attempt.stop_because =
-        "the node did not start the run within " + format_duration(services_.lost_after);
+      now - attempt.ordered_at >= timeout) {
+    attempt.stop_because = "the node did not start the run within " + format_duration(timeout);
   }
   if (!attempt.stop_because.empty()) tell_to_stop(attempt);
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
@@ -386,7 +387,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
     // A retry has its time too, however long the node is gone.
     attempt.troubled_since = peer != nullptr ? std::max(peer->gone_since, attempt.ordered_at) : now;
   }
-  if (!attempt.troubled_since || now - *attempt.troubled_since < services_.lost_after) return;
+  if (!attempt.troubled_since || now - *attempt.troubled_since < timeout) return;
   // A stream to a node that gossip lost keeps nothing alive: it may hang in a dead connection.
   if (is_gone && !is_finishing) {
     give_up(attempt, "node " + attempt.opened.node + " is down");

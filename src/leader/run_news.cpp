@@ -151,6 +151,29 @@ void RunNews::on_change(const state::InstantsSkipped& change) {
   tell(change.uid, News::Missed, std::move(run), std::move(report));
 }
 
+void RunNews::on_change(const state::JobAutoDisabled& change) {
+  model::Execution run;
+  run.job_name = change.job_name;
+  run.started_at = change.at;
+  run.output = "The job was disabled because " + change.reason +
+               ". To schedule it again, run `dkron job enable " + change.job_name + "`.";
+  notify::Report report;
+  report.reason = change.reason;
+  tell(change.uid, News::Disabled, std::move(run), std::move(report));
+}
+
+void RunNews::on_change(const state::SuccessOverdue& change) {
+  model::Execution run;
+  run.job_name = change.job_name;
+  run.started_at = change.deadline;
+  run.output = "The job has not succeeded within " + format_duration(change.within) + ". " +
+               (change.last_success.is_zero()
+                    ? "It has no successful run."
+                    : "Its last success was at " +
+                          format_rfc3339(change.last_success.floor_seconds()) + ".");
+  tell(change.uid, News::NoSuccess, std::move(run));
+}
+
 void RunNews::on_change(const state::AttemptFinished& change) {
   if (change.has_retry) return;
   const News news = !change.execution.success ? News::Failure

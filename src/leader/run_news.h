@@ -51,6 +51,8 @@ class RunNews {
   void on_change(const state::RunTooLong& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::InstantsSkipped& change);
+  void on_change(const state::JobAutoDisabled& change);
+  void on_change(const state::SuccessOverdue& change);
 
  private:
   using Settings = std::shared_ptr<const config::Notifications>;

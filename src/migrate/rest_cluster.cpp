@@ -78,6 +78,9 @@ std::string definition_json(model::Job job) {
   job.success_count = job.error_count = 0;
   job.last_success = job.last_error = job.last_missed = job.next = Instant();
   job.status.clear();
+  job.consecutive_failures = 0;
+  job.disabled_reason.clear();
+  job.is_success_overdue = false;
   job.dependent_jobs.clear();
   std::string text;
   model::append_job(&text, job);

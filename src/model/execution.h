@@ -56,6 +56,7 @@ struct Execution {
   // Of the run of another job that this one goes back to over its parents; 0: none.
   std::int64_t root_group = 0;
   Instant retry_at;  // The next attempt begins then; zero: none waits.
+  bool is_backfill = false;
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

@@ -12,6 +12,22 @@
 namespace dkron::model {
 namespace {
 
+Result<void> validate_failure_options(const Job& job) {
+  if (job.stop_on_failure && job.disable_after_failures != 0) {
+    return invalid(
+        "stop_on_failure and disable_after_failures cannot be combined; stop_on_failure is the "
+        "same as disable_after_failures: 1");
+  }
+  if (job.disable_after_failures > Job::kFailuresLimit)
+    return invalid("disable_after_failures must not exceed " + std::to_string(Job::kFailuresLimit));
+  const Duration within = job.expect_success_within;
+  if (within != Duration(0) && (within < seconds(1) || within > Job::kExpectSuccessLimit))
+    return invalid("expect_success_within must be between 1s and 1830d");
+  if (job.wait_for_node < Duration(0) || job.wait_for_node > Job::kWaitForNodeLimit)
+    return invalid("wait_for_node must be between 0s and 7d");
+  return {};
+}
+
 Result<void> validate_tags(const Job& job) {
   if (!job.tags) return {};
   for (const auto& [key, value] : *job.tags) {
@@ -160,6 +176,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto ends = validate_retry_on(job.retry_on); !ends) return ends;
   if (!job.retry_node.empty() && job.retry_node != "same" && job.retry_node != "other")
     return invalid("retry_node must be \"same\" or \"other\"");
+  if (auto options = validate_failure_options(job); !options) return options;
   return validate_tags(job);
 }
 

@@ -99,6 +99,14 @@ struct Job {
   DeclaredInputs inputs;
   JobSecrets secrets{};
 
+  static constexpr std::uint32_t kFailuresLimit = 1'000'000;
+  static constexpr Duration kExpectSuccessLimit = hours(24 * 366 * 5);
+  static constexpr Duration kWaitForNodeLimit = hours(24 * 7);
+  bool stop_on_failure = false;              // The same as disable_after_failures = 1.
+  std::uint32_t disable_after_failures = 0;  // Consecutive failed runs; 0: never.
+  Duration expect_success_within{0};         // 0: no expectation.
+  Duration wait_for_node{0};                 // 0: a run without a node fails at once.
+
   // Given by the state machine.
   std::uint64_t uid = 0;
   std::uint64_t revision = 0;
@@ -116,6 +124,9 @@ struct Job {
   Instant next;
   Instant last_instant;
   std::uint32_t open_groups = 0;
+  std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
+  std::string disabled_reason;             // Empty unless the failure limit disabled the job.
+  bool is_success_overdue = false;
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;

@@ -338,12 +338,20 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
   if (name == "secrets") return read_job_secrets(value, &job->secrets);
   if (name == "concurrency_scope") return read(value, name, &job->concurrency_scope);
   if (name == "concurrency_key") return read(value, name, &job->concurrency_key);
+  if (name == "stop_on_failure") return read(value, name, &job->stop_on_failure);
+  if (name == "disable_after_failures") return read(value, name, &job->disable_after_failures);
+  if (name == "expect_success_within")
+    return read_duration(value, name, &job->expect_success_within);
+  if (name == "wait_for_node") return read_duration(value, name, &job->wait_for_node);
   // Computed members are read too, so that their types are checked alike.
   if (name == "success_count") return read(value, name, &computed->success_count);
   if (name == "error_count") return read(value, name, &computed->error_count);
   if (name == "last_success") return read(value, name, &computed->last_success);
   if (name == "last_error") return read(value, name, &computed->last_error);
   if (name == "last_missed") return read(value, name, &computed->last_missed);
+  if (name == "consecutive_failures") return read(value, name, &computed->consecutive_failures);
+  if (name == "disabled_reason") return read(value, name, &computed->disabled_reason);
+  if (name == "success_overdue") return read(value, name, &computed->is_success_overdue);
   if (name == "status") return read(value, name, &computed->status);
   if (name == "next") return read(value, name, &computed->next);
   if (name == "dependent_jobs") return check_names(value, name);
@@ -351,24 +359,53 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
 }
 
 // The fields that read_member() accepts and that a client can set.
-constexpr std::string_view kSettableFields[] = {
-    "name",           "displayname",    "timezone",
-    "schedule",       "owner",          "owner_email",
-    "disabled",       "tags",           "metadata",
-    "retries",        "parent_job",     "processors",
-    "concurrency",    "executor",       "executor_config",
-    "ephemeral",      "expires_at",     "starts_at",
-    "dst_policy",     "missed_runs",    "keep_executions",
-    "retry",          "retry_on",       "retry_node",
-    "max_run_time",   "notify_on",      "late_after",
-    "too_long_after", "only_on",        "not_on",
-    "parents",        "parents_needed", "jitter",
-    "on_parent",      "inputs",         "concurrency_scope",
-    "secrets",        "concurrency_key"};
+constexpr std::string_view kSettableFields[] = {"name",
+                                                "displayname",
+                                                "timezone",
+                                                "schedule",
+                                                "owner",
+                                                "owner_email",
+                                                "disabled",
+                                                "tags",
+                                                "metadata",
+                                                "retries",
+                                                "parent_job",
+                                                "processors",
+                                                "concurrency",
+                                                "executor",
+                                                "executor_config",
+                                                "ephemeral",
+                                                "expires_at",
+                                                "starts_at",
+                                                "dst_policy",
+                                                "missed_runs",
+                                                "keep_executions",
+                                                "retry",
+                                                "retry_on",
+                                                "retry_node",
+                                                "max_run_time",
+                                                "notify_on",
+                                                "late_after",
+                                                "too_long_after",
+                                                "only_on",
+                                                "not_on",
+                                                "parents",
+                                                "parents_needed",
+                                                "jitter",
+                                                "on_parent",
+                                                "inputs",
+                                                "concurrency_scope",
+                                                "secrets",
+                                                "concurrency_key",
+                                                "stop_on_failure",
+                                                "disable_after_failures",
+                                                "expect_success_within",
+                                                "wait_for_node"};
 
-constexpr std::string_view kComputedFields[] = {"success_count", "error_count",   "last_success",
-                                                "last_error",    "last_missed",   "status",
-                                                "next",          "dependent_jobs"};
+constexpr std::string_view kComputedFields[] = {
+    "success_count",        "error_count",     "last_success",   "last_error",
+    "last_missed",          "status",          "next",           "dependent_jobs",
+    "consecutive_failures", "disabled_reason", "success_overdue"};
 
 // Suggests the closest field within two edits, or within one edit for a short name.
 std::string unknown_field_warning(std::string_view name) {

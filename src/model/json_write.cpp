@@ -196,10 +196,19 @@ void append_our_members(std::string* out, const Job& job) {
   if (!job.secrets.empty()) append_secrets(out, job.secrets);
   text("concurrency_scope", job.concurrency_scope);
   text("concurrency_key", job.concurrency_key);
-  if (job.keep_executions != 0) {
-    *out += ",\"keep_executions\":";
-    append_number(out, job.keep_executions);
-  }
+  const auto number = [out](std::string_view member, std::uint32_t value) {
+    if (value == 0) return;
+    *out += ",\"" + std::string(member) + "\":";
+    append_number(out, value);
+  };
+  number("keep_executions", job.keep_executions);
+  if (job.stop_on_failure) *out += ",\"stop_on_failure\":true";
+  number("disable_after_failures", job.disable_after_failures);
+  duration("expect_success_within", job.expect_success_within);
+  duration("wait_for_node", job.wait_for_node);
+  number("consecutive_failures", job.consecutive_failures);
+  text("disabled_reason", job.disabled_reason);
+  if (job.is_success_overdue) *out += ",\"success_overdue\":true";
 }
 
 void append_execution_head(std::string* out, const Execution& e, const TimeZone& zone) {
@@ -240,6 +249,7 @@ void append_execution_tail(std::string* out, const Execution& e, std::string_vie
     *out += ",\"scheduled_at\":";
     append_time(out, e.scheduled_at);
   }
+  if (e.is_backfill) *out += ",\"backfill\":true";
   if (e.lost) *out += ",\"lost\":true";
   if (e.exit_code) {
     *out += ",\"exit_code\":";

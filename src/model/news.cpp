@@ -33,12 +33,16 @@ std::string_view to_string(News news) {
     case News::Missed: return "missed";
     case News::Late: return "late";
     case News::TooLong: return "too_long";
+    case News::Disabled: return "disabled";
+    case News::NoSuccess: return "no_success";
     case News::NoLeader: return "no_leader";
   }
   return "";
 }
 
 bool wants(const Job& job, News news) {
+  // A job requests these two with the options that cause them.
+  if (news == News::Disabled || news == News::NoSuccess) return true;
   if (!job.notify_on.empty()) return names(job, news);
   if (news != News::Success && news != News::Failure) return false;
   if (!job.metadata) return true;
@@ -52,6 +56,9 @@ Result<void> validate_news(const Job& job) {
     const bool is_known =
         word == "none" || std::any_of(std::begin(kWords), std::end(kWords),
                                       [&word](News news) { return to_string(news) == word; });
+    if (word == to_string(News::Disabled) || word == to_string(News::NoSuccess)) {
+      return invalid("notify_on: remove " + go::quote(word) + "; this event is always sent");
+    }
     if (!is_known) {
       return invalid(
           "notify_on: " + go::quote(word) +

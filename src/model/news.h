@@ -17,11 +17,13 @@ enum class News {
   Begin,  // For those who follow each run; not a word of notify_on.
   Success,
   Failure,
-  Recovery,  // The first success behind a failure.
-  Missed,    // An instant was due, and nothing ran for it.
-  Late,      // Launched later than late_after behind its due time.
-  TooLong,   // Runs for longer than too_long_after.
-  NoLeader,  // Of the cluster, not of a job: nothing is launched.
+  Recovery,   // The first success behind a failure.
+  Missed,     // An instant was due, and nothing ran for it.
+  Late,       // Launched later than late_after behind its due time.
+  TooLong,    // Runs for longer than too_long_after.
+  Disabled,   // The job reached its failure limit.
+  NoSuccess,  // The job has not succeeded within expect_success_within.
+  NoLeader,   // Of the cluster, not of a job: nothing is launched.
 };
 std::string_view to_string(News news);  // "too_long"
 

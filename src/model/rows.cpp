@@ -122,6 +122,9 @@ void read_state(const store::JobState& s, Job* job) {
   job->next = get_time(s.next());
   job->last_instant = get_time(s.last_instant());
   job->open_groups = s.open_groups();
+  job->consecutive_failures = s.consecutive_failures();
+  job->disabled_reason = s.disabled_reason();
+  job->is_success_overdue = s.is_success_overdue();
 }
 
 Job to_job(const store::JobDefinition& definition, const store::JobState& state) {
@@ -149,6 +152,7 @@ store::Execution to_row(const Execution& e) {
   set_inputs(e.inputs, &row);
   row.set_repeats(e.repeats);
   row.set_root_group(e.root_group);
+  row.set_is_backfill(e.is_backfill);
   return row;
 }
 
@@ -170,6 +174,7 @@ Execution to_execution(const store::Execution& row, std::string output) {
   e.inputs = get_inputs(row);
   e.repeats = row.repeats();
   e.root_group = row.root_group();
+  e.is_backfill = row.is_backfill();
   e.output = std::move(output);
   return e;
 }

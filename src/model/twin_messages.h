@@ -97,6 +97,10 @@ void set_plan(const Job& job, Message* message) {
   set_declared(job.inputs, message);
   message->set_concurrency_scope(job.concurrency_scope);
   message->set_concurrency_key(job.concurrency_key);
+  message->set_stop_on_failure(job.stop_on_failure);
+  message->set_disable_after_failures(job.disable_after_failures);
+  message->set_expect_success_within_ns(job.expect_success_within.count());
+  message->set_wait_for_node_ns(job.wait_for_node.count());
   if (job.secrets.empty()) return;
   auto* secrets = message->mutable_secrets();
   secrets->mutable_env()->insert(job.secrets.env.begin(), job.secrets.env.end());
@@ -121,6 +125,10 @@ void read_plan(const Message& message, Job* job) {
   job->inputs = get_declared(message);
   job->concurrency_scope = message.concurrency_scope();
   job->concurrency_key = message.concurrency_key();
+  job->stop_on_failure = message.stop_on_failure();
+  job->disable_after_failures = message.disable_after_failures();
+  job->expect_success_within = Duration(message.expect_success_within_ns());
+  job->wait_for_node = Duration(message.wait_for_node_ns());
   const auto& secrets = message.secrets();
   job->secrets = {StringMap(secrets.env().begin(), secrets.env().end()),
                   StringMap(secrets.config().begin(), secrets.config().end())};

@@ -65,6 +65,9 @@ void add_ours(const Job& job, Wire* message) {
   if (!job.last_instant.is_zero()) set_wire_time(message->mutable_last_instant(), job.last_instant);
   if (!job.last_missed.is_zero()) set_wire_time(message->mutable_last_missed(), job.last_missed);
   message->set_open_groups(job.open_groups);
+  message->set_consecutive_failures(job.consecutive_failures);
+  message->set_disabled_reason(job.disabled_reason);
+  message->set_success_overdue(job.is_success_overdue);
 }
 
 void read_ours(const Wire& message, Job* job) {
@@ -84,6 +87,9 @@ void read_ours(const Wire& message, Job* job) {
   if (message.has_last_instant()) job->last_instant = get_timestamp(message.last_instant());
   if (message.has_last_missed()) job->last_missed = get_timestamp(message.last_missed());
   job->open_groups = message.open_groups();
+  job->consecutive_failures = message.consecutive_failures();
+  job->disabled_reason = message.disabled_reason();
+  job->is_success_overdue = message.success_overdue();
 }
 
 }  // namespace

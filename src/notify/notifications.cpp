@@ -60,6 +60,8 @@ const char* subject_word(model::News news) {
     case model::News::Missed: return "Missed ";
     case model::News::Late: return "Late ";
     case model::News::TooLong: return "Too long ";
+    case model::News::Disabled: return "Disabled ";
+    case model::News::NoSuccess: return "No success ";
     case model::News::NoLeader: return "";
   }
   return "";
@@ -280,6 +282,8 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
     case News::Failure: add_cronitor(cronitor, report, "fail", "Job fail by Dkron", &all); break;
     case News::Missed:
     case News::Late:
+    case News::Disabled:
+    case News::NoSuccess:
     case News::TooLong: break;
     case News::NoLeader: add_webhook(settings.webhook, report, "Webhook", &all); return all;
   }

@@ -117,6 +117,7 @@ void Launcher::stop() {
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
+  node_waits_.clear();
   in_hand_.clear();
   held_.clear();
   loading_.clear();
@@ -140,6 +141,7 @@ void Launcher::on_change(const state::JobChanged& change) {
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
   held_.erase(change.uid);
+  node_waits_.forget(change.uid);
   scheduler_.remove(change.uid);
 }
 
@@ -244,7 +246,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     pending->push_back(Pending{summary.uid});
     return;
   }
-  const auto steps = steps_of(summary, planned, now);
+  const auto plan = steps_of(summary, planned, now);
+  if (!plan) return put_off(summary.uid, now + NodeWaits::kPollInterval);
+  const std::vector<Step>& steps = *plan;
   if (steps.empty()) {
     held_.erase(summary.uid);
     return put_off(summary.uid, Instant());  // Resuming schedules every job again.
@@ -296,32 +300,39 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
 }
 
 // Empty while the scheduler is paused, except for times that must never run: those are recorded at
-// once, because the next leader may not learn of them.
-std::vector<Step> Launcher::steps_of(const state::JobSummary& summary, const Planned& planned,
-                                     Instant now) const {
+// once, because the next leader may not learn of them. Nullopt while the job waits for a node.
+std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
+                                                    const Planned& planned, Instant now) {
   // A limit far ahead of the clock is of a clock that was wrong.
   const Instant decided = decided_until(summary.uid);
   const bool may_have_run = summary.next <= decided && decided - now <= state::kClockBack;
   if (may_have_run) {
-    return {scheduler::missed_range(planned.schedule, summary.next,
-                                    scheduler::newest_due(planned.schedule, summary.next, decided),
-                                    scheduler::MissReason::Restored)};
+    return std::vector{
+        scheduler::missed_range(planned.schedule, summary.next,
+                                scheduler::newest_due(planned.schedule, summary.next, decided),
+                                scheduler::MissReason::Restored)};
   }
   if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped) {
-    return {scheduler::missed_range(planned.schedule, summary.next,
-                                    scheduler::newest_due(planned.schedule, summary.next, skipped),
-                                    scheduler::MissReason::Paused)};
+    return std::vector{
+        scheduler::missed_range(planned.schedule, summary.next,
+                                scheduler::newest_due(planned.schedule, summary.next, skipped),
+                                scheduler::MissReason::Paused)};
   }
-  if (pauses_.has_pause()) return {};
+  if (pauses_.has_pause()) return std::vector<Step>();
   if (planned.is_estimate) {
-    return {scheduler::missed_range(planned.schedule, summary.next,
-                                    scheduler::newest_due(planned.schedule, summary.next, now),
-                                    scheduler::MissReason::UnknownTimeZone)};
+    return std::vector{scheduler::missed_range(
+        planned.schedule, summary.next, scheduler::newest_due(planned.schedule, summary.next, now),
+        scheduler::MissReason::UnknownTimeZone)};
   }
-  return attribute_to_pauses(
-      scheduler::plan({planned.schedule, planned.job->missed(), summary.next, now,
-                       planned.job->expires_at, held_.count(summary.uid) != 0}),
-      planned.schedule, pauses_);
+  const model::Job& job = *planned.job;
+  const scheduler::PlanInput input{planned.schedule, job.missed(),
+                                   summary.next,     now,
+                                   job.expires_at,   held_.count(summary.uid) != 0};
+  auto steps = job.wait_for_node == Duration(0)
+                   ? std::optional(scheduler::plan(input))
+                   : node_waits_.plan(job, input, !services_.nodes.select(job, job.tags).empty());
+  if (!steps) return std::nullopt;
+  return attribute_to_pauses(std::move(*steps), planned.schedule, pauses_);
 }
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {

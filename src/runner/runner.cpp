@@ -146,6 +146,7 @@ void Runner::stop() {
   follow_up_timer_->cancel();
   delayed_follow_ups_.clear();
   paused_turns_.clear();
+  without_node_since_.clear();
   retries_.clear();
   allowed_times_.clear();
   expected_times_.clear();
@@ -333,6 +334,18 @@ void Runner::start_child_later(store::FollowUp follow_up, const std::string& nam
   start_children_later(follow_up);
 }
 
+bool Runner::waits_for_node(const store::FollowUp& follow_up, const model::Job& child) {
+  const std::tuple key{follow_up.uid(), follow_up.group(), child.uid};
+  if (child.wait_for_node > Duration(0) && !child.disabled &&
+      services_.nodes.select(child, child.tags).empty()) {
+    const Duration now = services_.clock.steady();
+    if (now - without_node_since_.try_emplace(key, now).first->second < child.wait_for_node)
+      return true;
+  }
+  without_node_since_.erase(key);
+  return false;
+}
+
 // A child that is gone gets no nodes, and is struck off the list like one that may not run.
 void Runner::propose_child(const store::FollowUp& follow_up, const std::string& name,
                            const std::optional<model::Job>& child) {
@@ -343,6 +356,7 @@ void Runner::propose_child(const store::FollowUp& follow_up, const std::string& 
     turn.add_children(name);
     return;
   }
+  if (child && waits_for_node(follow_up, *child)) return start_child_later(follow_up, name);
   store::DependentRunCommand command;
   command.set_name(name);
   command.set_parent_uid(follow_up.uid());

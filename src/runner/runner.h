@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "runner/services.h"
@@ -67,6 +68,7 @@ class Runner {
   void propose_child(const store::FollowUp& follow_up, const std::string& name,
                      const std::optional<model::Job>& child);
   void start_child_later(store::FollowUp follow_up, const std::string& name);
+  bool waits_for_node(const store::FollowUp& follow_up, const model::Job& child);
   struct TakeOver;
   void take_over_page(const std::shared_ptr<TakeOver>& take_over);
   void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job);
@@ -82,6 +84,9 @@ class Runner {
   std::unique_ptr<Timer> retry_timer_;
   std::vector<store::FollowUp> delayed_follow_ups_;  // Tried again when the timer ends.
   std::unique_ptr<Timer> follow_up_timer_;
+  // Since when a child or a queued run has had no node, by steady time. The key is the follow-up's
+  // uid and group, and the child's uid.
+  std::map<std::tuple<std::uint64_t, std::int64_t, std::uint64_t>, Duration> without_node_since_;
   store::SchedulerState pauses_;
   std::vector<store::FollowUp> paused_turns_;  // Queued scheduled runs, at most one for each job.
 };

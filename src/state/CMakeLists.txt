@@ -1,6 +1,7 @@
 dkron_library(state
   SOURCES access_admin.cpp access_rows.cpp apply_access.cpp apply_audit.cpp audit_rows.cpp job_access.cpp
           apply_import.cpp apply_secrets.cpp secret_rows.cpp
+          apply_backfill.cpp apply_failures.cpp backfill_plan.cpp backfill_rows.cpp
           applier.cpp apply_admission.cpp apply_calendars.cpp apply_cancel.cpp apply_deleted_runs.cpp
           apply_done.cpp apply_family.cpp apply_jobs.cpp apply_launch.cpp apply_ledger.cpp apply_nodes.cpp
           apply_restore.cpp apply_scheduler.cpp apply_transaction.cpp apply_version.cpp

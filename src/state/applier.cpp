@@ -33,7 +33,9 @@ Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
   if (outcome->code != ErrorCode::Ok) {
     batch_.roll_back_to_save_point();
     changes_.resize(changes_before);
+    failing_jobs_.clear();
   }
+  if (auto disabled = disable_failing_jobs(); !disabled) return fail(disabled.error());
   return outcome;
 }
 

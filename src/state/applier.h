@@ -21,8 +21,12 @@
 #include "store/store.h"
 
 namespace dkron::store {
+class Backfill;
+class BackfillRunCommand;
+class CancelBackfillCommand;
 class ImportedExecution;
 class ImportHistoryCommand;
+class StartBackfillCommand;
 }  // namespace dkron::store
 
 namespace dkron::state {
@@ -143,6 +147,34 @@ class Applier {
   Result<bool> add_imported_execution(const store::ImportedExecution& execution,
                                       store::JobState* state);
 
+  // apply_backfill.cpp
+  static Result<void> prepare_start_backfill(const PrepareContext& context,
+                                             store::StartBackfillCommand* command);
+  static Result<void> prepare_cancel_backfill(const PrepareContext& context,
+                                              store::CancelBackfillCommand* command);
+  Result<Outcome> start_backfill(const store::StartBackfillCommand& command);
+  Result<Outcome> cancel_backfill(const store::CancelBackfillCommand& command);
+  Result<Outcome> backfill_run(const store::BackfillRunCommand& command);
+  Result<bool> has_no_rival(const store::JobDefinition& definition, const store::JobState& state);
+  Result<void> end_backfill_run(const store::OpenGroup& group, std::string_view status,
+                                const store::JobState& state);
+  Result<void> correct_backfill_run(std::uint64_t uid, const store::Execution& execution);
+  // For a state that may lack runs which were launched. Runs in progress continue.
+  Result<void> abandon_backfills(const store::Time& now, const std::string& by);
+  Result<void> trim_backfilled(std::uint64_t uid, std::size_t keep);
+  void put_backfill(const store::Backfill& backfill);
+
+  // apply_failures.cpp
+  // Call these before the job's state is written.
+  void count_run(const store::JobDefinition& definition, const store::OpenGroup& group,
+                 bool has_succeeded, store::JobState* state);
+  static void count_success(const store::JobDefinition& definition, store::JobState* state);
+  static void adopt_failure_options(const store::JobDefinition& before,
+                                    const store::JobDefinition& after, Instant now,
+                                    store::JobState* state);
+  Result<void> disable_failing_jobs();
+  Result<Outcome> success_overdue(const store::SuccessOverdueCommand& command);
+
   // apply_family.cpp
   Result<Outcome> check_parents(const store::JobDefinition& definition);
   Result<void> move_to_parents(const std::string& child, const std::vector<std::string>& before,
@@ -172,6 +204,7 @@ class Applier {
   struct Holder {          // A run that keeps others from beginning.
     std::string job_name;  // "": the same job's.
     std::int64_t group = 0;
+    bool is_backfill = false;
   };
   struct Taken {
     std::optional<Holder> everywhere;
@@ -302,6 +335,9 @@ class Applier {
   Changes& changes_;
   // Set within a transaction: new children by parent, so that its row is not rewritten for each.
   std::optional<std::map<std::string, std::vector<std::string>>> deferred_dependents_;
+  // Jobs that have reached their failure limit. They are disabled when the command is otherwise
+  // complete, because its rules hold copies of their definitions.
+  std::vector<std::uint64_t> failing_jobs_;
 };
 
 // Business outcomes.

@@ -89,7 +89,8 @@ Result<Applier::Taken> Applier::find_taken(const store::JobDefinition& definitio
           store::OpenGroup group;
           readable = group.ParseFromArray(value.data(), static_cast<int>(value.size()));
           if (!readable) return false;
-          const Holder holder{is_own ? "" : rival.definition.name(), group.group()};
+          const Holder holder{is_own ? "" : rival.definition.name(), group.group(),
+                              group.kind() == store::OpenGroup::BACKFILL};
           if (!by_node) {
             taken.everywhere = holder;
             return false;
@@ -147,7 +148,9 @@ Result<Applier::Admission> Applier::admit(const store::JobDefinition& definition
   if (!holder) return fail(holder.error());
   if (!*holder) return Admission{targets->empty() ? LedgerRow::NO_TARGET : LedgerRow::NONE, {}};
   // One more may wait, see give_turns().
-  const bool waits = definition.concurrency() == "queue" && !state.is_queued();
+  // A backfill must not cost a regular run, so that run waits for it even with `forbid`.
+  const bool waits =
+      (definition.concurrency() == "queue" || (*holder)->is_backfill) && !state.is_queued();
   return Admission{waits ? LedgerRow::QUEUED : LedgerRow::CONCURRENCY, **holder};
 }
 

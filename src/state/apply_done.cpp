@@ -85,6 +85,7 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   row.set_output_truncated(command.output_truncated());
   if (group != nullptr && group->has_inputs()) *row.mutable_inputs() = group->inputs();
   if (group != nullptr) row.set_repeats(group->repeats());
+  if (group != nullptr) row.set_is_backfill(group->kind() == store::OpenGroup::BACKFILL);
   if (group != nullptr) row.set_root_group(group->root().group());
   if (command.has_exit_code()) row.set_exit_code(command.exit_code());
   row.set_timed_out(command.timed_out());
@@ -224,6 +225,7 @@ Result<void> Applier::record_without_node(std::int64_t group_number,
   if (auto stored = store_result(done, row, state); !stored) return stored;
   state->set_status("failed");
   state->set_status_group(group_number);
+  count_run(definition, group, false, state);
   changes_.push_back(AttemptFinished{definition.uid(), model::to_execution(row, {}), true});
   if (auto started = start_followers(definition, *state, group, "failed"); !started)
     return fail(started.error());
@@ -248,6 +250,7 @@ Result<raft::Outcome> Applier::late_result(const store::DoneCommand& command,
   if ((*row)->has_inputs()) *replacement.mutable_inputs() = (*row)->inputs();
   replacement.set_repeats((*row)->repeats());
   replacement.set_root_group((*row)->root_group());
+  replacement.set_is_backfill((*row)->is_backfill());
   if (!command.success() && !(*row)->canceled_by().empty())
     replacement.set_canceled_by((*row)->canceled_by());
   const bool ends_run = command.success() && group != nullptr && take_success(command, group);
@@ -262,12 +265,17 @@ Result<raft::Outcome> Applier::late_result(const store::DoneCommand& command,
   }
   if (auto counted = count_result(command, state); !counted) return fail(counted.error());
   const bool complete = group == nullptr || is_complete(*group);
+  if (group == nullptr && replacement.is_backfill()) {
+    if (auto corrected = correct_backfill_run(command.uid(), replacement); !corrected)
+      return fail(corrected.error());
+  }
   bool recovers = false;
   if (group == nullptr && state->status_group() == command.group()) {
     auto status = recorded_status(command.uid(), command.group());
     if (!status) return fail(status.error());
     recovers = is_recovery(*state, *status);
     state->set_status(*status);
+    if (*status == "success" && !replacement.is_backfill()) count_success(definition, state);
   } else if (group != nullptr && complete && !group->is_replaced()) {
     recovers = is_recovery(*state, status_of(*group));
   }
@@ -339,6 +347,9 @@ Result<void> Applier::close_group(const store::JobDefinition& definition,
     state->set_status(std::string(status_of(group)));
     state->set_status_group(group.group());
   }
+  if (group.kind() == store::OpenGroup::BACKFILL) {
+    if (auto ended = end_backfill_run(group, status_of(group), *state); !ended) return ended;
+  }
   if (auto given = give_turns(definition, state); !given) return given;
   put_state(definition, state);
   return {};
@@ -348,6 +359,7 @@ Result<void> Applier::complete_group(const store::JobDefinition& definition,
                                      const store::OpenGroup& group, store::JobState* state) {
   const std::string_view status = status_of(group);
   const bool runs_again = state->is_queued();
+  count_run(definition, group, status == "success", state);
   if (auto closed = close_group(definition, group, state); !closed) return closed;
   if (!group.is_replaced()) {
     const auto has_followers = start_followers(definition, *state, group, status);

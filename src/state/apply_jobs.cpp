@@ -143,6 +143,8 @@ Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
     set_next_row(&state, command.next(), command.has_next());
   }
   if (command.is_restore()) merge_restored(command.restored(), &state);
+  adopt_failure_options(*stored ? (*stored)->definition : store::JobDefinition::default_instance(),
+                        definition, get_time(command.now()), &state);
   auto keyed = move_to_key(definition.uid(), old_key, definition.concurrency_key());
   if (!keyed || keyed->code != ErrorCode::Ok) return keyed;
   if (state.is_queued() && old_key != definition.concurrency_key()) {
@@ -179,12 +181,14 @@ Result<void> Applier::erase_job(const store::JobDefinition& definition) {
   const std::uint64_t uid = definition.uid();
   for (const std::string& prefix :
        {keys::executions_of(uid), keys::outputs_of(uid), keys::ledger_of(uid), keys::groups_of(uid),
-        keys::versions_of(uid), keys::gatherings_of(uid)}) {
+        keys::versions_of(uid), keys::gatherings_of(uid), keys::backfilled_of(uid)}) {
     batch_.erase_range(prefix, keys::end_of(prefix));
   }
   batch_.erase(keys::definition(definition.name()));
   batch_.erase(keys::state(uid));
   batch_.erase(keys::name_of(uid));
+  batch_.erase(keys::backfill(uid));
+  batch_.erase(keys::backfill_times(uid));
   changes_.push_back(JobDeleted{uid, definition.name()});
   if (auto left = move_to_calendars(&definition, nullptr, std::nullopt); !left)
     return fail(left.error());
@@ -213,6 +217,10 @@ Result<raft::Outcome> Applier::toggle_job(const store::ToggleJobCommand& command
   copy_time(definition.mutable_changed_at(), command.now());
   definition.set_changed_by(command.by());
   definition.set_disabled(disable);
+  if (!disable) {
+    (*found)->state.clear_consecutive_failures();
+    (*found)->state.clear_disabled_reason();
+  }
   definition.set_revision(index_);
   definition.set_schedule_revision(index_);
   set_next_row(&(*found)->state, command.next_if_enabled(),
@@ -251,6 +259,8 @@ Result<raft::Outcome> Applier::record_recovery(const store::RecordRecoveryComman
   auto& list = *recoveries.mutable_list();
   if (list.size() > kRememberedRecoveries) list.erase(list.begin());
   put(std::string(keys::kRecoveries), recoveries);
+  if (auto ended = abandon_backfills(command.recovery().at(), "an outage recovery"); !ended)
+    return fail(ended.error());
   return Outcome{};
 }
 

@@ -53,7 +53,12 @@ model::Execution running(const store::JobState& state, const store::OpenGroup& g
   execution.group = group.group();
   execution.attempt = target.attempt();
   execution.scheduled_at = get_time(group.scheduled_at());
+  execution.is_backfill = group.kind() == store::OpenGroup::BACKFILL;
   return execution;
+}
+
+bool is_repetition(const store::OpenGroup& group) {
+  return !group.repeats().empty() || group.kind() == store::OpenGroup::BACKFILL;
 }
 
 // What a run is not given has the job's default, and is recorded with it.
@@ -355,7 +360,8 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
     changes_.push_back(AttemptOpened{
         std::make_shared<const model::Job>(model::to_job(definition, state)), command.group(),
         target.node(), target.attempt(), target.fence(), get_time((*group)->scheduled_at()),
-        target.journal(), model::get_inputs(**group), true, false, Instant(), target_number});
+        target.journal(), model::get_inputs(**group), true, is_repetition(**group), Instant(),
+        target_number});
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry has already been started");
@@ -461,7 +467,7 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
     target->set_fence(next_fence(state));
     changes_.push_back(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
                                      get_time(group.scheduled_at()), chosen.journal, inputs, true,
-                                     !group.repeats().empty(), Instant(),
+                                     is_repetition(group), Instant(),
                                      static_cast<std::uint32_t>(group.targets_size())});
   }
   state->set_open_groups(state->open_groups() + 1);

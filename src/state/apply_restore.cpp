@@ -165,6 +165,8 @@ Result<raft::Outcome> Applier::settle_restore(const store::SettleRestoreCommand&
     if (auto lost = applier.lose_run(std::move(group), get_time(command.now())); !lost)
       return fail(lost.error());
   }
+  if (auto ended = applier.abandon_backfills(command.now(), "a snapshot restore"); !ended)
+    return fail(ended.error());
   return accept(progress(groups.size() < kRunsLostAtOnce));
 }
 

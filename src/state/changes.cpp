@@ -22,25 +22,31 @@ Status parse_status(std::string_view text) {
   return Status::None;
 }
 
+void summarize_definition(const store::JobDefinition& definition, JobSummary* summary) {
+  summary->uid = definition.uid();
+  summary->schedule_revision = definition.schedule_revision();
+  summary->name = definition.name();
+  summary->displayname = definition.displayname();
+  summary->disabled = definition.disabled();
+  summary->has_parent = !model::parents_of(definition).empty();
+  summary->has_processors = definition.processors_size() > 0;
+  summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
+}
+
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state) {
   JobSummary summary;
-  summary.uid = definition.uid();
+  summarize_definition(definition, &summary);
   summary.version = state.version();
-  summary.schedule_revision = definition.schedule_revision();
-  summary.name = definition.name();
-  summary.displayname = definition.displayname();
   summary.next = model::get_time(state.next());
   summary.last_instant = model::get_time(state.last_instant());
   summary.last_success = model::get_time(state.last_success());
   summary.last_error = model::get_time(state.last_error());
   summary.last_missed = model::get_time(state.last_missed());
+  if (state.has_success_deadline())
+    summary.success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
   summary.success_count = state.success_count();
   summary.error_count = state.error_count();
   summary.status = parse_status(state.status());
-  summary.disabled = definition.disabled();
-  summary.has_parent = !model::parents_of(definition).empty();
-  summary.has_processors = definition.processors_size() > 0;
-  summary.has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
   summary.is_running = state.open_groups() > 0;
   return summary;
 }

@@ -37,6 +37,7 @@ struct JobSummary {
   Instant last_success;
   Instant last_error;
   Instant last_missed;
+  std::int64_t success_deadline_ns = 0;  // Since 1970; 0: none. See store::JobState.
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
   Status status = Status::None;
@@ -156,6 +157,29 @@ struct InstantsSkipped {
   Instant last;
 };
 
+// The job reached its failure limit.
+struct JobAutoDisabled {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  std::string reason;
+  Instant at;
+};
+
+// The job has not succeeded within its expect_success_within. Published once until it succeeds.
+struct SuccessOverdue {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  Duration within{0};
+  Instant deadline;
+  Instant last_success;
+};
+
+// A backfill has started, launched or finished a run, or ended.
+struct BackfillChanged {
+  std::uint64_t uid = 0;
+  bool has_pending = false;  // Times remain to be launched.
+};
+
 struct PauseChanged {
   bool paused = false;
 };
@@ -199,8 +223,9 @@ struct StateReplaced {};
 using Change =
     std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
                  RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
-                 InstantsSkipped, PauseChanged, SchedulerChanged, DrainChanged,
-                 ClusterVersionRaised, TokenChanged, PolicyChanged, SecretChanged, StateReplaced>;
+                 InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
+                 SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
+                 SecretChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.
@@ -216,6 +241,8 @@ void notify(Subscriber& subscriber, const Change& change) {
 // The word for a reason in the API and in metrics ("overload"); "" for NONE.
 std::string_view reason_name(store::LedgerRow::Reason reason);
 
+// Sets the fields that follow from the definition alone.
+void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state);
 
 }  // namespace dkron::state

@@ -1,5 +1,6 @@
 #include "state/check.h"
 
+#include "backfill.pb.h"
 #include "model/rows.h"
 #include "state/access_rows.h"
 #include "state/secret_rows.h"
@@ -21,7 +22,14 @@ bool parses(std::string_view value) {
 // A key whose instant lies outside the calendar would be looked for under another one.
 bool is_ledger_key(std::string_view key) {
   return key.size() == 2 + 8 + 12 &&
-         keys::ledger(keys::read_u64(key.substr(2)), keys::ledger_instant(key)) == key;
+         keys::ledger(keys::read_u64(key.substr(2)), keys::ledger_instant(key)).substr(1) ==
+             key.substr(1);
+}
+
+bool is_backfill_of(std::uint64_t uid, std::string_view value) {
+  store::Backfill backfill;
+  return backfill.ParseFromArray(value.data(), static_cast<int>(value.size())) &&
+         backfill.uid() == uid;
 }
 
 class Check {
@@ -51,9 +59,12 @@ class Check {
       case 'j': return look_at_job(key.substr(2), value);
       case 's': return look_at_state(keys::read_u64(key.substr(2)), value);
       case 'x': ++report_.executions; [[fallthrough]];
+      case 'b':
+      case 'e':
       case 'g':
       case 'h':
       case 'l':
+      case 'n':
       case 'o':
       case 'p': return look_at_owner(key);
       default: return {};
@@ -127,14 +138,17 @@ bool is_readable_row(std::string_view key, std::string_view value) {
   constexpr std::size_t kUidKey = 2 + 8;
   if (key.size() < 3 || key[1] != '/') return false;
   switch (key[0]) {
+    case 'b': return key.size() == kUidKey && is_backfill_of(keys::read_u64(key.substr(2)), value);
     case 'c': return parses<store::Calendar>(value);
     case 'd': return parses<store::DailyStatistics>(value);
+    case 'e': return is_ledger_key(key) && parses<store::BackfilledRun>(value);
     case 'f': return key.size() == kUidKey + 8 && parses<store::FollowUp>(value);
     case 'g': return key.size() == kUidKey + 8 && parses<store::OpenGroup>(value);
     case 'h': return key.size() == kUidKey + 8 && parses<store::JobDefinition>(value);
     case 'j': return parses<store::JobDefinition>(value);
     case 'k': return parses<store::KeyedJobs>(value);
     case 'l': return is_ledger_key(key) && parses<store::LedgerRow>(value);
+    case 'n': return key.size() == kUidKey && parses<store::BackfillTimes>(value);
     case 'o': return key.size() > kUidKey + 8;
     case 'p': return key.size() == kUidKey + 16 && parses<store::Gathering>(value);
     case 's': return key.size() == kUidKey && parses<store::JobState>(value);

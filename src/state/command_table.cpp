@@ -4,6 +4,7 @@
 #include <array>
 #include <type_traits>
 
+#include "backfill.pb.h"
 #include "migration.pb.h"
 #include "state/applier.h"
 
@@ -114,6 +115,12 @@ struct CommandTable {
           Kind::ReencryptSecrets, "ReencryptSecrets", 5),
       client_write<&Applier::import_history, &Applier::prepare_import_history>(Kind::ImportHistory,
                                                                                "ImportHistory", 6),
+      client_write<&Applier::start_backfill, &Applier::prepare_start_backfill>(Kind::StartBackfill,
+                                                                               "StartBackfill", 7),
+      client_write<&Applier::cancel_backfill, &Applier::prepare_cancel_backfill>(
+          Kind::CancelBackfill, "CancelBackfill", 7),
+      command<&Applier::backfill_run>(Kind::BackfillRun, "BackfillRun", 7),
+      command<&Applier::success_overdue>(Kind::SuccessOverdue, "SuccessOverdue", 7),
   };
 };
 

@@ -1,5 +1,6 @@
 #include "state/command_teller.h"
 
+#include "backfill.pb.h"
 #include "base/go_text.h"
 #include "migration.pb.h"
 #include "model/rows.h"
@@ -175,6 +176,17 @@ std::string CommandTeller::tell(const raft::CommandView& command) {
     case Kind::ImportHistory:
       return "history of job " +
              go::quote(parse_command<store::ImportHistoryCommand>(command).name()) + " imported";
+    case Kind::StartBackfill:
+      return "backfill of " +
+             job_named(parse_command<store::StartBackfillCommand>(command).name()) + " started";
+    case Kind::CancelBackfill:
+      return "backfill of " +
+             job_named(parse_command<store::CancelBackfillCommand>(command).name()) + " canceled";
+    case Kind::BackfillRun:
+      return job(parse_command<store::BackfillRunCommand>(command).uid()) + " run by a backfill";
+    case Kind::SuccessOverdue:
+      return job(parse_command<store::SuccessOverdueCommand>(command).uid()) +
+             " reported as overdue for a success";
     case Kind::AppendAudit: return "audit records added";
     case Kind::Transaction: return transaction(parse_command<store::TransactionCommand>(command));
     default: break;

@@ -59,6 +59,10 @@ enum class Kind : std::uint16_t {
   DeleteSecret = 42,
   ReencryptSecrets = 43,
   ImportHistory = 44,
+  StartBackfill = 45,
+  CancelBackfill = 46,
+  BackfillRun = 47,
+  SuccessOverdue = 48,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -7,7 +7,15 @@ namespace {
 
 // features_test.cpp fails when store::JobDefinition gets a field that is not listed here.
 constexpr std::array kAddedJobFields{
-    JobField{"secrets", 5, true, [](const model::Job& job) { return !job.secrets.empty(); }}};
+    JobField{"secrets", 5, true, [](const model::Job& job) { return !job.secrets.empty(); }},
+    JobField{"stop_on_failure", 7, false,
+             [](const model::Job& job) { return job.stop_on_failure; }},
+    JobField{"disable_after_failures", 7, false,
+             [](const model::Job& job) { return job.disable_after_failures != 0; }},
+    JobField{"expect_success_within", 7, false,
+             [](const model::Job& job) { return job.expect_success_within != Duration(0); }},
+    JobField{"wait_for_node", 7, false,
+             [](const model::Job& job) { return job.wait_for_node != Duration(0); }}};
 
 Requirement requirement_of_field(const JobField& field) {
   return {field.since, "the job field \"" + std::string(field.name) + "\""};

@@ -16,6 +16,7 @@
 //            deletion of their job
 //   5        tokens, policies, secrets and the audit log
 //   6        plugins, the executors beyond shell and http, and imported history
+//   7        backfills, failure limits, expect_success_within and wait_for_node
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -37,7 +38,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 6;
+inline constexpr ClusterVersion kMaxClusterVersion = 7;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {
@@ -58,7 +59,7 @@ Result<void> check_supported(ClusterVersion version);
 
 // A job field that was added after version 1.
 struct JobField {
-  std::string_view name;  // As in store::JobDefinition.
+  std::string_view name;  // As in store::JobDefinition, without a unit such as "_ns".
   ClusterVersion since = kFirstClusterVersion;
   bool is_read_by_nodes = false;  // A node that does not know it would run the job wrongly.
   bool (*is_set)(const model::Job& job) = nullptr;

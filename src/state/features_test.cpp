@@ -42,8 +42,9 @@ TEST(ClusterVersion, every_job_field_after_the_first_release_has_a_version) {
   const auto* message = store::JobDefinition::descriptor();
   for (int i = 0; i < message->field_count(); ++i) {
     const auto* field = message->field(i);
-    const bool is_listed = std::ranges::any_of(
-        added_job_fields(), [field](const JobField& added) { return added.name == field->name(); });
+    const bool is_listed = std::ranges::any_of(added_job_fields(), [field](const JobField& added) {
+      return added.name == field->name() || std::string(added.name) + "_ns" == field->name();
+    });
     const bool is_in_gap = field->number() > 40 && field->number() < 50;  // Unused in version 1.
     EXPECT_EQ(is_listed, is_in_gap || field->number() > kLastFieldOfVersion1) << field->name();
   }

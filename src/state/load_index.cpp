@@ -1,4 +1,3 @@
-#include "model/rows.h"
 #include "state/job_index.h"
 #include "store/keys.h"
 
@@ -41,10 +40,7 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
       reader, "j/", [&](const store::JobDefinition& definition) {
         JobSummary summary;
         if (!index->find(definition.uid(), &summary)) return;
-        summary.schedule_revision = definition.schedule_revision();
-        summary.displayname = definition.displayname();
-        summary.disabled = definition.disabled();
-        summary.has_parent = !model::parents_of(definition).empty();
+        summarize_definition(definition, &summary);
         index->apply(JobChanged{std::move(summary), true});
       });
 }

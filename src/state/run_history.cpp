@@ -1,5 +1,6 @@
 #include "state/run_history.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -16,6 +17,19 @@ void merge_row(const store::Execution& row, RunRecord* run) {
   if (row.root_group() != 0) run->root_group = row.root_group();
   if (!row.node().empty()) run->has_node = true;
   if (!row.success() && !row.has_retry()) run->status = RunRecord::Status::Failed;
+  run->has_success |= row.success();
+  run->is_canceled |= !row.canceled_by().empty();
+  if (row.lost()) return;
+  const Instant launched_at = Instant::from_unix_nanos(row.group());
+  run->length = std::max(run->length, model::get_time(row.finished_at()) - launched_at);
+}
+
+bool is_backfill_row(const store::Execution& row) {
+  return row.is_backfill();
+}
+
+bool is_backfill_row(const store::OpenGroup& row) {
+  return row.kind() == store::OpenGroup::BACKFILL;
 }
 
 void merge_row(const store::OpenGroup& row, RunRecord* run) {
@@ -34,7 +48,7 @@ Result<void> merge_rows(const store::Reader& reader, const std::string& prefix, 
         if (!is_readable) return false;
         const RunRecord first{.group = row.group(), .root_group = row.group()};
         RunRecord& run = runs->try_emplace(row.group(), first).first->second;
-        if (row.has_scheduled_at() && row.repeats().empty())
+        if (row.has_scheduled_at() && row.repeats().empty() && !is_backfill_row(row))
           run.scheduled_at = model::get_time(row.scheduled_at());
         merge_row(row, &run);
         return true;
@@ -44,6 +58,12 @@ Result<void> merge_rows(const store::Reader& reader, const std::string& prefix, 
 }
 
 }  // namespace
+
+std::string_view RunRecord::result() const {
+  if (status != Status::Failed) return status == Status::Succeeded ? "success" : "running";
+  if (is_canceled) return "cancelled";
+  return has_success ? "partially_failed" : "failed";
+}
 
 Result<std::vector<RunRecord>> list_runs(const store::Reader& reader, std::uint64_t uid) {
   RunRecords runs;

@@ -97,6 +97,7 @@ void append_running(const store::OpenGroup& group, const std::string& job_name,
     e.scheduled_at = get_time(group.scheduled_at());
     e.inputs = model::get_inputs(group);
     e.repeats = group.repeats();
+    e.is_backfill = group.kind() == store::OpenGroup::BACKFILL;
     e.canceled_by = target.canceled_by();
     e.root_group = group.root().group();
     out->push_back(std::move(e));
@@ -220,14 +221,16 @@ Result<bool> is_replaced(const store::Reader& reader, const store::Execution& ru
   bool has_next = false;
   auto scanned = scan_prefix<store::OpenGroup>(
       reader, keys::groups_of(uid), [&](std::string_view, const store::OpenGroup& other) {
-        has_next = other.group() > run.group() && other.kind() != store::OpenGroup::MANUAL;
+        has_next = other.group() > run.group() && other.kind() != store::OpenGroup::MANUAL &&
+                   other.kind() != store::OpenGroup::BACKFILL;
         return !has_next;
       });
   if (!scanned || has_next) return scanned ? Result<bool>(true) : fail(scanned.error());
   scanned = scan_rows<store::Execution>(
       reader, keys::executions_from(uid, run.group() + 1), keys::end_of(keys::executions_of(uid)),
       [&](std::string_view, const store::Execution& other) {
-        const bool is_due = other.has_scheduled_at() && other.repeats().empty();
+        const bool is_due =
+            other.has_scheduled_at() && other.repeats().empty() && !other.is_backfill();
         has_next = is_due || other.root_group() != 0;
         return !has_next;
       });

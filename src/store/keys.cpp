@@ -112,6 +112,19 @@ Instant ledger_instant(std::string_view key) {
   return Instant::nearest(static_cast<std::int64_t>(s), std::uint32_t{~n});
 }
 
+std::string backfill(std::uint64_t uid) {
+  return with_uid("b/", uid);
+}
+std::string backfill_times(std::uint64_t uid) {
+  return with_uid("n/", uid);
+}
+std::string backfilled_of(std::uint64_t uid) {
+  return with_uid("e/", uid);
+}
+std::string backfilled(std::uint64_t uid, Instant scheduled_at) {
+  return ledger(uid, scheduled_at).replace(0, 1, "e");
+}
+
 std::string follow_up(std::uint64_t uid, std::int64_t group) {
   return with_group("f/", uid, group);
 }

@@ -18,6 +18,8 @@
 //   x/<uid 8><group 8><node>\0<attempt 4>   Execution;   o/<same>  its output
 //   h/<uid 8><number 8>                JobDefinition: an earlier version, oldest first
 //   l/<uid 8><~instant 12>             LedgerRow, newest first (by its newest instant)
+//   b/<uid 8>                          Backfill;   n/<uid 8>  its BackfillTimes while it runs
+//   e/<uid 8><~instant 12>             BackfilledRun, newest first
 //   f/<uid 8><group 8>                 FollowUp: children still to start, or the run that waited;
 //                                      this has the negative number of its ticket for a group
 //   p/<uid 8><group 8><uid 8>          Gathering: parents of the job that have run, by the run that
@@ -78,6 +80,11 @@ std::string version(std::uint64_t uid, std::uint64_t number);
 std::string ledger_of(std::uint64_t uid);
 std::string ledger(std::uint64_t uid, Instant newest);
 Instant ledger_instant(std::string_view key);
+std::string backfill(std::uint64_t uid);
+std::string backfill_times(std::uint64_t uid);
+std::string backfilled_of(std::uint64_t uid);
+// ledger_instant() reads the time from this key too.
+std::string backfilled(std::uint64_t uid, Instant scheduled_at);
 std::string follow_up(std::uint64_t uid, std::int64_t group);
 std::string gatherings_of(std::uint64_t uid);
 std::string gathering(std::uint64_t uid, std::uint64_t root_uid, std::int64_t root_group);

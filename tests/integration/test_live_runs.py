@@ -300,7 +300,7 @@ class LiveRuns(ServerTest):
         self.assertEqual(s.call("POST", "/v1/jobs/key2/run?respect_concurrency=true").status, 409)
         why = s.get(f"/v1/jobs/key2/explain?at={waiting['scheduled_at']}")
         self.assertEqual(why["text"],
-                         f"It is waiting for run {waiting['blocked_by']} of job key1 to finish (concurrency queue).")
+                         f"It is waiting for run {waiting['blocked_by']} of job key1 to finish.")
         self.assertEqual(s.executions("key2"), [])
         (s.directory / "fifo-key").write_text("go\n")
         first = s.wait_finished("key2")[-1]

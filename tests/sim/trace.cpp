@@ -77,6 +77,10 @@ Said read(const raft::Command& c) {
     case state::Kind::DeleteSecret:
     case state::Kind::ReencryptSecrets:
     case state::Kind::ImportHistory:
+    case state::Kind::StartBackfill:
+    case state::Kind::CancelBackfill:
+    case state::Kind::BackfillRun:
+    case state::Kind::SuccessOverdue:
     case state::Kind::InitCluster:
     case state::Kind::RecordRecovery:
     case state::Kind::SetPause: break;

@@ -115,7 +115,8 @@ void Instruments::on_change(const state::AttemptFinished& change) {
   if (e.lost) lost_.add();
   if (e.started_at.is_zero()) return;
   duration_.observe(to_seconds(e.finished_at - e.started_at));
-  const bool first_of_schedule = !e.scheduled_at.is_zero() && e.attempt == 1 && e.repeats.empty();
+  const bool first_of_schedule =
+      !e.scheduled_at.is_zero() && e.attempt == 1 && e.repeats.empty() && !e.is_backfill;
   if (first_of_schedule) lag_.observe(to_seconds(e.started_at - e.scheduled_at));
 }
 

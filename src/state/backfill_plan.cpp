@@ -1,0 +1,145 @@
+#include "state/backfill_plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "model/rows.h"
+#include "state/backfill_rows.h"
+#include "state/run_history.h"
+#include "state/views.h"
+
+namespace dkron::state {
+namespace {
+
+using model::get_time;
+
+std::string times_text(std::size_t count) {
+  return std::to_string(count) + (count == 1 ? " time" : " times");
+}
+
+Result<void> check_backfill_request(const model::Job& job, const store::BackfillRequest& request) {
+  if (job.is_child())
+    return invalid("job " + job.name + " has no schedule of its own; backfill its parent");
+  if (job.ephemeral) {
+    return invalid("job " + job.name +
+                   " is ephemeral and would be deleted after the first run; use `dkron job run`");
+  }
+  if (request.parallel() < 1 || request.parallel() > kBackfillParallelLimit)
+    return invalid("parallel must be between 1 and " + std::to_string(kBackfillParallelLimit));
+  if (get_time(request.from()) < Instant::from_unix(1))
+    return invalid("from must be later than 1970-01-01T00:00:00Z");
+  if (get_time(request.to()) < get_time(request.from())) return invalid("to is before from");
+  return {};
+}
+
+// An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
+Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule) {
+  using Kind = cron::Schedule::Kind;
+  if (schedule.kind() == Kind::At || schedule.kind() == Kind::After)
+    return schedule.instant() >= from ? schedule.instant() : Instant();
+  if (schedule.kind() != Kind::Every) return schedule.next_after(from - nanoseconds(1));
+  const Instant known = job.next.is_zero() ? job.last_instant : job.next;
+  if (known.is_zero()) return from;
+  const Duration offset = (known - from) % schedule.interval();
+  return from + (offset < Duration(0) ? offset + schedule.interval() : offset);
+}
+
+Instant time_after(Instant time, const cron::Schedule& schedule) {
+  if (schedule.kind() == cron::Schedule::Kind::Every) return time + schedule.interval();
+  return schedule.kind() == cron::Schedule::Kind::Fields ? schedule.next_after(time) : Instant();
+}
+
+Result<std::vector<Instant>> list_times(const model::Job& job, const cron::Schedule& schedule,
+                                        const store::BackfillRequest& request, Instant now) {
+  const Instant from = get_time(request.from());
+  if (from > now) return invalid("from is in the future; a backfill runs only past times");
+  std::vector<Instant> times;
+  for (Instant time = first_time_from(from, job, schedule);
+       !time.is_zero() && time <= get_time(request.to()); time = time_after(time, schedule)) {
+    if (time > now) {
+      return invalid("the range includes " + format_rfc3339(time) +
+                     ", which is in the future; a backfill runs only past times");
+    }
+    if (times.size() == kBackfillTimesLimit) {
+      return invalid("the range has more than " + std::to_string(kBackfillTimesLimit) +
+                     " scheduled times, which is the limit for one backfill; end it at " +
+                     format_rfc3339(times.back()) + " or earlier");
+    }
+    times.push_back(time);
+  }
+  return times;
+}
+
+// A queued time still gets its run, and the job itself excludes those outside its period.
+bool lacks_run(const store::LedgerRow& row) {
+  using Row = store::LedgerRow;
+  return (row.outcome() == Row::MISSED || row.outcome() == Row::SKIPPED) &&
+         row.reason() != Row::QUEUED && row.reason() != Row::NOT_STARTED_YET &&
+         row.reason() != Row::EXPIRED;
+}
+
+// A time without a record may have run, so it does not count as missed.
+Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, BackfillPlan* plan) {
+  const auto ledger = list_ledger(reader, uid, 0, UINT64_MAX);
+  if (!ledger) return fail(ledger.error());
+  const auto backfilled = list_backfilled_runs(reader, uid);
+  if (!backfilled) return fail(backfilled.error());
+  const auto runs = list_runs(reader, uid);
+  if (!runs) return fail(runs.error());
+  std::set<Instant> have_run;
+  for (const RunRecord& run : *runs) {
+    if (run.has_node) have_run.insert(run.scheduled_at);
+  }
+  std::size_t unrecorded = 0;
+  auto row = ledger->rows.rbegin();
+  std::vector<Instant> missed;
+  for (const Instant time : plan->times) {
+    while (row != ledger->rows.rend() && get_time(row->last()) < time) ++row;
+    if (backfilled->contains(time) || have_run.contains(time)) continue;
+    if (row == ledger->rows.rend() || time < get_time(row->first())) {
+      ++unrecorded;
+    } else if (lacks_run(*row)) {
+      missed.push_back(time);
+    }
+  }
+  plan->times = std::move(missed);
+  if (unrecorded == 0) return {};
+  plan->warnings.push_back(
+      "left out " + times_text(unrecorded) +
+      " that the ledger does not cover: the job was disabled or did not have this schedule, or the "
+      "rows have expired");
+  return {};
+}
+
+}  // namespace
+
+Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
+                                   const store::BackfillRequest& request,
+                                   const TimeZone& server_zone, Instant now) {
+  if (auto valid = check_backfill_request(job, request); !valid) return fail(valid.error());
+  const auto schedule = model::parse_schedule(job, server_zone);
+  if (!schedule) return invalid(schedule.error().message);
+  if (schedule->kind() == cron::Schedule::Kind::Manually)
+    return invalid("job " + job.name + " has no scheduled times; use `dkron job run`");
+  auto times = list_times(job, *schedule, request, now);
+  if (!times) return fail(times.error());
+  BackfillPlan plan{std::move(*times), {}};
+  const std::size_t undecided = std::erase_if(
+      plan.times, [&job](Instant time) { return !job.next.is_zero() && time >= job.next; });
+  if (undecided > 0) {
+    plan.warnings.push_back("left out " + times_text(undecided) + " from " +
+                            format_rfc3339(job.next) + " on, which the scheduler may still run");
+  }
+  if (request.missed_only()) {
+    if (auto kept = keep_missed_times(reader, job.uid, &plan); !kept) return fail(kept.error());
+  }
+  if (request.parallel() > 1 && job.concurrency != "allow") {
+    plan.warnings.push_back("the job's concurrency is " + job.concurrency +
+                            ", so the backfill runs one time after another");
+  }
+  return plan;
+}
+
+}  // namespace dkron::state
