@@ -64,6 +64,7 @@ dkron_integration_test(grpc_executor TIMEOUT 180 CORES 0.4 SECONDS 10
 dkron_integration_test(files TIMEOUT 180 CORES 0.5 SECONDS 20)
 dkron_integration_test(mistakes TIMEOUT 180 CORES 0.3 SECONDS 20)
 dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30)
+dkron_integration_test(backfill TIMEOUT 180 CORES 0.3 SECONDS 10)
 dkron_integration_test(overload TIMEOUT 180 CORES 1.2 SECONDS 40)
 dkron_integration_test(life TIMEOUT 180 CORES 0.4 SECONDS 20)
 dkron_integration_test(processes TIMEOUT 180 CORES 0.5 SECONDS 20)

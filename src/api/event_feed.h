@@ -88,6 +88,9 @@ class EventFeed {
   void tell(std::uint64_t index, const state::PauseChanged& change);
   void tell(std::uint64_t, const state::SchedulerChanged&) {}
   void tell(std::uint64_t, const state::DrainChanged&) {}
+  void tell(std::uint64_t, const state::JobAutoDisabled&) {}
+  void tell(std::uint64_t, const state::SuccessOverdue&) {}
+  void tell(std::uint64_t, const state::BackfillChanged&) {}
   void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
   void tell(std::uint64_t, const state::TokenChanged&) {}
   void tell(std::uint64_t, const state::PolicyChanged&) {}

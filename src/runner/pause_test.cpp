@@ -1,8 +1,6 @@
 // The launcher and the runner together, while the scheduler is paused.
 #include "runner/due_jobs.h"
-#include "runner/launcher.h"
-#include "runner/runner.h"
-#include "runner/test_support.h"
+#include "runner/leader_fixture.h"
 
 namespace dkron::runner {
 namespace {
@@ -11,7 +9,7 @@ using store::LedgerRow;
 using testing_support::at;
 using testing_support::kStart;
 
-class PauseTest : public testing::Test {
+class PauseTest : public testing_support::LeaderFixture {
  protected:
   // The job "a" is due every ten seconds.
   void start(const std::string& concurrency, std::int64_t next_second,
@@ -23,61 +21,10 @@ class PauseTest : public testing::Test {
     job.mutable_missed_runs()->set_window_ns(Duration(hours(1)).count());
     bench_.set_job(job);
     bench_.aim_at("a", next_second);
-    ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
-    launcher_.on_change(state::SchedulerChanged{*state::read_scheduler(bench_.store.reader())});
-    runner_.start();
-    launcher_.start(decided);
+    become_leader(decided);
   }
-  void publish() {
-    for (const state::Change& change : std::exchange(bench_.changes, {})) {
-      if (const auto* job = std::get_if<state::JobChanged>(&change)) leader_.index.apply(*job);
-      state::notify(launcher_, change);
-      state::notify(runner_, change);
-    }
-  }
-  void settle() {
-    publish();
-    leader_.loop.run();
-    for (int steps = 0; !leader_.workers.tasks.empty() || !leader_.proposals.empty(); ++steps) {
-      ASSERT_LT(steps, 100);
-      if (!leader_.workers.tasks.empty()) {
-        leader_.work();
-        continue;
-      }
-      const testing_support::Proposal proposal = std::move(leader_.proposals.front());
-      leader_.proposals.pop_front();
-      const auto outcomes = bench_.try_apply(proposal.commands);
-      publish();
-      proposal.callback(outcomes);
-      leader_.loop.run();
-    }
-  }
-  void pass_until(std::int64_t second) {
-    settle();
-    while (leader_.clock.wall() < at(kStart + second)) {
-      leader_.loop.pass(seconds(1));
-      settle();
-    }
-  }
-  // "FIRST+COUNT REASON" for each row, oldest first; a row with a run ends in "run".
-  std::vector<std::string> rows() const {
-    std::vector<std::string> texts;
-    for (const LedgerRow& row : bench_.ledger("a")) {
-      texts.insert(texts.begin(), std::to_string(row.first().seconds() - kStart) + "+" +
-                                      std::to_string(row.count()) + " " +
-                                      std::string(state::reason_name(row.reason())) +
-                                      (row.group() != 0 ? " run" : ""));
-    }
-    return texts;
-  }
-  using Texts = std::vector<std::string>;
 
   store::MissedRuns::Policy policy_ = store::MissedRuns::LATEST;
-  testing_support::Leader leader_;
-  testing_support::Bench& bench_ = leader_.bench;
-  GroupIds groups_{leader_.clock};
-  Launcher launcher_{leader_.services(), groups_};
-  Runner runner_{leader_.services(), groups_};
 };
 
 TEST_F(PauseTest, the_policy_decides_at_resume_and_only_paused_times_get_that_reason) {

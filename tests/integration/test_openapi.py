@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from golden_schema import call_described
-from harness import DEADLINE_S, ROOT, Server
+from harness import DEADLINE_S, ROOT, Server, eventually
 
 # These respond only with a redirect or an error, which the linter warns about.
 WITHOUT_SUCCESS = ["/", "/v1/auth/oidc/callback", "/v1/auth/oidc/start", "/v1/secrets/{secret}"]
@@ -63,10 +63,14 @@ class OpenApi(unittest.TestCase):
         self.assertEqual(execution["inputs"], inputs)
         self.assertEqual(len(call_described(s, "GET", "/v1/jobs/first/graph")["jobs"]), 2)
         call_described(s, "PUT", "/v1/calendars/holidays", {"dates": ["2030-01-01"]})
+        eventually(lambda: s.get("/v1/cluster/version")["cluster_version"] >= 7, "cluster version 7")
+        week = {"from": "2024-03-01T00:00:00Z", "to": "2024-03-07T00:00:00Z"}
+        for is_dry_run in (True, False):
+            call_described(s, "POST", "/v1/jobs/first/backfill", {**week, "dry_run": is_dry_run})
         for path in ("/debug/vars", "/v1/openapi.json", "/v1/executors", "/v1/plugins", "/v1/cluster/health",
                      "/v1/cluster/version", "/v1/peers", "/v1/agent/config", "/v1/auth/methods", "/v1/acl/self",
                      "/v1/scheduler", "/v1/calendars", "/v1/recovery/report", "/v1/schedule/preview?schedule=@daily",
-                     "/v1/jobs/first/history", "/v1/jobs/first/ledger",
+                     "/v1/jobs/first/history", "/v1/jobs/first/ledger", "/v1/jobs/first/backfill",
                      "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z",
                      f"/v1/jobs/first/executions/{execution['id']}"):
             with self.subTest(path):
