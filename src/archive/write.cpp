@@ -69,7 +69,7 @@ Result<std::string> write_state(const store::Reader& state, std::uint64_t size, 
 }  // namespace
 
 bool is_archived(std::string_view key) {
-  static constexpr std::string_view kKinds = "cdfghjklopstuvx";
+  static constexpr std::string_view kKinds = "bcdefghjklnopstuvx";
   return key == store::keys::kCluster ||
          (key.size() >= 2 && key[1] == '/' && kKinds.find(key[0]) != kKinds.npos);
 }
