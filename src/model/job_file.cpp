@@ -15,11 +15,14 @@ void append_yaml_scalar(std::string* out, const std::string& path, const codec::
   const std::string& text = node.text;
   // The values in a request body have no known type, so YAML's own rules apply.
   const bool is_untyped = node.is_plain && path.starts_with(".executor_config.body.");
-  static constexpr std::string_view kNumberFields[] = {".retries",       ".keep_executions",
-                                                       ".success_count", ".error_count",
-                                                       ".retry.factor",  ".retry.jitter"};
-  if (path == ".disabled" || (is_untyped && (text == "true" || text == "false")) ||
-      path == ".ephemeral" || (path.starts_with(".inputs.") && path.ends_with(".required"))) {
+  static constexpr std::string_view kNumberFields[] = {
+      ".retries",      ".keep_executions", ".success_count",          ".error_count",
+      ".retry.factor", ".retry.jitter",    ".disable_after_failures", ".consecutive_failures"};
+  static constexpr std::string_view kBooleanFields[] = {".disabled", ".ephemeral",
+                                                        ".stop_on_failure", ".success_overdue"};
+  if (std::ranges::count(kBooleanFields, path) > 0 ||
+      (is_untyped && (text == "true" || text == "false")) ||
+      (path.starts_with(".inputs.") && path.ends_with(".required"))) {
     const std::string word = ascii_lower(text);
     const bool is_true = word == "true" || word == "yes" || word == "on";
     if (is_true || word == "false" || word == "no" || word == "off") {
