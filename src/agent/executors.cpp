@@ -67,12 +67,17 @@ Result<void> check_allowed_executors(const std::vector<std::string>& allowed,
   return {};
 }
 
-void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
-                           executor::Registry* registry) {
+void describe_builtin_executors(const config::Config& config, net::Loop& loop,
+                                process::Spawner& spawner, executor::Registry* registry) {
   for (const BuiltinExecutor& builtin : kBuiltinExecutors) {
     registry->add(builtin.describe({config, loop, spawner}));
     DK_ASSERT(registry->find(builtin.name) != nullptr);
   }
+}
+
+void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
+                           executor::Registry* registry) {
+  describe_builtin_executors(config, loop, spawner, registry);
   if (config.allowed_executors) registry->allow_only(*config.allowed_executors);
   // Creating it takes descriptors and threads, and cannot fail gracefully if they have run out.
   registry->get("http");

@@ -15,7 +15,9 @@ namespace dkron::agent {
 Result<void> check_allowed_executors(const std::vector<std::string>& allowed,
                                      const std::vector<std::string>& plugins);
 
-// `loop` and `spawner` must outlive the registry.
+// `loop` and `spawner` must outlive the registry. The first function creates no executor.
+void describe_builtin_executors(const config::Config& config, net::Loop& loop,
+                                process::Spawner& spawner, executor::Registry* registry);
 void add_builtin_executors(const config::Config& config, net::Loop& loop, process::Spawner& spawner,
                            executor::Registry* registry);
 
