@@ -10,6 +10,7 @@ add_dependencies(dkron_commit dkron_find_commit)
 
 add_executable(dkron
   health_command.cpp
+  job_convert.cpp job_export.cpp job_files.cpp job_store.cpp
   acl_calls.cpp tls_command.cpp
   acl_command.cpp agent_command.cpp api_client.cpp api_command.cpp audit_command.cpp calendar_command.cpp command.cpp completion_command.cpp
   completion_scripts.cpp credentials.cpp doc_command.cpp help_command.cpp import_command.cpp job_apply.cpp job_command.cpp job_live.cpp
@@ -21,7 +22,7 @@ add_executable(dkron
   secret_command.cpp secret_input.cpp
   snapshot_command.cpp snapshot_location.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_migrate dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
-target_link_libraries(dkron PRIVATE dkron_commit)
+target_link_libraries(dkron PRIVATE dkron_commit dkron_jobfile)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
 endif()

@@ -58,7 +58,7 @@ int offer_job_names(const Flags& flags, const std::string& prefix, const Candida
 bool takes_job_name(const Found& found, std::size_t position) {
   const std::string& names = found.command->arguments;
   if (!found.path.starts_with("dkron job ")) return false;
-  return names == "NAME..." ||
+  return names == "NAME..." || names == "[NAME...]" ||
          (position == 0 && (names.starts_with("NAME") || names.starts_with("[NAME")));
 }
 

@@ -1,19 +1,224 @@
-// `dkron job apply`: every job of every file is tried, and each has its line.
-#include "cli/job_support.h"
-#include "cli/job_upload.h"
+// `dkron job apply`, `diff` and `validate`: all three make the same plan from job files.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdio>
+#include <set>
+
+#include "base/clock.h"
+#include "cli/job_files.h"
+#include "cli/job_store.h"
+#include "cli/recover_support.h"
+#include "jobfile/diff.h"
 
 namespace dkron::cli {
+namespace {
 
-Result<int> apply_jobs(const Flags& flags) {
-  if (flags.positional.empty())
-    return usage_error("expected a JSON or YAML file, or - for standard input");
-  JobUpload upload(client_of(flags), {});
-  for (const std::string& file : flags.positional) {
-    const auto bytes = read_input(file);
-    const auto added = bytes ? upload.add_file(file, *bytes) : fail(bytes.error());
-    if (!added) upload.report_failure(file, added.error().message);
+using jobfile::Action;
+
+// For more jobs than this, one list is faster than a request for each.
+constexpr std::size_t kJobsReadSingly = 200;
+constexpr int kDiffErrorStatus = 2;
+
+constexpr Option kJobFileOption{
+    "file", Type::String, "",
+    "A job file, a directory of them, or - for standard input. Can be repeated"};
+constexpr Option kJobSetOption{"set", Type::String, "",
+                               "Name of the set that the jobs belong to, for --prune"};
+constexpr Option kPruneOption{"prune", Type::Bool, "",
+                              "Delete the jobs of the set that are not in the files"};
+constexpr std::array kJobDiffOptions{kApiAddr, kJobFileOption, kJobSetOption, kPruneOption};
+constexpr std::array kJobApplyOptions{
+    kApiAddr,
+    kJobFileOption,
+    kJobSetOption,
+    kPruneOption,
+    Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"},
+    Option{"yes", Type::Bool, "", "Prune without asking"}};
+constexpr std::array kJobValidateOptions{
+    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}};
+
+bool has_switch(const Flags& flags, std::string_view name) {
+  return flags.has(name) && config::read_bool(flags.get(name, {}));
+}
+
+Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now) {
+  std::vector<std::string> paths;
+  if (flags.has("file")) paths = flags.given.find("file")->second;
+  paths.insert(paths.end(), flags.positional.begin(), flags.positional.end());
+  if (paths.empty())
+    return usage_error("expected a JSON or YAML file, a directory, or - for standard input");
+  auto definitions = jobfile::read_definitions(paths, now, [] { return read_input("-"); });
+  print_notes("warning: ", definitions.warnings);
+  print_notes("error: ", definitions.errors);
+  return definitions;
+}
+
+Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now) {
+  const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), has_switch(flags, "prune"),
+                                     now};
+  if (flags.has("set") && !model::validate_name(options.set))
+    return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
+  const auto definitions = read_job_arguments(flags, now);
+  if (!definitions) return fail(definitions.error());
+  // The list only saves requests. If it fails, the request for a single job reports why.
+  if (definitions->jobs.size() > kJobsReadSingly) static_cast<void>(store.list_set(""));
+  // A job that could not be read would seem to be missing, so such files are not compared.
+  auto plan = definitions->errors.empty()
+                  ? jobfile::make_plan(*definitions, options, executors_for_checks(), store)
+                  : jobfile::make_offline_plan(*definitions, now, executors_for_checks());
+  if (!plan) return plan;
+  print_notes("error: ", plan->errors);
+  const std::size_t errors = definitions->errors.size() + plan->errors.size();
+  if (errors == 0) return plan;
+  return fail(ErrorCode::Conflict,
+              "found " + count_text(errors, "error") + "; nothing was changed");
+}
+
+// Returns whether anything would change.
+bool show_job_plan(const jobfile::Plan& plan, const JobStore& store, Instant now) {
+  print_notes("warning: ", plan.warnings);
+  const std::string changes =
+      jobfile::describe_plan(plan, {executors_for_checks(), store.guess_server_zone(), now});
+  print(changes);
+  const std::size_t deletions = plan.count(Action::Delete);
+  print_line(fmt::format("{} to create, {} to update, {}{} unchanged", plan.count(Action::Create),
+                         plan.count(Action::Update),
+                         deletions == 0 ? "" : fmt::format("{} to delete, ", deletions),
+                         plan.count(Action::Keep)));
+  return !changes.empty();
+}
+
+bool is_prune_confirmed(const jobfile::Plan& plan) {
+  std::set<std::string> names;
+  for (const jobfile::JobStep& step : plan.jobs) {
+    if (step.action == Action::Delete) names.insert(step.name);
   }
-  return upload.send_all();
+  if (names.empty()) return true;
+  print_line(fmt::format("These jobs are in the set, but not in the files:\n  {}",
+                         fmt::join(names, "\n  ")));
+  return says_yes("Delete them and their executions?");
+}
+
+template <class Step>
+Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step) {
+  static constexpr std::string_view kOutcomes[] = {"created", "updated", "unchanged", "deleted"};
+  const std::string label =
+      fmt::format("{} {}{}", noun, step.name, step.file.empty() ? "" : " (" + step.file + ")");
+  const auto warning = step.action == Action::Keep ? std::string() : store.carry_out(step);
+  if (!warning) {
+    std::fflush(stdout);
+    return fail(ErrorCode::Io,
+                fmt::format("{}: {}\nStopped. The changes listed so far were made; the remaining "
+                            "ones were not sent",
+                            label, warning.error().message));
+  }
+  print_line(fmt::format("{} {}", label, kOutcomes[static_cast<std::size_t>(step.action)]));
+  if (!warning->empty()) print_line("  warning: " + *warning);
+  return {};
+}
+
+Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  for (const jobfile::CalendarStep& step : plan.calendars) {
+    if (auto done = apply_step(store, "calendar", step); !done) return fail(done.error());
+  }
+  for (const jobfile::JobStep& step : plan.jobs) {
+    if (auto done = apply_step(store, "job", step); !done) return fail(done.error());
+    if (step.stays_disabled)
+      print_line("  note: it stays disabled; use `dkron job enable`, or set disabled to false");
+  }
+  if (plan.calendars.size() + plan.jobs.size() == 1) return 0;
+  const std::size_t deletions = plan.count(Action::Delete);
+  print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
+                         plan.count(Action::Update),
+                         deletions == 0 ? "" : fmt::format("{} deleted, ", deletions),
+                         plan.count(Action::Keep)));
+  return 0;
+}
+
+Result<int> apply_job_files(const Flags& flags) {
+  const bool is_dry_run = has_switch(flags, "dry-run");
+  const bool must_ask = has_switch(flags, "prune") && !has_switch(flags, "yes") && !is_dry_run;
+  if (must_ask && ::isatty(STDIN_FILENO) == 0)
+    return usage_error("--prune needs a terminal to confirm on, or --yes; nothing was changed");
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  const auto plan = plan_from_flags(flags, store, now);
+  if (!plan) return fail(plan.error());
+  if (is_dry_run) {
+    show_job_plan(*plan, store, now);
+    return 0;
+  }
+  if (must_ask && !is_prune_confirmed(*plan))
+    return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
+  return apply_job_plan(*plan, store);
+}
+
+Result<int> diff_job_files(const Flags& flags) {
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  return plan_from_flags(flags, store, now).map([&](const jobfile::Plan& plan) {
+    return show_job_plan(plan, store, now) ? 1 : 0;
+  });
+}
+
+Result<int> validate_job_files(const Flags& flags) {
+  const Instant now = system_clock().wall();
+  const auto definitions = read_job_arguments(flags, now);
+  if (!definitions) return fail(definitions.error());
+  const jobfile::Plan plan = jobfile::make_offline_plan(*definitions, now, executors_for_checks());
+  print_notes("warning: ", plan.warnings);
+  print_notes("error: ", plan.errors);
+  const std::size_t errors = definitions->errors.size() + plan.errors.size();
+  const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
+  print_line(fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
+                         count_text(definitions->calendars.size(), "calendar"),
+                         count_text(errors, "error"), count_text(warnings, "warning")));
+  return errors > 0 || (warnings > 0 && has_switch(flags, "strict")) ? 1 : 0;
+}
+
+}  // namespace
+
+std::vector<Command> job_apply_commands() {
+  const FlagRule prune_needs_set{"prune", FlagRule::Kind::Requires, "set"};
+  std::vector<Command> commands{
+      {.name = "apply",
+       .summary = "Create or update jobs and calendars from files",
+       .description =
+           "Creates or updates the jobs and calendars in JSON or YAML files. Each FILE, like each\n"
+           "-f, is a file, a directory, or - for standard input. All files are checked first, and\n"
+           "nothing is changed if one has an error. A disabled job stays disabled unless its\n"
+           "file sets disabled to false.",
+       .arguments = "[FILE...]",
+       .options = kJobApplyOptions,
+       .run = apply_job_files,
+       .commands = {},
+       .rules = {prune_needs_set},
+       .target_flags = {"set"}},
+      {.name = "diff",
+       .summary = "Show what applying job files would change",
+       .description =
+           "Shows the fields that `dkron job apply` would change, and how the next runs would\n"
+           "move. The exit status is 0 if nothing differs, 1 if something does, and 2 on an error.",
+       .arguments = "[FILE...]",
+       .options = kJobDiffOptions,
+       .run = diff_job_files,
+       .commands = {},
+       .rules = {prune_needs_set},
+       .target_flags = {"set"},
+       .error_status = kDiffErrorStatus},
+      {.name = "validate",
+       .summary = "Check job files without a server",
+       .description = "",
+       .arguments = "[FILE...]",
+       .options = kJobValidateOptions,
+       .run = validate_job_files,
+       .commands = {},
+       .reads_config = false}};
+  for (Command& command : commands) command.short_flags = {{"-f", "--file"}};
+  return commands;
 }
 
 }  // namespace dkron::cli

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "cli/commands.h"
+#include "cli/job_files.h"
 #include "cli/job_support.h"
 #include "cli/table.h"
 #include "net/http.h"
@@ -140,15 +141,6 @@ Command job_command() {
   cancel.run = cancel_runs;
   cancel.rules = {{"all", FlagRule::Kind::Excludes, "where"}};
   group.commands = {
-      {"apply",
-       "Create or replace jobs from JSON or YAML files",
-       "Creates or replaces jobs. Each FILE holds jobs or lists of jobs in JSON or YAML.\n"
-       "Parents are stored before their children, in whichever order or file they are given.\n"
-       "Use - to read standard input.",
-       "FILE...",
-       kPlainOptions,
-       apply_jobs,
-       {}},
       std::move(cancel),
       {"delete", "Delete jobs", "", "NAME...", kPlainOptions, delete_jobs, {}},
       {"disable", "Disable scheduled runs", "", "NAME...", kPlainOptions, disable_jobs, {}},
@@ -179,6 +171,7 @@ Command job_command() {
        {}},
       {"run", "Run a job now", "", "NAME", run_options(), run_job, {}},
   };
+  add_job_file_commands(&group);
   return group;
 }
 

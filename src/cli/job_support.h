@@ -13,8 +13,7 @@ Result<std::string> single_name(const Flags& flags);  // The one positional argu
 // "running", "success", "cancelled", "lost" or "failed".
 std::string execution_result(const json::object& execution);
 
-// job_apply.cpp, job_live.cpp, job_run.cpp
-Result<int> apply_jobs(const Flags& flags);
+// job_live.cpp, job_run.cpp
 Result<int> run_job(const Flags& flags);
 std::span<const Option> run_options();
 Result<int> replay_run(const Flags& flags);

@@ -7,27 +7,12 @@
 #include "base/ascii.h"
 #include "base/saved_text.h"
 #include "cli/job_support.h"
+#include "jobfile/check.h"
 #include "model/job_file.h"
 #include "model/job_order.h"
 
 namespace dkron::cli {
 namespace {
-
-// The API keeps Dkron 4's validation errors unchanged. These are the ones that need advice.
-std::string with_hint(const std::string& error) {
-  static constexpr std::pair<std::string_view, std::string_view> kHints[] = {
-      {"above maximum (6)", "the day of the week is 0 (Sunday) to 7 (Sunday)"},
-      {"empty spec string", "set the field \"schedule\"; @manually means no schedule"},
-      {"unknown unit", "a duration takes the units w, d, h, m and s, such as 24h"},
-      {"unknown time zone", "use an IANA name, such as Asia/Tokyo"},
-      {"Error parsing job timeout value", "executor_config.timeout needs a unit, such as 30s"},
-      {"name contains illegal character", "use lowercase letters, digits, _ and -"},
-      {"invalid concurrency policy value", "\"queue\" and \"replace\" are also valid"}};
-  for (const auto& [recorded, hint] : kHints) {
-    if (error.find(recorded) != error.npos) return error + " (hint: " + std::string(hint) + ")";
-  }
-  return error;
-}
 
 constexpr std::size_t kYamlFileLimitBytes = std::size_t{16} * 1024 * 1024;
 
@@ -118,7 +103,7 @@ bool JobUpload::send(const Definition& job) {
   if (!answer || !ApiClient::is_success(*answer)) {
     const std::string error = answer ? ApiClient::error_text(*answer) : answer.error().message;
     const std::string advised = edits_.advise == nullptr ? error : edits_.advise(error);
-    report_failure(label, advised == error ? with_hint(error) : advised);
+    report_failure(label, advised == error ? jobfile::with_hint(error) : advised);
     return answer.has_value();
   }
   stored_names_.insert(job.name);

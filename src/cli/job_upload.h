@@ -27,7 +27,6 @@ class JobUpload {
   // Adds all jobs of the file, or none. What the server would replace by U+FFFD is refused here,
   // where its author can still correct it.
   Result<void> add_file(const std::string& source, std::string_view bytes);
-  void report_failure(const std::string& what, const std::string& why);
   bool is_empty() const { return jobs_.empty(); }
   // Returns the exit status: 1 when a job or a file failed.
   Result<int> send_all();
@@ -42,6 +41,7 @@ class JobUpload {
     std::vector<std::string> parents{};
   };
 
+  void report_failure(const std::string& what, const std::string& why);
   // False when the server does not respond.
   bool send(const Definition& job);
 

@@ -135,12 +135,14 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
   std::string name;
   std::string kind;
   bool sets_disabled = false;
+  bool sets_owner = false;
   std::string fields = "{";  // Without those that describe the entry itself.
   const bool is_map = entry.is(codec::ValueKind::Map);
   for (const auto& [key, value] : is_map ? entry : codec::JsonValue("{}")) {
     const std::string field = ascii_lower(key.text());
     if (field == "name") name = value.text();
     if (field == "disabled") sets_disabled = !value.is(codec::ValueKind::Null);
+    if (field == "owner") sets_owner = !value.is(codec::ValueKind::Null);
     if (field == "kind") kind = ascii_lower(value.text());
     if (field == "$schema" || (field == "kind" && (kind == "job" || kind == "calendar"))) continue;
     fields.append(fields.size() > 1 ? "," : "").append(key.raw()).append(":").append(value.raw());
@@ -152,12 +154,12 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
                      "this is a Kubernetes manifest; use `dkron job convert --from kubernetes`");
   }
   std::vector<std::string> warnings;
-  auto job = model::read_job(is_map ? codec::JsonValue(fields) : entry, false, &warnings);
+  auto job = model::read_job(is_map ? codec::JsonValue(fields) : entry, true, &warnings);
   const std::string where =
       source.to_string() + (name.empty() ? "" : ": job " + name.substr(0, model::kNameLimitBytes));
   if (!job) return add_error(where, job.error().message);
   add_warnings(where, warnings);
-  result_.jobs.push_back({source, std::move(*job), sets_disabled});
+  result_.jobs.push_back({source, std::move(*job), sets_disabled, sets_owner});
 }
 
 void DefinitionReader::add_calendar(const Source& source, const std::string& name,
@@ -167,7 +169,8 @@ void DefinitionReader::add_calendar(const Source& source, const std::string& nam
   if (name.empty()) return add_error(source.to_string(), "a calendar needs a name");
   if (const auto valid = model::validate_name(name); !valid)
     return add_error(where, valid.error().message + "; use lowercase letters, digits, _ and -");
-  auto calendar = model::parse_calendar(text, now_);
+  // A fixed zone, so that a file means the same on every machine.
+  auto calendar = model::parse_calendar(text, now_, TimeZone::utc());
   if (!calendar) return add_error(where, calendar.error().message);
   add_warnings(where, calendar->warnings);
   result_.calendars.push_back({source, name, std::move(*calendar)});

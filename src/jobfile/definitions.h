@@ -27,15 +27,16 @@ inline constexpr int kDirectoryDepthLimit = 16;
 
 struct Source {
   std::string file;
-  std::size_t line = 1;
+  std::size_t line = 1;  // 0: none.
 
-  std::string to_string() const { return file + ":" + std::to_string(line); }
+  std::string to_string() const { return line == 0 ? file : file + ":" + std::to_string(line); }
 };
 
 struct JobDefinition {
   Source source;
   model::Job job;              // Its calendars are not resolved: `days` is null.
   bool sets_disabled = false;  // The file has a value for `disabled`.
+  bool sets_owner = false;
 };
 
 struct CalendarDefinition {

@@ -62,6 +62,9 @@ class Examples(PageTest):
     def test_jobs(self):
         self.follow("docs/jobs.md", self.one_server()[0])
 
+    def test_jobs_as_code(self):
+        self.follow("docs/jobs-as-code.md", self.one_server()[0])
+
     def test_secrets(self):
         cluster, server = self.one_server()
 

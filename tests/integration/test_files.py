@@ -131,7 +131,7 @@ class Jobs(ServerTest):
         result = run_dkron("job", "apply", str(s.directory / "child.yml"), "-", "--api-addr", s.address,
                            stdin="- {name: 100, schedule: '@manually', retries: 2}")
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertIn('warning: unknown field "retires"', result.stdout)
+        self.assertIn('job child: unknown field "retires"', result.stderr)
         child = s.get("/v1/jobs/child")
         self.assertEqual((child["executor_config"], child["tags"], child["max_run_time"]),
                          ({"command": "true", "shell": "true"}, {"v": "1.10"}, "24h0m0s"))

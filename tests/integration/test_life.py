@@ -284,7 +284,7 @@ class Commands(ServerTest):
         self.assertEqual([j["disabled"] for j in new.get("/v1/jobs")], [False, False])
         self.assertEqual(run_dkron("import", "http://127.0.0.1:1", "--api-addr", new.address).returncode, 1)
 
-    def test_apply_tries_every_job_and_tells_what_became_of_each(self):
+    def test_apply_reports_every_error_and_changes_nothing(self):
         s = self.server().start()
         good = s.directory / "good.json"
         good.write_text('[{"name":"ap1","schedule":"@manually","executor":"shell",'
@@ -302,21 +302,21 @@ class Commands(ServerTest):
         files = [str(f) for f in (broken, good, bytes_file, half, more)]
         result = run_dkron("job", "apply", *files, "--api-addr", s.address)
         self.assertEqual(result.returncode, 1)
-        lines = result.stdout.splitlines()
-        self.assertEqual(lines[:2], [f"job ap1 ({good}) created", f"job ap2 ({good}) updated"])
-        self.assertIn("warning: the executor nope is not available", lines[2])
-        self.assertEqual(lines[3:], ["1 created, 1 updated, 5 failed"])
+        self.assertEqual((result.stdout, [job["executor"] for job in s.get("/v1/jobs")]), ("", ["shell"]))
         errors = result.stderr.splitlines()
-        self.assertEqual(errors[0], f"{broken} failed: line 1, column 15: unexpected '}}'; remove the comma before it")
-        self.assertEqual(errors[1], f"{bytes_file} failed: line 1, column 48: invalid character; save the file as UTF-8")
-        self.assertTrue(errors[2].startswith(f"{half} failed: "), errors[2])
-        self.assertEqual(errors[3], f"{more} failed: line 1, column 39: unexpected 'm'; expected a JSON value")
-        self.assertTrue(errors[4].startswith(f"job BAD ({good}) failed: Job validation failed: name"), errors[4])
-        self.assertTrue(errors[4].endswith(". (hint: use lowercase letters, digits, _ and -)"), errors[4])
-        self.assertEqual(len(errors), 5)
-        result = run_dkron("job", "apply", *files, "--api-addr", "127.0.0.1:1")
-        self.assertEqual(result.returncode, 1)
-        self.assertIn("any remaining jobs were not sent", result.stderr)
+        self.assertEqual(errors[0], f"error: {broken}: line 1, column 15: unexpected '}}'; remove the comma before it")
+        self.assertEqual(errors[1],
+                         f"error: {bytes_file}: line 1, column 48: invalid character; save the file as UTF-8")
+        self.assertTrue(errors[2].startswith(f"error: {half}: "), errors[2])
+        self.assertEqual(errors[3], f"error: {more}: line 1, column 39: unexpected 'm'; expected a JSON value")
+        self.assertTrue(errors[4].startswith(f"error: {good}:1: job BAD: name"), errors[4])
+        self.assertTrue(errors[4].endswith(" (hint: use lowercase letters, digits, _ and -)"), errors[4])
+        self.assertEqual(errors[5:], ["Error: found 5 errors; nothing was changed"])
+        good.write_text(good.read_text().replace("BAD", "ap7"))
+        lines = run_dkron("job", "apply", str(good), "--api-addr", s.address).stdout.splitlines()
+        self.assertEqual((lines[0], lines[-3]), (f"job ap1 ({good}) created", f"job ap2 ({good}) updated"))
+        self.assertIn("warning: the executor nope is not available", lines[-2])
+        self.assertEqual(lines[-1], "2 created, 1 updated, 0 unchanged")
 
 
 if __name__ == "__main__":

@@ -34,7 +34,7 @@ class OneServer(ServerTest):
         answer = self.shared.call("POST", "/v1/restore?format=json", jobs.encode())
         self.assertIn("replaces an earlier job of the same name", answer.text)
         done = run_dkron("job", "apply", "-", "--api-addr", self.shared.address, stdin=jobs)
-        self.assertIn("job twice is defined 2 times", done.stderr)
+        self.assertIn("job twice is defined again at -:1", done.stderr)
 
     def test_a_run_is_listed_when_its_request_is_answered(self):
         self.shared.set_job("slow", "sleep 30")

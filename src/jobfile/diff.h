@@ -1,0 +1,30 @@
+// Describes the steps of a plan for people: the fields that change, and how the next runs move.
+//
+// The values of settings that hold credentials are hidden. Pure functions, thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/time_zone.h"
+#include "executor/registry.h"
+#include "jobfile/plan.h"
+
+namespace dkron::jobfile {
+
+struct DiffContext {
+  const executor::Registry& executors;
+  TimeZone server_zone;  // For jobs without a time zone.
+  Instant now;
+};
+
+// The first `count` scheduled times after `now`. An @every job keeps the phase of its `next`.
+std::vector<Instant> next_runs(const model::Job& job, const TimeZone& server_zone, Instant now,
+                               std::size_t count);
+
+// Lines of text. Empty if nothing changes.
+std::string describe_step(const JobStep& step, const DiffContext& context);
+std::string describe_plan(const Plan& plan, const DiffContext& context);
+
+}  // namespace dkron::jobfile

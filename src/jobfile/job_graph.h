@@ -1,0 +1,30 @@
+// Jobs and their parents, by name. A parent need not be in the graph. Used by one thread at a time.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace dkron::jobfile {
+
+class JobGraph {
+ public:
+  struct Order {
+    std::vector<std::string> names;
+    std::vector<std::string> in_cycles;  // And the descendants of those.
+  };
+
+  void add(const std::string& name, std::vector<std::string> parents);
+  bool contains(const std::string& name) const { return parents_.contains(name); }
+
+  // Unrelated jobs stay in the order in which they were added.
+  Order parents_first() const;
+  // A job counts as its own ancestor. False if an ancestor is not in the graph.
+  bool lack_common_ancestor(const std::vector<std::string>& jobs) const;
+
+ private:
+  std::vector<std::string> names_;
+  std::map<std::string, std::vector<std::string>> parents_;
+};
+
+}  // namespace dkron::jobfile
