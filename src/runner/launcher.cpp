@@ -73,12 +73,13 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
 
 }  // namespace
 
-Launcher::Launcher(Services services, GroupIds& groups)
+Launcher::Launcher(Services services, GroupIds& groups, Duration recheck)
     : services_(std::move(services)),
       groups_(groups),
       scheduler_(services_.loop, services_.clock,
                  {[this](const std::vector<scheduler::Due>& due) { on_due(due); },
-                  [this] { renewal_.start(); }}),
+                  [this] { renewal_.start(); }},
+                 recheck),
       admission_(services_.nodes),
       replays_(services_.loop, services_.clock, [this](const auto& uids) { take_in_hand(uids); }),
       renewal_(

@@ -52,7 +52,7 @@ class Launcher {
   static constexpr Duration kNodesGrace = seconds(30);
   static constexpr Duration kRetryPause = milliseconds(100);
 
-  Launcher(Services services, GroupIds& groups);
+  Launcher(Services services, GroupIds& groups, Duration recheck = scheduler::Scheduler::kRecheck);
 
   // Takes office: every job of the index is scheduled. Instants that are decided are recorded as
   // restored and not launched. Gives how many jobs were due while nobody led.

@@ -6,8 +6,11 @@
 
 namespace dkron::scheduler {
 
-Scheduler::Scheduler(TaskLoop& loop, const Clock& clock, Callbacks callbacks)
-    : clock_(clock), callbacks_(std::move(callbacks)), timer_(loop.make_timer()) {}
+Scheduler::Scheduler(TaskLoop& loop, const Clock& clock, Callbacks callbacks, Duration recheck)
+    : clock_(clock),
+      callbacks_(std::move(callbacks)),
+      recheck_(recheck),
+      timer_(loop.make_timer()) {}
 
 void Scheduler::start() {
   running_ = true;
@@ -52,9 +55,9 @@ void Scheduler::compact() {
 }
 
 void Scheduler::arm() {
-  Duration delay = kRecheck;
+  Duration delay = recheck_;
   if (!heap_.empty()) {
-    delay = std::clamp<Duration>(heap_.top().next - clock_.wall(), Duration(0), kRecheck);
+    delay = std::clamp<Duration>(heap_.top().next - clock_.wall(), Duration(0), recheck_);
   }
   wake_at_ = clock_.steady() + delay;
   timer_->start(delay, [this] { tick(); });

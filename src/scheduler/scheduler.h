@@ -39,7 +39,8 @@ class Scheduler {
     std::function<void()> on_clock_back;
   };
 
-  Scheduler(TaskLoop& loop, const Clock& clock, Callbacks callbacks);
+  // A longer `recheck` is for a virtual clock, which never steps.
+  Scheduler(TaskLoop& loop, const Clock& clock, Callbacks callbacks, Duration recheck = kRecheck);
 
   void start();
   void stop();  // Keeps the heap; nothing becomes due until start().
@@ -75,6 +76,7 @@ class Scheduler {
 
   const Clock& clock_;
   Callbacks callbacks_;
+  const Duration recheck_;
   std::unique_ptr<Timer> timer_;
   bool running_ = false;
   Duration wake_at_{0};  // Monotonic time the timer was set to.
