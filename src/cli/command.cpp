@@ -22,13 +22,13 @@ std::string hint(const Found& found) {
 
 // The usage text is long: it would push a message about a value out of sight.
 int report(const Found& found, const Error& error, bool is_about_flags) {
-  if (error.message.empty()) return 1;
+  if (error.message.empty()) return found.command->error_status;
   const bool is_usage_error = is_about_flags || error.code == ErrorCode::InvalidArgument;
   print_to(stderr, "Error: " + escape_control_characters_in_lines(error.message) + "\n" +
                        (is_about_flags && !found.is_ours ? usage_text(found)
                         : is_usage_error                 ? hint(found)
                                                          : ""));
-  return 1;
+  return found.command->error_status;
 }
 
 int report_unknown(const Found& group, const std::string& word) {
@@ -37,8 +37,9 @@ int report_unknown(const Found& group, const std::string& word) {
   return 1;
 }
 
-// Accepts "-n x", "-n=x" and "-nx". Every flag of a command with short flags takes a value.
-void expand_short_flags(const Command& command, std::vector<std::string>* arguments) {
+// Accepts "-n x", "-n=x" and "-nx".
+void expand_short_flags(const Command& command, std::span<const config::Option> options,
+                        std::vector<std::string>* arguments) {
   if (command.short_flags.empty()) return;
   for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
     std::string& word = (*arguments)[i];
@@ -47,7 +48,10 @@ void expand_short_flags(const Command& command, std::vector<std::string>* argume
       if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
       word.replace(0, 2, found->second);
     }
-    if (word.starts_with("--") && word.find('=') == std::string::npos) ++i;
+    const bool is_boolean = std::ranges::any_of(options, [&word](const config::Option& option) {
+      return option.type == config::Type::Bool && word == std::string("--").append(option.name);
+    });
+    if (word.starts_with("--") && word.find('=') == std::string::npos && !is_boolean) ++i;
   }
 }
 
@@ -57,7 +61,7 @@ Result<config::Flags> read_flags(const Found& found, std::vector<std::string> ar
     flags.positional = std::move(arguments);
     return flags;
   }
-  expand_short_flags(*found.command, &arguments);
+  expand_short_flags(*found.command, found.options(), &arguments);
   auto flags = config::parse_flags(arguments, found.options());
   if (!flags || flags->wants_help || flags->positional.empty()) return flags;
   if (found.command->takes == Command::Arguments::None) {

@@ -52,6 +52,7 @@ struct Command {
   std::vector<std::string> target_flags{};
   bool reads_config = true;  // If false, --config is accepted with a warning.
   std::map<std::string, std::string> short_flags{};  // "-n" stands for "--name".
+  int error_status = 1;  // For a command whose status 1 means something else.
 };
 
 // A command and what leads to it.

@@ -1,3 +1,3 @@
 dkron_library(jobfile
-  SOURCES definitions.cpp
+  SOURCES definitions.cpp tree.cpp
   DEPS dkron_base dkron_codec dkron_model)
