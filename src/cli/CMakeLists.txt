@@ -19,9 +19,10 @@ add_executable(dkron
   recover_plan.cpp recover_support.cpp rpc_call.cpp settings.cpp
   api_addresses.cpp debug_collector.cpp debug_command.cpp node_command.cpp raft_calls.cpp scheduler_command.cpp
   secret_command.cpp secret_input.cpp
+  progress_bar.cpp simulate_command.cpp simulate_input.cpp simulate_output.cpp
   snapshot_command.cpp snapshot_location.cpp snapshot_restore.cpp snapshot_save.cpp status_command.cpp table.cpp usage.cpp version_command.cpp)
 target_link_libraries(dkron PRIVATE dkron_agent dkron_archive dkron_config dkron_dkron4 dkron_migrate dkron_model dkron_net dkron_recover dkron_rpc Boost::json dkron_warnings)
-target_link_libraries(dkron PRIVATE dkron_commit)
+target_link_libraries(dkron PRIVATE dkron_commit dkron_jobfile dkron_simulate)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
 endif()
@@ -33,4 +34,5 @@ dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 dkron_test(cli
   SOURCES api_addresses.cpp api_client.cpp api_client_test.cpp debug_collector.cpp debug_collector_test.cpp
+          progress_bar.cpp progress_bar_test.cpp
   DEPS dkron_config dkron_model dkron_net Boost::json)

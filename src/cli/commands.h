@@ -34,6 +34,7 @@ Command recover_command();
 Command scheduler_command();
 Command secret_command();
 Command shell_command();
+Command simulate_command();
 Command snapshot_command();
 Command status_command();
 Command tls_command();

@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
                    dkron::cli::recover_command(),
                    dkron::cli::scheduler_command(),
                    dkron::cli::secret_command(),
+                   dkron::cli::simulate_command(),
                    dkron::cli::snapshot_command(),
                    dkron::cli::status_command(),
                    dkron::cli::tls_command(),

@@ -91,7 +91,7 @@ const Reader& MemoryStore::reader() const {
 std::unique_ptr<Reader> MemoryStore::snapshot() const {
   return std::make_unique<SnapshotReader>(rows_);
 }
-Batch& MemoryStore::batch() {
+Overlay& MemoryStore::batch() {
   return *batch_;
 }
 

@@ -1,4 +1,4 @@
-// MemoryStore: a Store in memory, for tests and the simulator; no part of the program links it.
+// MemoryStore: a Store in memory, for tests and simulations; no server uses it.
 //
 // Behaves as the store on disk does (store_test.cpp holds both to the same tests), and is
 // deterministic and single-threaded. What a kill leaves of it is chosen by the test: crash() goes
@@ -25,7 +25,7 @@ class MemoryStore final : public Store {
 
   const Reader& reader() const override;
   std::unique_ptr<Reader> snapshot() const override;
-  Batch& batch() override;
+  Overlay& batch() override;
   Result<void> commit() override;
   void discard() override;
   Result<void> flush() override;

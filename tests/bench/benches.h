@@ -25,5 +25,6 @@ void bench_idle(const BenchOptions& options);
 void bench_cluster(const BenchOptions& options);
 void bench_agents(const BenchOptions& options);
 void bench_gossip(const BenchOptions& options);
+void bench_simulate(const BenchOptions& options);
 
 }  // namespace dkron::bench

@@ -10,13 +10,14 @@
 int main(int argc, char** argv) {
   using dkron::bench::BenchOptions;
   const std::vector<std::pair<std::string, std::function<void(const BenchOptions&)>>> benches = {
-      {"idle", dkron::bench::bench_idle},       {"create", dkron::bench::bench_create},
-      {"list", dkron::bench::bench_list},       {"runs", dkron::bench::bench_runs},
-      {"life", dkron::bench::bench_life},       {"overload", dkron::bench::bench_overload},
-      {"million", dkron::bench::bench_million}, {"gossip", dkron::bench::bench_gossip},
-      {"cluster", dkron::bench::bench_cluster}, {"agents", dkron::bench::bench_agents},
-      {"access", dkron::bench::bench_access},   {"brokers", dkron::bench::bench_brokers},
-      {"plugin", dkron::bench::bench_plugin},   {"growth", dkron::bench::bench_growth},
+      {"idle", dkron::bench::bench_idle},         {"create", dkron::bench::bench_create},
+      {"list", dkron::bench::bench_list},         {"runs", dkron::bench::bench_runs},
+      {"life", dkron::bench::bench_life},         {"overload", dkron::bench::bench_overload},
+      {"million", dkron::bench::bench_million},   {"gossip", dkron::bench::bench_gossip},
+      {"cluster", dkron::bench::bench_cluster},   {"agents", dkron::bench::bench_agents},
+      {"access", dkron::bench::bench_access},     {"brokers", dkron::bench::bench_brokers},
+      {"plugin", dkron::bench::bench_plugin},     {"growth", dkron::bench::bench_growth},
+      {"simulate", dkron::bench::bench_simulate},
   };
   BenchOptions options;
   std::vector<std::string> wanted;
@@ -37,7 +38,7 @@ int main(int argc, char** argv) {
         stderr,
         "usage: dkron_bench --server=PATH [--baseline=PATH] [--long] "
         "[idle|create|list|runs|life|overload|million|gossip|cluster|agents|access|brokers|"
-        "plugin|growth ...]\n");
+        "plugin|growth|simulate ...]\n");
     return 2;
   }
   std::printf("%-52s %12s %-6s %12s %-8s %s\n", "what", "measured", "", "aim", "", "original");

@@ -74,6 +74,9 @@ class Examples(PageTest):
     def test_schedules(self):
         self.follow("docs/schedules.md", self.one_server("report")[0])
 
+    def test_simulation(self):
+        self.follow("docs/simulation.md", self.one_server("report")[0])
+
     def test_job_definitions_are_accepted_without_warnings(self):
         _, server = self.one_server("report")
         server.call("PUT", "/v1/calendars/holidays", {"dates": ["2035-01-01"]})

@@ -19,7 +19,7 @@ LAYERS = {
     "discovery": 3, "dkron4": 3, "gossip": 3, "raft": 3, "store": 3, "plugin": 3, "auth": 3, "secrets": 3,
     "state": 4, "scheduler": 4, "executor": 4, "processor": 4, "notify": 4, "oidc": 4,
     "archive": 5, "jobfile": 5, "migrate": 5, "rpc": 5, "runner": 5,
-    "recover": 6,
+    "recover": 6, "simulate": 6,
     "api": 7, "cluster": 7,
     "node": 8,
     "leader": 9,

@@ -1,0 +1,166 @@
+"""`dkron simulate`: its ledger against a real server's, a live cluster as its input, and its use as a check."""
+
+import datetime
+import json
+import os
+import pathlib
+import pty
+import select
+import subprocess
+import tempfile
+
+import cases
+from harness import BINARY, DEADLINE_S, ServerTest, eventually, parse_time, run_dkron
+
+WEEK = ("--from", "2035-03-19", "--to", "+7d", "--server-timezone", "UTC")
+LEDGER_FIELDS = ("scheduled_at", "until", "count", "outcome", "reason", "blocked_by_job")
+
+
+def job(name, schedule, command="true", **fields):
+    return {"name": name, "schedule": schedule, "executor": "shell", "executor_config": {"command": command}, **fields}
+
+
+def rfc3339(time):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
+def blocker(name, row):
+    return row.get("blocked_by_job", name), row["blocked_by"]
+
+
+def comparable(ledgers, last):
+    """The rows up to the time `last`, oldest first. Run IDs become the scheduled time of their run."""
+    runs = {(name, row["group"]): row["scheduled_at"] for name, rows in ledgers.items() for row in rows if row["group"]}
+    result = {}
+    for name, rows in ledgers.items():
+        rows = sorted(rows, key=lambda row: parse_time(row["scheduled_at"]))
+        if name == "child":  # Its rows have the time at which a parent's run happened to end.
+            result[name] = [(row["count"], row["outcome"], row["reason"]) for row in rows]
+        else:
+            result[name] = [{**{field: row.get(field) for field in LEDGER_FIELDS},
+                             "group": row["group"] and runs[name, row["group"]],
+                             "blocked_by": row["blocked_by"] and runs[blocker(name, row)]}
+                            for row in rows if parse_time(row["scheduled_at"]) <= last]
+    return result
+
+
+class Simulate(ServerTest):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = pathlib.Path(directory.name)
+
+    def write(self, jobs):
+        path = self.directory / "jobs.json"
+        path.write_text(json.dumps(jobs))
+        return str(path)
+
+    def simulate(self, *arguments):
+        result = run_dkron("simulate", "--format", "json", *arguments)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+        return {found["name"]: found for found in json.loads(result.stdout)["jobs"]}
+
+    def test_the_ledger_equals_that_of_a_real_server(self):
+        server = self.server().start()
+        # Real runs last until the test opens their gate, so the order of events does not depend on the machine's speed.
+        gate, child_gate = self.directory / "gate", self.directory / "child-gate"
+        wait, child_wait = (f"sh -c 'until [ -e {path} ]; do sleep 0.2; done'" for path in (gate, child_gate))
+        first = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0) + datetime.timedelta(seconds=5)
+        second, last = first + datetime.timedelta(seconds=1), first + datetime.timedelta(seconds=3)
+        window = {"starts_at": rfc3339(first), "expires_at": rfc3339(last),
+                  "missed_runs": {"policy": "all", "window": "1h"}}
+        jobs = [job(policy, "* * * * * *", wait, concurrency=policy, **window)
+                for policy in ("allow", "forbid", "queue", "replace")]
+        jobs.append(job("child", "", child_wait, parent_job="allow", concurrency="forbid"))
+        key = {"concurrency": "forbid", "concurrency_key": "database"}
+        jobs.append(job("holder", f"@at {rfc3339(first)}", wait, **key))
+        jobs.append(job("rival", "* * * * * *", **key, **{**window, "starts_at": rfc3339(second)}))
+        for definition in jobs:
+            self.assertEqual(server.call("POST", "/v1/jobs", definition).status, 201)
+        names = [definition["name"] for definition in jobs]
+
+        for name in ("allow", "forbid", "queue", "replace", "rival"):
+            eventually(lambda: any(row["reason"] == "expired" for row in server.ledger(name)), f"{name} has expired")
+        gate.touch()
+        eventually(lambda: sum(row["count"] for row in server.ledger("child")) == 3, "the child is skipped three times")
+        child_gate.touch()
+
+        simulated = self.simulate("-f", self.write(jobs), "--from", rfc3339(first), "--to", "+5m",
+                                  "--duration", "*=1m", "--ledger", "*")
+        runs = {name: simulated[name]["runs"] for name in names}
+        self.assertEqual(runs, {"allow": 4, "forbid": 1, "queue": 2, "replace": 4, "child": 1, "holder": 1, "rival": 0})
+        eventually(lambda: {name: len(server.finished(name)) for name in names} == runs, "all runs have finished")
+        self.assertEqual(comparable({name: simulated[name]["ledger"] for name in names}, last),
+                         comparable({name: server.ledger(name) for name in names}, last))
+
+    def test_a_cluster_provides_jobs_calendars_and_durations(self):
+        server = self.server(environment={"TZ": "UTC"}).start()
+        server.call("PUT", "/v1/calendars/holidays", {"dates": ["2035-03-20..2035-03-21"]})
+        server.set_job("report", "sleep 0.3", schedule="0 0 6 * 3 *", not_on=["holidays"])
+        poll = server.set_job("poll", schedule="@every 24h")
+        server.run("report")
+        (execution,) = server.wait_finished("report")
+        measured = parse_time(execution["finished_at"]) - parse_time(execution["started_at"])
+
+        found = self.simulate("--api-addr", server.address, *WEEK)
+        self.assertEqual((found["report"]["runs"], found["report"]["duration_source"]), (5, "observed"))
+        duration = found["report"]["duration"]
+        seconds = float(duration[:-2]) / 1000 if duration.endswith("ms") else float(duration[:-1])
+        self.assertAlmostEqual(seconds, measured.total_seconds(), delta=0.002)
+        self.assertEqual(found["poll"]["duration_source"], "default")
+        self.assertEqual(found["poll"]["first_run"][10:], poll["next"][10:])
+        self.assertEqual(len(server.executions("report")), 1)
+
+        result = run_dkron("simulate", "--api-addr", server.address, "--to", "+1d", "--server-timezone", "Asia/Tokyo")
+        self.assertIn("job report shows that the servers are in another time zone", result.stderr)
+
+    def test_fail_on_makes_it_a_check_that_executes_nothing(self):
+        path = self.write([job("sync", "@hourly", f"touch {self.directory}/ran", concurrency="forbid")])
+        check = ("simulate", "-f", path, *WEEK, "--fail-on", "overlap,missed", "--fail-on", "peak=1")
+        places = {"HOME": str(self.directory), "TMPDIR": str(self.directory)}
+        result = run_dkron(*check, "-o", "yaml", environment=places)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+        self.assertRegex(result.stdout, r"(?m)^runs: 168$")
+        result = run_dkron(*check, "--duration", "sync=90m", "--outage", "2035-03-20T00:30:00Z/2h", environment=places)
+        self.assertEqual(result.returncode, 1)
+        self.assertRegex(result.stdout, r"(?m)^sync +1h30m0s \(given\) +84 +1 +82 +0 +2 ")
+        self.assertEqual(result.stderr, "Check failed: overlap: runs are skipped by overlap: sync\n"
+                                        "Check failed: missed: scheduled times are missed: sync\n")
+        self.assertEqual(os.listdir(self.directory), ["jobs.json"])
+
+    def test_bad_input_is_refused(self):
+        path = self.write([job("sync", "@hourly")])
+        for arguments, message in (
+                (("--duration", "snyc=1m"), 'there is no job "snyc"'),
+                (("--duration", "sync=0s"), "a run takes between"),
+                (("--duration", "20m"), "write JOB=DURATION"),
+                (("--ledger", "snyc"), 'there is no job "snyc"'),
+                (("--outage", "2035-03-20"), "write TIME/DURATION"),
+                (("--outage", "2036-03-20/1h"), "must start and end within the range"),
+                (("--fail-on", ""), 'unknown condition ""'),
+                (("--api-addr", "http://127.0.0.1:1"), "--file cannot be used with --api-addr")):
+            with self.subTest(arguments):
+                result = run_dkron("simulate", "-f", path, *WEEK, *arguments)
+                self.assertEqual((result.returncode, result.stdout), (2, ""))
+                self.assertIn(message, result.stderr)
+        result = run_dkron("simulate", "-f", "-", *WEEK, stdin="name: broken\nschedule: 0 0 25 * * *\n")
+        self.assertRegex(result.stderr, r":1: job broken: can't parse job schedule")
+
+    def test_a_terminal_shows_progress(self):
+        path = self.write([job("busy", "* * * * * *")])
+        controller, terminal = pty.openpty()
+        self.addCleanup(os.close, controller)
+        self.addCleanup(os.close, terminal)
+        process = subprocess.Popen([BINARY, "simulate", "-f", path, "--to", "+3000d"], env={"TERM": "xterm"},
+                                   stdout=subprocess.DEVNULL, stderr=terminal)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        shown = b""
+        while b"%" not in shown:
+            self.assertTrue(select.select([controller], [], [], DEADLINE_S)[0], shown)
+            shown += os.read(controller, 1000)
+        self.assertRegex(shown, rb"^\rSimulating \[[= ]{30}\] \d+%")
+
+
+if __name__ == "__main__":
+    cases.main()
