@@ -9,7 +9,7 @@ dkron_library(api
           job_list.cpp job_query.cpp jobs.cpp keyring.cpp ledger.cpp live_runs.cpp
           login.cpp login_oidc.cpp migration.cpp online_recovery.cpp sessions.cpp
           openapi.cpp output_feed.cpp paging.cpp peers.cpp plugins.cpp preview.cpp recovery.cpp restore.cpp
-          restore_file.cpp restore_report.cpp
+          recent_runs.cpp restore_file.cpp restore_report.cpp
           router.cpp secrets.cpp snapshot.cpp ui.cpp warnings.cpp write_options.cpp openapi_file.S ui_files.S
   DEPS dkron_archive dkron_executor dkron_gossip dkron_model dkron_net dkron_oidc dkron_plugin dkron_recover dkron_runner dkron_state Boost::json)
 set_source_files_properties(ui_files.S PROPERTIES
@@ -20,6 +20,6 @@ set_source_files_properties(openapi_file.S PROPERTIES
 dkron_test(api
   SOURCES browser_policy_test.cpp
           cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp restore_test.cpp
-          live_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
+          live_runs_test.cpp recent_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
           ledger_test.cpp peers_test.cpp scheduler_routes_test.cpp write_options_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

@@ -11,7 +11,7 @@ namespace {
 bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
-         route == "/v1/secrets";
+         route == "/v1/secrets" || route == "/v1/recent-runs";
 }
 
 }  // namespace
@@ -33,6 +33,7 @@ Api::Api(Services services, Access access)
     return fail(ErrorCode::Unavailable, health.why_not_ready);
   });
   add_job_list_route();
+  add_recent_runs_route();
   add_restore_route();
   add_job_routes();
   add_execution_routes();

@@ -45,6 +45,7 @@ class Api {
  private:
   void add_job_routes();             // jobs.cpp
   void add_job_list_route();         // job_list.cpp
+  void add_recent_runs_route();      // recent_runs.cpp
   void add_restore_route();          // restore.cpp
   void add_execution_routes();       // executions.cpp
   void add_ledger_routes();          // ledger.cpp

@@ -12,6 +12,7 @@ REST = {
         GET /v1/auth/oidc/callback, POST /v1/auth/oidc/token""",
     "ffffff": "POST /v1/acl/bootstrap",
     "uu..u.": """GET /v1/acl/self, GET /v1/openapi.json, GET /v1/jobs, GET /v1/backup, GET /v1/busy, GET /v1/events,
+        GET /v1/recent-runs,
         GET /v1/executors, GET /v1/schedule/preview, GET /v1/jobs/:job, GET /v1/jobs/:job/history,
         GET /v1/jobs/:job/graph, GET /v1/jobs/:job/ledger, GET /v1/jobs/:job/explain, GET /v1/jobs/:job/executions,
         GET /v1/jobs/:job/executions/:execution, GET /v1/jobs/:job/executions/:execution/output""",
