@@ -125,7 +125,7 @@ test('the output of a run is followed while it grows, and the run is cancelled',
   });
   await server.set('long', 'sleep 600');
   await server.call('POST', '/v1/jobs/long/run');
-  const seen = await openBehindProxy('/jobs/long/show/executions');
+  const seen = await openBehindProxy('/jobs/long/show/executions?run=latest');
   const { page } = seen;
   await page.getByText('live', { exact: true }).waitFor();
   const output = page.getByLabel('Output');

@@ -50,8 +50,6 @@ test('another server takes over, and the open page goes on', async () => {
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();
   await page.getByRole('button', { name: 'Run hello now' }).click();
   await page.getByText('hello was started.').waitFor();
-  await page.getByRole('link', { name: 'hello' }).click();
-  await page.getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByLabel('Output').getByText('still here').waitFor();
   await finish(seen);
 });

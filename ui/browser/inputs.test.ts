@@ -38,7 +38,6 @@ test('a job declares its inputs, and a run by hand asks for them', async () => {
   await dialog.getByLabel('MODE').selectOption('quick');
   await dialog.getByRole('button', { name: 'Run', exact: true }).click();
   await page.getByText('dump was started.').waitFor();
-  await page.getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByLabel('Output').getByText('users, quick').waitFor();
   await finish(seen);
 });
@@ -86,7 +85,8 @@ test('a run by hand starts only alone, or in place of the others, where the job 
   await choose('forbid', 'Run if no other run is active');
   await page.getByRole('alert').getByText('forbid was not started:').waitFor();
   await choose('replace', 'Run and cancel the active run');
-  await page.getByRole('navigation', { name: 'Runs' }).getByText('Canceled').waitFor();
+  await page.getByRole('link', { name: 'All runs' }).click();
+  await page.getByRole('list', { name: 'Runs' }).getByText('Canceled').waitFor();
   await choose('allow', 'Run with inputs …');
   expect(await page.getByRole('dialog').getByRole('switch').count()).toBe(0);
   await finish(seen);
@@ -113,7 +113,7 @@ test('jobs with the same key keep each other away, and the due times tell it', a
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('clean was saved.').waitFor();
-  await page.getByRole('link', { name: 'Ledger' }).click();
+  await page.getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByText('A run of load was in progress').first().waitFor();
   await screenshot(page, 'kept-away');
   expect(await violations(page)).toEqual([]);

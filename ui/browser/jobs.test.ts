@@ -1,7 +1,7 @@
 // What people do with jobs.
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { finish } from './browser';
+import { checkLook, finish } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer();
@@ -9,30 +9,34 @@ const { server, open } = useServer();
 test('a job is created, run, and its output is read as text', async () => {
   const seen = await open('/jobs');
   const { page } = seen;
-  await page.getByRole('button', { name: 'New job' }).click();
-  await page.getByLabel('Name', { exact: true }).fill('hello');
+  await page.getByRole('link', { name: 'Start with the example' }).click();
+  await page.getByText('Runs on node1.').waitFor();
+  expect(await page.getByLabel('Retries').count()).toBe(0);
   await page.getByLabel('Command').fill('echo "<b id=bad>hi</b>"; printf "\\033[31mred\\033[0m"');
-  await page.getByLabel('Run in a shell').check();
-  await page.getByLabel('Schedule', { exact: true }).fill('0 30 2 * * 1-5');
+  await page.getByLabel('Schedule', { exact: true }).fill('30 2 * * 1-5');
+  await page.getByRole('button', { name: 'Convert to 0 30 2 * * 1-5' }).click();
   await page.getByText('At 02:30, on weekdays').waitFor();
   await page.getByRole('button', { name: 'Create job' }).click();
   await page.getByRole('heading', { name: 'hello' }).waitFor();
 
   await page.getByRole('button', { name: 'Run now' }).click();
-  await page.getByText('hello was started.').waitFor();
-  await page.getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByLabel('Output').getByText('<b id=bad>hi</b>').waitFor();
   expect(await page.locator('#bad').count()).toBe(0);
   expect(await page.getByText('red', { exact: true }).getAttribute('class')).toBe('ansi-c1');
+  expect((await server.call('GET', '/v1/jobs/hello')).tags).toEqual({ role: 'dkron:1' });
+  await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
+  await page.getByRole('link', { name: 'Recent results. Success: 1' }).click();
+  await page.getByRole('list', { name: 'Runs' }).getByText('Manual · node1').waitFor();
   await finish(seen);
 });
 
 test('the form has a field for every setting that the server describes', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
+  await page.getByRole('button', { name: 'Show all options' }).click();
   await page.getByText('More settings').click();
   for (const { name, settings } of await server.call('GET', '/v1/executors')) {
-    await page.getByLabel('Executor', { exact: true }).fill(name);
+    await page.getByLabel('Executor', { exact: true }).selectOption(name);
     for (const { label, secret } of settings) {
       const field = page.getByLabel(label, { exact: true });
       await field.waitFor();
@@ -97,6 +101,11 @@ test('what a job says of its failures, its news and its days is set in the form'
   await page.getByLabel('Success', { exact: true }).uncheck();
   await page.getByLabel('Late start').check();
   await page.getByLabel('Late after').fill('10m');
+  await page.getByLabel('Disable the job').selectOption('After several failed runs in a row');
+  await page.getByLabel('Expect a success within').fill('26h');
+  await page.getByLabel('One node').check();
+  await page.getByText('Node tags and waiting').click();
+  await page.getByLabel('Wait for a node').fill('5m');
   await page.getByRole('button', { name: 'Review and save' }).click();
   await save('careful');
   expect(await server.call('GET', '/v1/jobs/careful')).toMatchObject({
@@ -108,6 +117,10 @@ test('what a job says of its failures, its news and its days is set in the form'
     concurrency: 'replace',
     notify_on: ['failure', 'late'],
     late_after: '10m0s',
+    disable_after_failures: 3,
+    expect_success_within: '26h0m0s',
+    wait_for_node: '5m0s',
+    tags: { role: 'dkron:1' },
   });
   await finish(seen);
 });
@@ -117,6 +130,7 @@ test('a job runs behind several others', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
   await page.getByLabel('Name', { exact: true }).fill('merge');
+  await page.getByRole('button', { name: 'Show all options' }).click();
   await page.getByText('Dependencies').click();
   await page.getByLabel('Parent job', { exact: true }).fill('left');
   await page.getByLabel('Parent job 2').fill('right');
@@ -190,7 +204,7 @@ test('the history tells who changed what', async () => {
 test('a job that waits for its first retry says so, and the retries can be cancelled', async () => {
   await server.set('again', 'false', { retries: 3, retry: { delay: '10m' } });
   await server.call('POST', '/v1/jobs/again/run');
-  const seen = await open('/jobs/again/show/executions');
+  const seen = await open('/jobs/again/show/executions?run=latest');
   const { page } = seen;
   await page.locator('.job-head').getByText('Waiting to retry').waitFor();
   await page.getByRole('button', { name: 'Cancel retries' }).click();
@@ -200,18 +214,20 @@ test('a job that waits for its first retry says so, and the retries can be cance
   await finish(seen);
 });
 
-test('a run is followed while it writes, and cancelled', async () => {
+test('the overview of a running job follows its output, and cancels it', async () => {
   await server.set('counting', 'i=0; while :; do i=$((i+1)); echo "line $i"; sleep 0.05; done');
   await server.call('POST', '/v1/jobs/counting/run');
-  const seen = await open('/jobs/counting/show/executions');
+  const seen = await open('/jobs/counting/show');
   const { page } = seen;
-  await page.getByLabel('Output').getByText('line 40').waitFor();
+  await page.getByLabel('Output').getByText('line 40', { exact: true }).waitFor();
+  await page.getByRole('heading', { name: /^Running for \d/ }).waitFor();
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await page.getByRole('button', { name: 'Copy' }).click();
   await page.getByText('The output was copied.').waitFor();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/^line 1\nline 2\n/);
   await page.getByRole('button', { name: 'Cancel', exact: true }).click();
   await page.getByRole('button', { name: 'Cancel execution' }).click();
+  await page.getByRole('link', { name: /^Canceled, / }).click();
   const run = page.getByRole('region', { name: 'Selected execution' });
   await run.getByText('Canceled', { exact: true }).waitFor();
   await run.getByText('127.0.0.1', { exact: true }).waitFor(); // By whom.
@@ -232,14 +248,22 @@ test('all that runs on a node is cancelled together', async () => {
   await finish(seen);
 });
 
-test('the attempts of a run stand together', async () => {
-  await server.set('stubborn', 'exit 3', { retries: 2, retry: { delay: '10ms' } });
+test('the attempts of a run stand together, and a long log is searched', async () => {
+  await server.set('stubborn', 'echo Needle; seq 2 2500; echo needle; exit 3', {
+    retries: 2,
+    retry: { delay: '10ms' },
+  });
   await server.run('stubborn');
-  await server.run('stubborn');
-  const seen = await open('/jobs/stubborn/show/executions');
-  const groups = seen.page.getByRole('group', { name: 'One run, 3 attempts' });
-  await expect.poll(() => groups.count()).toBe(2);
-  expect(await groups.first().getByRole('link').count()).toBe(3);
+  const seen = await open('/jobs/stubborn/show/timeline'); // A tab of earlier releases.
+  const { page } = seen;
+  await page.getByRole('listitem').filter({ hasText: 'node1, 3 attempts' }).click();
+  await page.getByText('502 earlier lines').waitFor(); // The first line is the exit status.
+  expect(await page.getByRole('navigation', { name: 'Attempts' }).getByRole('link').count()).toBe(3);
+  await page.getByLabel('Search the log').fill('needle');
+  await page.getByText('1 of 2 lines').waitFor();
+  await page.locator('.chosen[data-line="2"] .found').waitFor();
+  await page.keyboard.press('Enter');
+  await page.locator('.chosen[data-line="2502"] .found').waitFor();
   await finish(seen);
 });
 
@@ -383,11 +407,30 @@ test('a pause of changes is told on every page, and why nothing can be saved', a
   await finish(seen);
 });
 
-test('why it did not run is told', async () => {
-  await server.set('slow', 'sleep 600', { schedule: '@every 1s', concurrency: 'forbid' });
-  const seen = await open('/jobs/slow/show/ledger');
-  await seen.page.getByText('Another run was in progress').first().waitFor();
-  await server.call('POST', '/v1/jobs/slow/toggle?disabled=true');
+test('a scheduled time shows its failure or why it did not run, and is backfilled', async () => {
+  const job = { schedule: '* * * * * *', concurrency: 'forbid' };
+  await server.set('slow', 'sleep 3.5; exit 1', { ...job, stop_on_failure: true });
+  const seen = await open('/jobs/slow/show');
+  const { page } = seen;
+  await page.getByText('Disabled automatically:').waitFor();
+  await page.goto(`${server.address}/ui/#/jobs/slow/show/ledger`); // A tab of earlier releases.
+  const rows = page.getByRole('list', { name: 'Runs' }).getByRole('listitem');
+  await rows.filter({ hasText: 'Scheduled · node1' }).getByText('Failed').waitFor();
+  expect(await page.locator('.ledger .state-success').count()).toBe(0);
+
+  await server.set('slow', 'sleep 600', { ...job, disabled: true });
+  await rows
+    .filter({ hasText: 'Another run was in progress' })
+    .getByRole('button', { name: 'Backfill …' })
+    .click();
+  await page.getByText(/^\d+ scheduled times will run/).waitFor();
+  await checkLook(page, 'backfill');
+  await page.getByRole('button', { name: /^Start \d+ runs$/ }).click();
+  await page.getByText(/^0 of \d+ finished: 1 running/).waitFor();
+  await rows.filter({ hasText: 'Launched by a backfill' }).getByText('Running').waitFor();
+  await page.getByRole('button', { name: 'Cancel backfill …' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Cancel backfill' }).click();
+  await page.getByRole('heading', { name: 'Backfill canceled' }).waitFor();
   await finish(seen);
 });
 

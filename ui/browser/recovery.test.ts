@@ -111,7 +111,7 @@ test('the lost server returns fenced, gives back a job, and rejoins', async () =
   await page.getByRole('alert').getByText('This server is fenced.').waitFor();
   for (const [route, text] of [
     ['/jobs', 'report'],
-    ['/jobs/failing/show/executions', 'no luck'],
+    ['/jobs/failing/show/executions?run=latest', 'no luck'],
     ['/busy', 'this server is fenced:'],
     ['/cluster', 'Only on server2'],
   ] as const) {

@@ -92,10 +92,14 @@ test('a user with only job rules sees only what they may do, and is never denied
   await places.getByText('Jobs').click();
   await button(page, 'Run billing-run now').waitFor();
   expect(await page.getByRole('button', { name: /New job|More actions|Run billing-read/ }).count()).toBe(0);
+  const recent = await page.evaluate(async () => (await fetch('../v1/recent-runs?job=billing-read')).json());
+  expect(recent).toEqual({}); // It needs the capability logs.
   await page.getByRole('link', { name: 'billing-read' }).click();
   await page.getByRole('heading', { name: 'Definition' }).waitFor();
   const tabs = page.getByRole('navigation', { name: 'Job sections' }).getByRole('link');
-  expect(await tabs.allTextContents()).toEqual(['Overview', 'Ledger', 'Dependencies', 'History']);
+  expect(await tabs.allTextContents()).toEqual(['Overview', 'Runs', 'Dependencies', 'History']);
+  await tabs.getByText('Runs').click();
+  await page.getByText('This job has not run yet.').waitFor();
   expect(await page.locator('.job-actions button, [role=alert]').count()).toBe(0);
   expect(await server.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
 

@@ -13,16 +13,16 @@ import { Overlays } from './parts/overlay';
 import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
 import { RunDialogs } from './parts/run-dialog';
-import { useScrollMemory } from './lib/scroll';
+import { usePage, useScrollMemory } from './lib/scroll';
 import { BusyPage } from './pages/busy';
 import { ClusterPage } from './pages/cluster';
-import { EditPage } from './pages/edit';
 import { JobPage } from './pages/job';
 import { JobsPage, lastJobsAddress } from './pages/jobs';
 import { Overview } from './pages/overview';
 import { useSecurityTabs } from './pages/security/tabs';
 
 const CalendarsPage = later(() => import('./pages/calendars'));
+const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
 const SecurityPage = later(() => import('./pages/security'));
 const SettingsPage = later(() => import('./pages/settings'));
 const SignInPage = later(() => import('./pages/sign-in'));
@@ -154,7 +154,7 @@ function publishHeight(top: HTMLDivElement) {
 
 function SignedIn() {
   const [hasPalette, setPalette] = useState(false);
-  const { pathname } = useLocation();
+  const page = usePage();
   const main = useRef<HTMLElement>(null);
   const isFirst = useRef(true);
 
@@ -179,7 +179,7 @@ function SignedIn() {
       if (!main.current?.contains(document.activeElement)) main.current?.focus({ preventScroll: true });
     }
     isFirst.current = false;
-  }, [pathname]);
+  }, [page]);
 
   return (
     <>
@@ -191,7 +191,7 @@ function SignedIn() {
         <Banners />
       </div>
       <main ref={main} tabIndex={-1}>
-        <Guard place={pathname}>
+        <Guard place={page}>
           <Pages />
         </Guard>
       </main>

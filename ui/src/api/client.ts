@@ -168,7 +168,7 @@ export async function change<T>(
   path: string,
   body?: unknown,
   condition: Record<string, string> = {},
-): Promise<{ value: T; etag: string; warning: string }> {
+): Promise<{ value: T; etag: string; warning: string; group: string }> {
   const sent = encode(body);
   const response = await checked(path, { method, ...sent, headers: { ...sent.headers, ...condition } });
   changedAt = performance.now();
@@ -177,6 +177,7 @@ export async function change<T>(
     value: text ? JSON.parse(text) : undefined,
     etag: response.headers.get('ETag') ?? '',
     warning: response.headers.get('X-Dkron-Warning') ?? '',
+    group: response.headers.get('X-Dkron-Group') ?? '', // Of the run that the request started.
   };
 }
 

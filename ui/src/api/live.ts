@@ -76,9 +76,17 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
     case 'job':
       return [['jobs'], ['job', name]];
     case 'run_started':
-      return [['busy'], ['executions', name], ['ledger', name]];
+      return [['busy'], ['recent-runs'], ['executions', name], ['ledger', name]];
     case 'run_finished':
-      return [['busy'], ['jobs'], ['job', name], ['executions', name], ['stats']];
+      return [
+        ['busy'],
+        ['jobs'],
+        ['job', name],
+        ['recent-runs'],
+        ['executions', name],
+        ['ledger', name],
+        ['stats'],
+      ];
     case 'run_skipped':
       return [['jobs'], ['job', name], ['ledger', name]];
     case 'run_too_long':

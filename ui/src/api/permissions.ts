@@ -44,6 +44,9 @@ export function mayCall(route: string): boolean {
 
 const isLimited = () => session.get().self?.admin === false;
 
+export const mayOnJob = async (job: string, capability: Capability) =>
+  !isLimited() || (await capabilitiesOn(job)).includes(capability);
+
 export function checkReads() {
   setReadCheck(async (path) => {
     if (!isLimited() || path.startsWith('v1/auth/')) return;

@@ -1,8 +1,9 @@
 // What the pages read, by name. Keys begin with the words that live.ts makes stale.
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { get, getAnyway, getPage, getText, getVersioned, jobPath } from './client';
+import { get, getAnyway, getPage, getText, getVersioned, isMissing, jobPath } from './client';
 import { pollInterval } from './live';
 import type {
+  Backfill,
   Calendar,
   DayCount,
   Execution,
@@ -15,6 +16,7 @@ import type {
   Peers,
   Preview,
   Readiness,
+  RecentRun,
   Recovery,
   RecoveryReport,
 } from './types';
@@ -67,7 +69,6 @@ export const useExecutions = (job: string, count: number, outputBytes = 0, enabl
         ),
         signal,
       ),
-    placeholderData: keepPreviousData,
     enabled,
   });
 
@@ -78,6 +79,29 @@ export const useLedger = (job: string, end: number, enabled = true) =>
     placeholderData: keepPreviousData,
     ...(end === 1 ? { refetchInterval: () => Math.max(pollInterval(), ROW_POLL_MS) } : {}),
     enabled,
+  });
+
+export const recentRuns = (jobs: string[]) => ({
+  queryKey: ['recent-runs', jobs],
+  queryFn: async ({ signal }: { signal: AbortSignal }) => {
+    const search = new URLSearchParams(jobs.map((job) => ['job', job]));
+    return new Map(
+      Object.entries(await get<Record<string, RecentRun[]>>(`v1/recent-runs?${search}`, signal)),
+    );
+  },
+});
+
+const BACKFILL_POLL_MS = 2_000; // No event reports what it waits for.
+
+/** The job's running or most recent backfill; null if it has none. */
+export const useBackfill = (job: string) =>
+  useQuery({
+    queryKey: ['ledger', job, 'backfill'],
+    queryFn: ({ signal }) =>
+      get<Backfill>(jobPath(job, '/backfill'), signal).catch((error) =>
+        isMissing(error) ? null : Promise.reject(error),
+      ),
+    refetchInterval: ({ state }) => (state.data?.status === 'running' ? BACKFILL_POLL_MS : pollInterval()),
   });
 
 /** The newest first. */

@@ -63,6 +63,13 @@ export interface Job {
   concurrency_scope?: string;
   concurrency_key?: string;
   secrets?: { env?: StringMap; config?: StringMap }; // The values are names of secrets.
+  stop_on_failure?: boolean;
+  disable_after_failures?: number;
+  expect_success_within?: string;
+  wait_for_node?: string;
+  consecutive_failures?: number;
+  disabled_reason?: string; // Set when dkron disabled the job.
+  success_overdue?: boolean;
   etag?: string; // Of the answer that it came with.
 }
 
@@ -106,6 +113,39 @@ export interface Execution {
   output_bytes?: number;
 }
 
+export type RunResult = 'running' | 'success' | 'failed' | 'partially_failed' | 'cancelled';
+
+export interface RecentRun {
+  group: string;
+  result: RunResult;
+  started_at: string;
+  finished_at: string | null;
+}
+
+export interface Backfill {
+  id: string;
+  status: 'running' | 'completed' | 'cancelled';
+  from: string;
+  to: string;
+  total: number;
+  pending: number;
+  running: number;
+  succeeded: number;
+  failed: number;
+  started_by: string;
+  finished_at: string | null;
+  cancelled_by: string;
+  waiting_for: string;
+  warnings: string[];
+}
+
+/** The response to a dry run. */
+export interface BackfillPlan {
+  total: number;
+  times: string[];
+  warnings: string[];
+}
+
 export interface LedgerRow {
   scheduled_at: string;
   until: string;
@@ -116,6 +156,7 @@ export interface LedgerRow {
   group: string | null;
   blocked_by: string | null;
   blocked_by_job?: string; // When that run is another job's.
+  result?: RunResult | null; // Null when the run's executions are no longer kept.
 }
 
 export interface Member {

@@ -1,6 +1,7 @@
 // The part of a job that people write, kept while it is being written.
 import type { Job } from '../api/types';
 import { forget, recall, remember } from './storage';
+import { ANY_ONE_NODE } from './targets';
 
 export type Draft = Omit<Partial<Job>, 'processors'> & {
   name: string;
@@ -19,6 +20,9 @@ const COMPUTED = [
   'dependent_jobs',
   'status',
   'next',
+  'consecutive_failures',
+  'disabled_reason',
+  'success_overdue',
   'etag',
 ];
 
@@ -28,9 +32,17 @@ export const EMPTY_JOB: Draft = {
   timezone: '',
   executor: 'shell',
   executor_config: { command: '' },
+  tags: ANY_ONE_NODE,
   concurrency: 'allow',
   retries: 0,
   disabled: false,
+};
+
+export const EXAMPLE_JOB: Draft = {
+  ...EMPTY_JOB,
+  name: 'hello',
+  schedule: '@every 1m',
+  executor_config: { command: 'echo "Hello from $(uname -n)"', shell: 'true' },
 };
 
 /** What becomes of a run that is due while another one goes on. */

@@ -66,6 +66,12 @@ const REASONS: Record<string, Reason> = {
 
 export function explainRow(row: LedgerRow): Reason {
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
+  if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
+  if (row.outcome === 'waiting')
+    return {
+      title: 'Waiting for a node',
+      text: 'No matching node is available. The run starts if one appears within the job’s “Wait for a node” time.',
+    };
   if (row.outcome === 'pending')
     return {
       title: 'Waiting for the paused scheduler',

@@ -1,12 +1,20 @@
 // Another page begins at its top; going back leads to where one was.
 import { useEffect, useLayoutEffect } from 'react';
 import { useLocation, useNavigationType } from 'react-router-dom';
+import { namesRun } from './addresses';
 
 const GROW_MS = 1_500; // A page that comes back may have to read its rows first.
 const places = new Map<string, number>();
 
+/** Changes when another page is shown. */
+export function usePage() {
+  const { pathname, search } = useLocation();
+  return namesRun(search) ? `${pathname}?run` : pathname;
+}
+
 export function useScrollMemory() {
-  const { key, pathname } = useLocation();
+  const { key } = useLocation();
+  const page = usePage();
   const isBack = useNavigationType() === 'POP';
   useEffect(() => {
     const note = () => places.set(key, window.scrollY);
@@ -25,5 +33,5 @@ export function useScrollMemory() {
     restore();
     return () => cancelAnimationFrame(frame);
     // Filters and sorting change the key, not the page.
-  }, [pathname]);
+  }, [page]);
 }

@@ -1,5 +1,5 @@
 // The states that people tell apart, and how a job or a run comes to its state.
-import type { Execution, Job, LedgerRow } from '../api/types';
+import type { Execution, Job, LedgerRow, RunResult } from '../api/types';
 import { isTime } from './time';
 
 export type State =
@@ -13,6 +13,8 @@ export type State =
   | 'retrying'
   | 'cancelled'
   | 'skipped'
+  | 'waiting'
+  | 'unknown'
   | 'new'
   | 'disabled';
 
@@ -27,9 +29,13 @@ export const STATE_NAMES: Record<State, string> = {
   retrying: 'Waiting to retry',
   cancelled: 'Canceled',
   skipped: 'Skipped',
+  waiting: 'Waiting',
+  unknown: 'Launched',
   new: 'Never run',
   disabled: 'Disabled',
 };
+
+export const resultState = (result: RunResult): State => (result === 'partially_failed' ? 'partial' : result);
 
 export const isRunning = (execution: Execution) => !isTime(execution.finished_at);
 
@@ -77,10 +83,19 @@ export function jobState(job: Job, facts: Facts): State {
 export interface Run {
   group: string;
   started: number;
-  due: number; // When it should have begun; its start when nothing was due.
   executions: Execution[]; // In the order of their start.
   state: State;
 }
+
+/** An execution that never started counts from when it was recorded. */
+export const startOf = ({ started_at, finished_at }: Execution) =>
+  Date.parse(isTime(started_at) ? started_at : finished_at);
+
+export const endOf = (execution: Execution, now: number) =>
+  isRunning(execution) ? now : Date.parse(execution.finished_at);
+
+export const runDuration = (run: Run, now: number) =>
+  Math.max(0, ...run.executions.map((execution) => endOf(execution, now) - run.started));
 
 export function groupRuns(executions: Execution[]): Run[] {
   const groups = new Map<string, Execution[]>();
@@ -90,9 +105,8 @@ export function groupRuns(executions: Execution[]): Run[] {
   }
   const runs = [...groups].map(([group, members]) => {
     members.sort((a, b) => a.started_at.localeCompare(b.started_at));
-    const started = new Date(members[0]!.started_at).getTime();
-    const due = members[0]!.scheduled_at ? new Date(members[0]!.scheduled_at).getTime() : started;
-    return { group, started, due, executions: members, state: runState(members) };
+    const started = startOf(members[0]!);
+    return { group, started, executions: members, state: runState(members) };
   });
   return runs.sort((a, b) => b.started - a.started);
 }
@@ -104,5 +118,8 @@ function runState(executions: Execution[]): State {
   if (states.has('running')) return 'running';
   if (states.has('retrying')) return 'retrying';
   if (states.size === 1) return [...states][0]!;
-  return states.has('success') ? 'partial' : 'failed';
+  if (!states.has('success')) return states.has('cancelled') ? 'cancelled' : 'failed';
+  // A retry replaces one failed attempt, which may have run on another node.
+  const failures = executions.filter((execution) => !execution.success).length;
+  return failures > executions.filter((execution) => execution.attempt > 1).length ? 'partial' : 'success';
 }

@@ -6,12 +6,8 @@ export function matchingNodes(
   tags: StringMap,
   region?: string,
 ): { nodes: string[]; count: number } {
-  let count = Infinity;
-  const wanted = Object.entries(tags).map(([name, text]) => {
-    const parts = text.split(':');
-    if (parts.length === 2) count = Math.min(count, Number.parseInt(parts[1]!, 10) || 0);
-    return [name, parts[0]!] as const;
-  });
+  const count = nodeCount(tags);
+  const wanted = Object.entries(tags).map(([name, text]) => [name, partsOf(text)[0]!] as const);
   const nodes = members
     .filter(
       (member) =>
@@ -21,4 +17,36 @@ export function matchingNodes(
     )
     .map((member) => member.Name);
   return { nodes: count === 0 ? [] : nodes, count: Math.min(count, nodes.length) };
+}
+
+/** Every node has the tag role=dkron. */
+export const ANY_ONE_NODE = { role: 'dkron:1' };
+
+const partsOf = (value: string) => String(value).split(':');
+
+/** The lowest count in the tags; Infinity if they have none. */
+export const nodeCount = (tags: StringMap) =>
+  Math.min(
+    ...Object.values(tags)
+      .map(partsOf)
+      .map((parts) => (parts.length === 2 ? Number.parseInt(parts[1]!, 10) || 0 : Infinity)),
+  );
+
+/** The tags without the one that only says "one node". */
+export const narrowingTags = (tags: StringMap): StringMap =>
+  Object.fromEntries(
+    Object.entries(tags).filter(([name, value]) => name !== 'role' || value !== ANY_ONE_NODE.role),
+  );
+
+export const onAllNodes = (tags: StringMap): StringMap =>
+  Object.fromEntries(
+    Object.entries(narrowingTags(tags)).map(([name, value]) => [
+      name,
+      partsOf(value).length === 2 ? partsOf(value)[0]! : value,
+    ]),
+  );
+
+export function onOneNode(tags: StringMap): StringMap {
+  const all = onAllNodes(tags);
+  return { ...all, role: `${all.role ?? 'dkron'}:1` };
 }

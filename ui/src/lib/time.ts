@@ -89,15 +89,19 @@ export function formatRelative(time: string | Date, now: number): string {
 /** The instant at which the clocks of the zone show what was typed into such a field. */
 export function instantIn(zone: string, text: string): string {
   const typed = Date.parse(`${text}Z`);
-  const offset = (at: number) => {
-    const shown = format(zone, { year: 'numeric', month: '2-digit', day: '2-digit', ...CLOCK }).format(at);
-    return (
-      Date.parse(shown.replace(/(\d+)\/(\d+)\/(\d+), (.*)/, '$3-$2-$1T$4Z')) - Math.floor(at / 1000) * 1000
-    );
-  };
+  const offset = (at: number) => Date.parse(`${inputIn(zone, at)}Z`) - Math.floor(at / 1000) * 1000;
   // The offset is that of the instant, which is not known before: the second step is right beside a change, too.
   return new Date(typed - offset(typed - offset(typed))).toISOString().replace('.000Z', 'Z');
 }
+
+/** What such a field shows for an instant. */
+export const inputIn = (zone: string, at: number) =>
+  format(zone, { year: 'numeric', month: '2-digit', day: '2-digit', ...CLOCK })
+    .format(at)
+    .replace(/(\d+)\/(\d+)\/(\d+), /, '$3-$2-$1T');
+
+/** The server's "1h30m0s" is "1h30m" to people. */
+export const shortDuration = (text: string) => text.replace(/(?<=[hm])(0m)?0s$/, '');
 
 /** For <input type="datetime-local">, in UTC, as the field says. */
 export const toInput = (time: string | null) => (isTime(time) ? time.slice(0, 19) : '');

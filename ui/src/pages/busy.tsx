@@ -1,4 +1,5 @@
 // What runs where, and since when.
+import { runAddress } from '../lib/addresses';
 import { formatCount } from '../lib/count';
 import { Link } from 'react-router-dom';
 import { useBusy, useIsGone } from '../api/queries';
@@ -7,7 +8,6 @@ import { useActions, useCanCancel, useCancelled } from '../parts/actions';
 import { Allowed } from '../parts/allowed';
 import { Icon, StateIcon } from '../parts/icon';
 import { Moment, Took } from '../parts/time';
-import { runAddress } from './job/overview';
 import { jobAddress } from '../parts/palette';
 import { WriteButton } from '../parts/write-button';
 

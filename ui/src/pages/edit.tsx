@@ -9,6 +9,7 @@ import {
   type Draft,
   dropDraft,
   EMPTY_JOB,
+  EXAMPLE_JOB,
   findDraft,
   hasDraft,
   keepDraft,
@@ -223,7 +224,12 @@ export function EditPage() {
   const from = parameters.get('from') ?? '';
   const model = useJob(from);
   if (from && model.isPending) return null;
-  const base = model.data ? { ...writtenPart(model.data), name: `${from}-copy` } : EMPTY_JOB;
+  const isExample = parameters.has('example');
+  const slot = from ? `*${from}` : isExample ? '**' : '*';
+  const fresh = isExample ? EXAMPLE_JOB : EMPTY_JOB;
+  const base = model.data
+    ? { ...EMPTY_JOB, tags: null, ...writtenPart(model.data), name: `${from}-copy` }
+    : fresh;
   return (
     <div className="page job">
       <header className="job-head">
@@ -235,9 +241,9 @@ export function EditPage() {
         </div>
       </header>
       <Form
-        key={from}
-        slot={from ? `*${from}` : '*'}
-        base={from ? { ...EMPTY_JOB, ...base } : base}
+        key={slot}
+        slot={slot}
+        base={base}
         isNew
         onSaved={(job) => navigate(jobAddress(job.name), { replace: true })}
       />

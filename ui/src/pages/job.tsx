@@ -1,33 +1,36 @@
 // One job: its head with what can be done, and a tab for each question one has about it.
 import { Fragment, useEffect, useRef } from 'react';
-import { Link, NavLink, useNavigate, useParams } from 'react-router-dom';
+import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
 import { useMayOnJob } from '../api/permissions';
 import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
+import { namesRun } from '../lib/addresses';
 import { respectText } from '../lib/draft';
 import type { Capability } from '../lib/routes';
 import { describeSchedule, parentsOf } from '../lib/words';
 import { useActions } from '../parts/actions';
 import { Icon, type IconName, StateBadge } from '../parts/icon';
+import { later } from '../parts/later';
 import { Menu, type MenuItem } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
 import { WriteButton } from '../parts/write-button';
-import { JobForm } from './edit';
 import { useJobState } from './jobs/row';
 import { Dependencies } from './job/dependencies';
-import { Executions } from './job/executions';
 import { History } from './job/history';
-import { Ledger } from './job/ledger';
 import { JobOverview } from './job/overview';
-import { Timeline } from './job/timeline';
+import { RunPage } from './job/run-page';
+import { RunList } from './job/run-list';
+
+const JobForm = later(async () => ({ default: (await import('./edit')).JobForm }));
+
+/** Tabs of earlier releases that are now part of Runs. */
+const MERGED_TABS = ['timeline', 'ledger'];
 
 const TABS: [string, string, Capability?][] = [
   ['', 'Overview'],
-  ['executions', 'Runs', 'logs'],
-  ['timeline', 'Timeline', 'logs'],
-  ['ledger', 'Ledger'],
+  ['executions', 'Runs'],
   ['dependencies', 'Dependencies'],
   ['settings', 'Settings', 'write'],
   ['history', 'History'],
@@ -145,12 +148,14 @@ export function JobPage({ tab: given }: { tab?: string }) {
   const { name = '', tab = given ?? '' } = useParams();
   const { data: job, error } = useJob(name);
   const may = useMayOnJob(name);
+  const isOneRun = namesRun(useLocation().search);
   const tabs = useRef<HTMLElement>(null);
   const isThere = !!job;
   useEffect(() => {
     const chosen = tabs.current?.querySelector<HTMLElement>('.active');
     tabs.current?.scrollTo({ left: (chosen?.offsetLeft ?? 0) - 60 });
   }, [tab, isThere]);
+  if (MERGED_TABS.includes(tab)) return <Navigate to={jobAddress(name, 'executions')} replace />;
   if (!job) {
     return (
       <div className="page">
@@ -177,9 +182,7 @@ export function JobPage({ tab: given }: { tab?: string }) {
         ))}
       </nav>
       {tab === '' && <JobOverview job={job} />}
-      {tab === 'executions' && <Executions job={job} />}
-      {tab === 'timeline' && <Timeline job={job} />}
-      {tab === 'ledger' && <Ledger job={job} />}
+      {tab === 'executions' && (isOneRun ? <RunPage job={job} /> : <RunList key={name} job={job} />)}
       {tab === 'dependencies' && <Dependencies job={job} />}
       {tab === 'history' && <History job={job} />}
       {tab === 'settings' && <JobForm key={name} stored={job} />}

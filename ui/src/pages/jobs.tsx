@@ -92,7 +92,13 @@ export function JobsPage() {
             choose={(nextSort, nextOrder) => go((now) => now, nextSort, nextOrder)}
           />
         </div>
-        <Rows key={shown} search={shown} selection={selection} setSelection={setSelection} />
+        <Rows
+          key={shown}
+          search={shown}
+          isFiltered={shown !== searchOf({}, sort, order)}
+          selection={selection}
+          setSelection={setSelection}
+        />
       </div>
       <SelectionBar
         selection={selection}

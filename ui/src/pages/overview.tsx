@@ -10,6 +10,7 @@ import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
 import { Allowed } from '../parts/allowed';
+import { FirstJob } from '../parts/first-job';
 import { StateIcon } from '../parts/icon';
 import { jobAddress } from '../parts/palette';
 import { useNow, When } from '../parts/time';
@@ -123,15 +124,16 @@ export function Overview() {
                 <When at={next.next} isDue />.
               </>
             )}
-            {total === 0 && headline.state === 'new' && (
-              <Allowed to="POST /v1/jobs">
-                <Link to="/jobs/create">Create your first job</Link>
-              </Allowed>
-            )}
           </p>
         </div>
       </header>
-      <Shares counts={counts} />
+      {total === 0 && headline.state === 'new' ? (
+        <section className="card welcome">
+          <FirstJob />
+        </section>
+      ) : (
+        <Shares counts={counts} />
+      )}
       <div className="columns">
         <div className="stack">
           <Attention
@@ -142,9 +144,11 @@ export function Overview() {
             total={failing}
             now={now}
           />
-          <Allowed to="GET /v1/stats">
-            <History />
-          </Allowed>
+          {total !== 0 && (
+            <Allowed to="GET /v1/stats">
+              <History />
+            </Allowed>
+          )}
           <JustNow />
         </div>
         <div className="stack">

@@ -1,13 +1,16 @@
 // What people do to jobs and runs. Each tells how it went, with the server's own words when it failed.
 import type { ReactNode } from 'react';
+import { useNavigate } from 'react-router-dom';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { change, isKnown, jobPath } from '../api/client';
+import { mayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
+import { groupAddress } from '../lib/addresses';
 import { makeStore } from '../lib/store';
 import { ask, tell } from './overlay';
 
-const started = makeStore(0);
-/** Grows with each run that this page has started. */
+const started = makeStore<string[]>([]);
+/** Groups of the runs that were started from here. */
 export const useStarted = started.use;
 
 const cancelled = makeStore<string[]>([]);
@@ -16,14 +19,19 @@ export const useCancelled = cancelled.use;
 
 export const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
 
-async function start(path: string, inputs?: RunInputs) {
-  const answer = await change<Job>('POST', path, inputs);
-  started.set(started.get() + 1);
-  return answer;
-}
-
 export function useActions() {
   const client = useQueryClient();
+  const navigate = useNavigate();
+
+  /** Starts a run and opens it, unless the user may not read it or has left the page meanwhile. */
+  const start = async (name: string, rest: string, inputs?: RunInputs) => {
+    const place = window.location.hash;
+    const answer = await change<Job>('POST', jobPath(name, rest), inputs);
+    started.set([...started.get(), answer.group]);
+    const mayRead = await mayOnJob(name, 'logs').catch(() => false);
+    if (answer.group && mayRead && place === window.location.hash) navigate(groupAddress(name, answer.group));
+    return answer;
+  };
 
   /** True when it was done. */
   const attempt = async (work: () => Promise<{ warning: string } | void>, done: string, failed: string) => {
@@ -52,13 +60,13 @@ export function useActions() {
     confirmed,
     run: (name: string, inputs?: RunInputs, respectsOthers = false) =>
       attempt(
-        () => start(jobPath(name, `/run${respectsOthers ? '?respect_concurrency=true' : ''}`), inputs),
+        () => start(name, `/run${respectsOthers ? '?respect_concurrency=true' : ''}`, inputs),
         `${name} was started.`,
         `${name} was not started:`,
       ),
     replay: (name: string, id: string) =>
       attempt(
-        () => start(jobPath(name, `/executions/${encodeURIComponent(id)}/replay`)),
+        () => start(name, `/executions/${encodeURIComponent(id)}/replay`),
         `${name} was started again.`,
         `${name} was not started:`,
       ),
@@ -106,6 +114,15 @@ export function useActions() {
         () => change('POST', jobPath(name, '/cancel')),
         'The runs are being canceled.',
         'The runs were not canceled:',
+      ),
+    cancelBackfill: (name: string) =>
+      confirmed(
+        `Cancel the backfill of ${name}?`,
+        'Its remaining times will not run, and its runs in progress will be stopped.',
+        'Cancel backfill',
+        () => change('DELETE', jobPath(name, '/backfill')),
+        'The backfill was canceled.',
+        'The backfill was not canceled:',
       ),
     cancelNode: (node: string) =>
       confirmed(

@@ -1,5 +1,6 @@
 // Parts of forms.
-import { type ReactNode, useId, useState } from 'react';
+import { createContext, type ReactNode, useContext, useId, useState } from 'react';
+import { shortDuration } from '../lib/time';
 import { Icon } from './icon';
 
 export function Field(props: {
@@ -21,9 +22,15 @@ export function Field(props: {
   );
 }
 
+/** While it is true, a form leaves out each `More` that has nothing set. */
+export const ShortForm = createContext(false);
+
 /** Fields that few need; open when one of them is set. */
 export function More({ text, isSet, children }: { text: string; isSet: boolean; children: ReactNode }) {
-  const [isOpen] = useState(isSet);
+  const [isOpen, setOpen] = useState(isSet);
+  const isHidden = useContext(ShortForm) && !isOpen;
+  if (isHidden && isSet) setOpen(true);
+  if (isHidden) return null;
   return (
     <details className="more" open={isOpen}>
       <summary>
@@ -48,6 +55,7 @@ interface TextProps {
   type?: string;
   required?: boolean;
   placeholder?: string;
+  step?: string;
   autoComplete?: string;
   focus?: boolean; // Where a dialog begins.
 }
@@ -243,9 +251,8 @@ export const Several = ({
   />
 );
 
-/** The server's "1h30m0s" is "1h30m" to people. */
 export const DurationField = ({ value, ...rest }: Omit<TextProps, 'value'> & { value?: string }) => (
-  <TextField {...rest} mono value={String(value ?? '').replace(/(?<=[hm])(0m)?0s$/, '')} />
+  <TextField {...rest} mono value={shortDuration(String(value ?? ''))} />
 );
 
 /** A list in one line; what is typed stays as it is. */

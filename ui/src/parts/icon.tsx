@@ -54,6 +54,8 @@ const SHAPES: Record<State, string> = {
   retrying: 'M8 4.5V8l2.3 1.5',
   cancelled: 'M5.8 5.8h4.4v4.4H5.8Z',
   skipped: 'M5 5l3 3-3 3M11 5v6',
+  waiting: 'M8 4.5V8l2.3 1.5',
+  unknown: 'M5.3 8h5.4',
   new: '',
   disabled: 'M6.3 5.5v5M9.7 5.5v5',
 };

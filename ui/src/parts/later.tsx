@@ -24,11 +24,11 @@ function Title() {
   return null;
 }
 
-export function later(load: () => Promise<{ default: ComponentType }>) {
-  const Page = lazy(() => load().catch(() => ({ default: Outdated })));
-  return () => (
+export function later<Props extends object>(load: () => Promise<{ default: ComponentType<Props> }>) {
+  const Page = lazy<ComponentType<Props>>(() => load().catch(() => ({ default: Outdated })));
+  return (props: Props) => (
     <Suspense>
-      <Page />
+      <Page {...props} />
       <Title />
     </Suspense>
   );

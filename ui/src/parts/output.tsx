@@ -1,39 +1,35 @@
-// The output of a run: colours, following while it grows, download.
-import { formatCount } from '../lib/count';
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
+// The output of a run: colours, search, following while it grows, download.
+import { countOf, formatCount } from '../lib/count';
+import { useEffect, useMemo, useState } from 'react';
 import { useQuery } from '@tanstack/react-query';
 import { get, jobPath } from '../api/client';
 import { canStream, openEvents } from '../api/events';
 import type { Execution } from '../api/types';
-import { parseAnsi, stripAnsi } from '../lib/ansi';
+import { stripAnsi } from '../lib/ansi';
+import { toLines } from '../lib/log';
 import { isRunning } from '../lib/status';
 import { Download } from './download';
 import { save } from './export';
 import { Icon } from './icon';
+import { LogLines, LogSearch, useLog } from './log';
 import { tell } from './overlay';
 
 const KEEP = 400_000; // Characters of a stream that is followed.
 
-export function AnsiText({ text }: { text: string }) {
-  const pieces = useMemo(() => parseAnsi(text), [text]);
-  return pieces.map((piece, i) =>
-    piece.className || piece.color || piece.background ? (
-      <span
-        key={i}
-        className={piece.className}
-        style={{ color: piece.color, backgroundColor: piece.background }}
-      >
-        {piece.text}
-      </span>
-    ) : (
-      piece.text
-    ),
-  );
+interface Stream {
+  text: string;
+  skipped: number; // Lines that were dropped from the start of `text`.
+}
+
+function append(before: Stream | null, piece: string): Stream {
+  const text = (before?.text ?? '') + piece;
+  const dropped = text.slice(0, -KEEP);
+  return { text: text.slice(-KEEP), skipped: (before?.skipped ?? 0) + dropped.split('\n').length - 1 };
 }
 
 /** What a run writes while it runs; null when the server cannot tell. */
-function useStream(job: string, id: string, isOn: boolean): string | null {
-  const [text, setText] = useState<string | null>(null);
+function useStream(job: string, id: string, isOn: boolean): Stream | null {
+  const [text, setText] = useState<Stream | null>(null);
   const [isStreaming, setIsStreaming] = useState(false);
   useEffect(() => void canStream().then(setIsStreaming), []);
   useEffect(() => {
@@ -48,7 +44,7 @@ function useStream(job: string, id: string, isOn: boolean): string | null {
       const piece: string = JSON.parse(message.data).text;
       const start = isAnew && message.lastEventId === '';
       isAnew = false;
-      setText((before) => ((start ? '' : (before ?? '')) + piece).slice(-KEEP));
+      setText((before) => append(start ? null : before, piece));
     });
     source.addEventListener('end', () => source.close());
     return () => source.close();
@@ -56,11 +52,14 @@ function useStream(job: string, id: string, isOn: boolean): string | null {
   return text;
 }
 
-function copy(box: HTMLElement) {
-  const selection = window.getSelection();
-  selection?.selectAllChildren(box);
+function copy(text: string) {
+  const put = (event: ClipboardEvent) => {
+    event.clipboardData?.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', put);
   const isDone = document.execCommand('copy'); // The newer way is closed to pages that come without TLS.
-  selection?.removeAllRanges();
+  document.removeEventListener('copy', put);
   tell(
     isDone ? 'The output was copied.' : 'The browser blocked copying. Download the output instead.',
     !isDone,
@@ -104,12 +103,10 @@ export function Output({ job, execution }: { job: string; execution: Execution }
     refetchInterval: isLive && streamed === null ? 2_000 : false,
     staleTime: isLive ? 0 : Infinity,
   });
-  const text = streamed ?? whole.data?.output ?? '';
-  const [follows, setFollows] = useState(true);
-  const box = useRef<HTMLPreElement>(null);
-  useLayoutEffect(() => {
-    if (follows && box.current) box.current.scrollTop = box.current.scrollHeight;
-  }, [text, follows]);
+  const text = streamed?.text ?? whole.data?.output ?? '';
+  const lines = useMemo(() => toLines(text), [text]);
+  const log = useLog(lines, streamed?.skipped ?? 0);
+  const { follows } = log;
 
   const written = whole.data?.output_bytes ?? execution.output_bytes;
   return (
@@ -123,16 +120,17 @@ export function Output({ job, execution }: { job: string; execution: Execution }
           ) : whole.isPending ? (
             'loading …'
           ) : (
-            `${formatCount(text.length)} ${text.length === 1 ? 'character' : 'characters'}`
+            countOf(lines.length, 'line', 'lines')
           )}
           {!isLive && written ? `, truncated from ${formatCount(written)} bytes` : ''}
         </span>
+        <LogSearch log={log} />
         {isLive && (
           <button
             type="button"
             className="quiet small"
             aria-pressed={follows}
-            onClick={() => setFollows(!follows)}
+            onClick={() => log.follow(!follows)}
           >
             <Icon name="down" size={14} />
             {follows ? 'Following' : 'Follow'}
@@ -142,35 +140,25 @@ export function Output({ job, execution }: { job: string; execution: Execution }
           type="button"
           className="quiet small"
           disabled={text === ''}
-          onClick={() => copy(box.current!)}
+          onClick={() => copy(stripAnsi(text))}
         >
           <Icon name="copy" size={14} />
           Copy
         </button>
         <Save job={job} id={execution.id} text={text} isCut={isLive || !!whole.data?.output_truncated} />
       </div>
-      <pre
-        ref={box}
-        tabIndex={0}
-        aria-label="Output"
-        onScroll={({ currentTarget: pre }) =>
-          setFollows(pre.scrollTop + pre.clientHeight > pre.scrollHeight - 24)
+      <LogLines
+        log={log}
+        empty={
+          whole.isError
+            ? whole.error.message
+            : whole.isPending
+              ? ''
+              : isLive
+                ? 'No output yet.'
+                : 'No output.'
         }
-      >
-        {text === '' ? (
-          <span className="output-empty">
-            {whole.isError
-              ? whole.error.message
-              : whole.isPending
-                ? ''
-                : isLive
-                  ? 'No output yet.'
-                  : 'No output.'}
-          </span>
-        ) : (
-          <AnsiText text={text} />
-        )}
-      </pre>
+      />
     </div>
   );
 }

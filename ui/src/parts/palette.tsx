@@ -3,6 +3,7 @@ import { useEffect, useState } from 'react';
 import { useLocation, useNavigate } from 'react-router-dom';
 import { useMayCall, useMayOnJob } from '../api/permissions';
 import { useJob, useJobCount, useJobs } from '../api/queries';
+import { runAddress } from '../lib/addresses';
 import { formatCount } from '../lib/count';
 import { filterAddress, searchOf } from '../lib/filter';
 import { setPreferences } from '../lib/preferences';
@@ -45,7 +46,7 @@ function useCommands(): Entry[] {
     ...(job && whole
       ? [
           may('run') && { ...entry('play', `Run ${job} now`, 'Action', () => start(whole)), isWrite: true },
-          may('logs') && go('jobs', `Output of ${job}`, jobAddress(job, 'executions')),
+          may('logs') && go('jobs', `Output of ${job}`, runAddress(job, 'latest')),
           may('write') && go('edit', `Settings of ${job}`, jobAddress(job, 'settings')),
         ]
       : []),

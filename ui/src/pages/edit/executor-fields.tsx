@@ -1,10 +1,11 @@
 // The job's executor and its settings: a field for each setting that the server describes, pairs for the rest.
+import { useRef, useState } from 'react';
 import { useExecutors } from '../../api/queries';
-import type { ExecutorSetting } from '../../api/types';
+import type { ExecutorSetting, StringMap } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
 import { payloadLabel } from '../../lib/payload';
 import { needsShell } from '../../lib/shell';
-import { More, PairsField, Switch, TextField } from '../../parts/fields';
+import { More, PairsField, Select, Switch, TextField } from '../../parts/fields';
 import { Inputs } from './inputs';
 
 const isTrue = (value = '') => /^(1|t|T|true|True|TRUE)$/.test(value);
@@ -37,6 +38,49 @@ function SettingField(props: { setting: ExecutorSetting; value: string; onChange
   );
 }
 
+const OTHER = '*';
+
+/** Another executor takes over the settings that it has too. The rest return with the earlier executor. */
+function ExecutorChoice({ draft, put }: { draft: Draft; put: Put }) {
+  const executors = useExecutors().data ?? [];
+  const executor = draft.executor ?? '';
+  const [isOther, setOther] = useState(false);
+  const earlier = useRef(new Map<string, StringMap>());
+  const choose = (next: string) => {
+    setOther(next === OTHER);
+    if (next === OTHER) return;
+    const config = draft.executor_config ?? {};
+    earlier.current.set(executor, config);
+    const settings = executors.find(({ name }) => name === next)?.settings ?? [];
+    const shared = Object.entries(config).filter(([key]) => settings.some(({ name }) => name === key));
+    const fresh = { ...(next === 'http' && { method: 'GET' }), ...Object.fromEntries(shared) };
+    put({ executor: next, executor_config: earlier.current.get(next) ?? fresh });
+  };
+  return (
+    <>
+      <Select
+        label="Executor"
+        value={isOther ? OTHER : executor}
+        options={[
+          ...executors.map(({ name }): [string, string] => [name, name]),
+          [OTHER, 'Another plugin …'],
+        ]}
+        onChange={choose}
+        hint="How the job runs."
+      />
+      {isOther && (
+        <TextField
+          label="Plugin name"
+          mono
+          value={executor}
+          onChange={(name) => put({ executor: name })}
+          hint="An executor plugin that is installed on the job’s nodes, but not on this server."
+        />
+      )}
+    </>
+  );
+}
+
 export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
   const executors = useExecutors();
   const executor = draft.executor ?? '';
@@ -50,13 +94,6 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
     const { [name]: _, ...rest } = config;
     put({ executor_config: value === '' ? rest : { ...rest, [name]: value } });
   };
-  const chooseExecutor = (next: string) => {
-    const isFresh = Object.values(config).every((value) => value === '');
-    put({
-      executor: next,
-      ...(isFresh ? { executor_config: next === 'http' ? { method: 'GET', url: '' } : {} } : {}),
-    });
-  };
   const field = (setting: ExecutorSetting) => (
     <SettingField
       key={setting.name}
@@ -67,13 +104,7 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
   );
   return (
     <>
-      <TextField
-        label="Executor"
-        value={executor}
-        options={executors.data?.map(({ name }) => name) ?? []}
-        onChange={chooseExecutor}
-        hint="How the job runs, such as shell or http."
-      />
+      <ExecutorChoice draft={draft} put={put} />
       {known.filter(({ use }) => use !== 'rare').map(field)}
       {known.some(({ name }) => name === 'shell') &&
         !isTrue(config.shell) &&

@@ -1,4 +1,5 @@
 // What becomes of runs that fail, last long or meet each other.
+import { useState } from 'react';
 import { CONCURRENCY, countsOthers, type Draft, listOf, type Put, withConcurrency } from '../../lib/draft';
 import { DurationField, More, Select, Switch, TextField, WordsField } from '../../parts/fields';
 
@@ -74,6 +75,43 @@ function Retries({ draft, put }: Props) {
   );
 }
 
+/** The server takes only one of the two fields. */
+function AfterFailures({ draft, put }: Props) {
+  const limit = draft.disable_after_failures;
+  const [isCounting, setCounting] = useState(!!limit); // Also while the number is being typed.
+  const choose = (choice: string) => {
+    setCounting(choice === 'several');
+    put({
+      stop_on_failure: choice === 'first' || undefined,
+      disable_after_failures: choice === 'several' ? 3 : undefined,
+    });
+  };
+  return (
+    <>
+      <Select
+        label="Disable the job"
+        value={isCounting ? 'several' : draft.stop_on_failure ? 'first' : 'never'}
+        onChange={choose}
+        options={[
+          ['never', 'Never'],
+          ['first', 'After a failed run'],
+          ['several', 'After several failed runs in a row'],
+        ]}
+        hint="A run has failed when its last attempt has. Disabling sends a notification."
+      />
+      {isCounting && (
+        <TextField
+          label="Failed runs in a row"
+          type="number"
+          value={limit ? String(limit) : ''}
+          onChange={(text) => put({ disable_after_failures: number(text) || undefined })}
+          error={limit ? '' : 'Without a number, the job is never disabled.'}
+        />
+      )}
+    </>
+  );
+}
+
 export function How({ draft, put }: Props) {
   return (
     <section className="card form">
@@ -116,6 +154,7 @@ export function How({ draft, put }: Props) {
           />
         </>
       )}
+      <AfterFailures draft={draft} put={put} />
       <Switch
         label="Enabled"
         value={!draft.disabled}

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { Link } from 'react-router-dom';
 import { isMissing } from '../../api/client';
 import { useCalendars, useJobs, usePreview } from '../../api/queries';
+import { fromCrontab } from '../../lib/crontab';
 import { type Draft, listOf, type Put, withParents } from '../../lib/draft';
 import { searchOf } from '../../lib/filter';
 import { fromInput, localZone, toInput } from '../../lib/time';
@@ -166,7 +167,9 @@ export function When({ draft, put }: Props) {
   const isChild = parentsOf(draft).length > 0;
   const hasCalendar = timed.only_on.length + timed.not_on.length > 0;
   const words = schedule && describeSchedule(schedule, draft.name, zone);
-  const error = preview.isError && !isMissing(preview.error) ? preview.error.message : undefined;
+  const converted = fromCrontab(String(schedule));
+  const error =
+    !converted && preview.isError && !isMissing(preview.error) ? preview.error.message : undefined;
   return (
     <section className="card form">
       <header>
@@ -188,6 +191,18 @@ export function When({ draft, put }: Props) {
         onChange={(timezone) => put({ timezone })}
         hint={zone ? '' : `Defaults to the leader’s time zone. Yours is ${localZone()}.`}
       />
+      {converted && (
+        <div className="notice warning wide" role="status">
+          <span>
+            This crontab schedule has five fields. Dkron needs six, starting with the second.
+            {converted.differs &&
+              ' Check the days afterwards: cron runs this when both day fields match, and Dkron when either does.'}
+          </span>
+          <button type="button" className="small" onClick={() => put({ schedule: converted.schedule })}>
+            Convert to <code>{converted.schedule}</code>
+          </button>
+        </div>
+      )}
       <div className="wide examples" role="group" aria-label="Examples">
         {EXAMPLES.map(([expression, text]) => (
           <button
@@ -201,7 +216,7 @@ export function When({ draft, put }: Props) {
           </button>
         ))}
       </div>
-      {preview.data && (
+      {schedule && !converted && preview.data && (
         <div className="wide">
           <NextRuns job={timed} />
         </div>

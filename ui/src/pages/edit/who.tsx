@@ -39,6 +39,12 @@ export function Who({ draft, put }: { draft: Draft; put: Put }) {
           hint="For example, 1h30m. Measured from the launch. The run continues."
         />
       )}
+      <DurationField
+        label="Expect a success within"
+        value={draft.expect_success_within}
+        onChange={(expect_success_within) => put({ expect_success_within })}
+        hint="For example, 26h. Notifies when the job has not succeeded for this long, whatever the reason."
+      />
       <TextField
         label="Display name"
         value={draft.displayname ?? ''}

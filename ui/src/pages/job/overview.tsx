@@ -1,38 +1,35 @@
 // What the job does, how its last runs went, and when it runs next.
 import { Allowed } from '../../parts/allowed';
 import { Fact } from '../../parts/fact';
-import { formatCount } from '../../lib/count';
+import { countOf, formatCount } from '../../lib/count';
 import { Link } from 'react-router-dom';
 import { useExecutions } from '../../api/queries';
 import type { Job } from '../../api/types';
+import { groupAddress, runAddress } from '../../lib/addresses';
 import { CONCURRENCY } from '../../lib/draft';
 import { declaredInputs } from '../../lib/inputs';
-import { groupRuns, isRunning, type Run, STATE_NAMES } from '../../lib/status';
-import { formatDuration, formatTime, isTime } from '../../lib/time';
+import { durationScale } from '../../lib/scale';
+import { groupRuns, isRunning, type Run, runDuration, STATE_NAMES } from '../../lib/status';
+import { formatDuration, formatTime, isTime, shortDuration } from '../../lib/time';
 import { describeParents } from '../../lib/words';
 import { useZone } from '../../lib/preferences';
-import { AnsiText } from '../../parts/output';
+import { AnsiText } from '../../parts/log';
 import { StateIcon } from '../../parts/icon';
 import { NextRuns } from '../../parts/next-runs';
 import { jobAddress } from '../../parts/palette';
-import { Moment, When } from '../../parts/time';
-
-export const runAddress = (job: string, id: string) =>
-  `${jobAddress(job, 'executions')}?run=${encodeURIComponent(id)}`;
-
-export function runDuration(run: Run): number {
-  const ends = run.executions.map((execution) =>
-    isRunning(execution) ? Date.now() : new Date(execution.finished_at).getTime(),
-  );
-  return Math.max(0, Math.max(...ends) - run.started);
-}
+import { Scaled } from '../../parts/scale';
+import { Moment, useNow, When } from '../../parts/time';
+import { BackfillProgress } from './backfill-progress';
+import { Alerts, RunningNow } from './now';
 
 /** A bar for each run, as high as it took, the newest at the right. */
 function Strip({ job, runs }: { job: Job; runs: Run[] }) {
   const zone = useZone(job.timezone);
   const shown = runs.slice(0, 30).reverse();
-  const durations = shown.map(runDuration);
-  const top = Math.max(...durations, 1);
+  const now = useNow(shown.some((run) => run.state === 'running') ? 1_000 : 3_600_000);
+  const durations = shown.map((run) => runDuration(run, now));
+  const scale = durationScale(Math.max(...durations, 1), 3);
+  const edge = (run?: Run) => (run ? formatTime(new Date(run.started), zone) : '');
   const finished = durations.filter((_, i) => shown[i]!.state !== 'running').sort((a, b) => a - b);
   const usual = finished[Math.floor(finished.length / 2)];
   return (
@@ -44,21 +41,27 @@ function Strip({ job, runs }: { job: Job; runs: Run[] }) {
       {runs.length === 0 ? (
         <p className="calm">This job has not run yet.</p>
       ) : (
-        <ol className="strip" aria-label="Recent runs, oldest first">
-          {shown.map((run, i) => {
-            const text = `${STATE_NAMES[run.state]}, ${formatTime(new Date(run.started), zone)}, ${formatDuration(durations[i]!)}`;
-            return (
-              <li key={run.group}>
-                <Link to={runAddress(job.name, run.executions.at(-1)!.id)} title={text} aria-label={text}>
-                  <i
-                    className={`fill-${run.state}`}
-                    style={{ height: `${Math.max(8, (100 * durations[i]!) / top)}%` }}
-                  />
-                </Link>
-              </li>
-            );
-          })}
-        </ol>
+        <Scaled
+          scale={scale}
+          format={formatDuration}
+          edges={[shown.length > 1 ? edge(shown[0]) : '', edge(shown.at(-1))]}
+        >
+          <ol className="strip" aria-label="Recent runs, oldest first">
+            {shown.map((run, i) => {
+              const text = `${STATE_NAMES[run.state]}, ${formatTime(new Date(run.started), zone)}, ${formatDuration(durations[i]!)}`;
+              return (
+                <li key={run.group}>
+                  <Link to={groupAddress(job.name, run.group)} title={text} aria-label={text}>
+                    <i
+                      className={`fill-${run.state}`}
+                      style={{ height: `${(100 * durations[i]!) / scale.top}%` }}
+                    />
+                  </Link>
+                </li>
+              );
+            })}
+          </ol>
+        </Scaled>
       )}
     </section>
   );
@@ -158,6 +161,7 @@ function What({ job }: { job: Job }) {
 
 function Facts({ job }: { job: Job }) {
   const missed = job.missed_runs;
+  const failureLimit = job.stop_on_failure ? 1 : job.disable_after_failures;
   return (
     <section className="card">
       <header>
@@ -172,6 +176,16 @@ function Facts({ job }: { job: Job }) {
         </Fact>
         <Fact name="Successful executions">{formatCount(job.success_count)}</Fact>
         <Fact name="Failed executions">{formatCount(job.error_count)}</Fact>
+        {!!job.consecutive_failures && (
+          <Fact name="Failed runs in a row">{formatCount(job.consecutive_failures)}</Fact>
+        )}
+        {!!failureLimit && (
+          <Fact name="Disabled after">{countOf(failureLimit, 'failed run', 'failed runs in a row')}</Fact>
+        )}
+        {job.expect_success_within && (
+          <Fact name="Success expected">within {shortDuration(job.expect_success_within)}</Fact>
+        )}
+        {job.wait_for_node && <Fact name="Waits for a node">up to {shortDuration(job.wait_for_node)}</Fact>}
         <Fact name="Time zone">{job.timezone || 'same as the leader'}</Fact>
         <Fact name="Concurrency">
           {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}
@@ -213,6 +227,9 @@ export function JobOverview({ job }: { job: Job }) {
   return (
     <div className="columns">
       <div className="stack">
+        <Alerts job={job} />
+        <RunningNow job={job} />
+        <BackfillProgress job={job} onlyRunning />
         <LastFailure job={job} runs={runs} />
         <Allowed to={['logs', job.name]}>
           <Strip job={job} runs={runs} />

@@ -1,17 +1,16 @@
 // One execution: how it went, what it was given, what it wrote, and what can be done about it.
-import { Link, useNavigate } from 'react-router-dom';
+import { Link } from 'react-router-dom';
 import type { Execution, Job, RunInputs } from '../../api/types';
+import { runAddress } from '../../lib/addresses';
 import { executionState, isRunning } from '../../lib/status';
 import { useIsGone } from '../../api/queries';
 import { useActions, useCanCancel, useCancelled } from '../../parts/actions';
 import { Fact } from '../../parts/fact';
 import { Icon, StateBadge } from '../../parts/icon';
 import { Output } from '../../parts/output';
-import { jobAddress } from '../../parts/palette';
 import { askRun } from '../../parts/run-dialog';
 import { Moment, Took, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
-import { runAddress } from './overview';
 
 /** Why it ran: its due time, an earlier run, or somebody. */
 function triggerOf(job: Job, { repeats, scheduled_at, root_group_id: root }: Execution) {
@@ -23,6 +22,11 @@ function Facts({ job, execution }: { job: Job; execution: Execution }) {
   const { exit_code: code, timed_out: isOver, cancelled_by: who } = execution;
   return (
     <dl>
+      {execution.scheduled_at && (
+        <Fact name="Scheduled for">
+          <Moment at={execution.scheduled_at} zone={job.timezone} />
+        </Fact>
+      )}
       <Fact name="Started">
         <Moment at={execution.started_at} zone={job.timezone} />
       </Fact>
@@ -63,18 +67,12 @@ function Given({ env = {}, args = [], payload }: RunInputs) {
 
 function Again({ job, execution }: { job: Job; execution: Execution }) {
   const actions = useActions();
-  const navigate = useNavigate();
-  const replay = async () => {
-    // The newest run is shown there: this one.
-    if (await actions.replay(job.name, execution.id))
-      navigate(jobAddress(job.name, 'executions'), { replace: true });
-  };
   return (
     <div className="row">
       <WriteButton
         needs={['run', job.name]}
         title="Run the current job definition with the same inputs and scheduled time"
-        onClick={() => void replay()}
+        onClick={() => void actions.replay(job.name, execution.id)}
       >
         <Icon name="again" size={14} />
         Replay
@@ -88,28 +86,36 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
   );
 }
 
-export function RunDetails({ job, execution }: { job: Job; execution: Execution }) {
+export function CancelButton({ job, execution }: { job: Job; execution: Execution }) {
   const actions = useActions();
-  const canCancel = useCanCancel();
-  const goesOn = isRunning(execution) || !!execution.retry_at;
   const isEnding = useCancelled().includes(execution.id) || !!execution.cancelled_by;
+  return (
+    useCanCancel() && (
+      <WriteButton
+        needs={['cancel', job.name]}
+        className="danger-text"
+        disabled={isEnding}
+        onClick={() => void actions.cancel(job.name, execution.id)}
+      >
+        <Icon name="stop" size={14} />
+        {isEnding ? 'Canceling …' : execution.retry_at ? 'Cancel retries' : 'Cancel'}
+      </WriteButton>
+    )
+  );
+}
+
+export function RunDetails({ job, execution }: { job: Job; execution: Execution }) {
+  const goesOn = isRunning(execution) || !!execution.retry_at;
   const isGone = useIsGone(execution.node_name);
   return (
     <section className="run" aria-label="Selected execution">
       <header>
         <StateBadge state={executionState(execution)} />
         <Facts job={job} execution={execution} />
-        {!goesOn && <Again job={job} execution={execution} />}
-        {goesOn && canCancel && (
-          <WriteButton
-            needs={['cancel', job.name]}
-            className="danger-text"
-            disabled={isEnding}
-            onClick={() => void actions.cancel(job.name, execution.id)}
-          >
-            <Icon name="stop" size={14} />
-            {isEnding ? 'Canceling …' : execution.retry_at ? 'Cancel retries' : 'Cancel'}
-          </WriteButton>
+        {goesOn ? (
+          <CancelButton job={job} execution={execution} />
+        ) : (
+          <Again job={job} execution={execution} />
         )}
       </header>
       {execution.inputs && <Given {...execution.inputs} />}

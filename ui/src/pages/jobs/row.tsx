@@ -4,7 +4,7 @@ import { formatCount } from '../../lib/count';
 import { memo } from 'react';
 import { Link, useNavigate } from 'react-router-dom';
 import { useExecutions, useLedger } from '../../api/queries';
-import type { Job } from '../../api/types';
+import type { Job, RecentRun } from '../../api/types';
 import { endedBadly, jobState, STATE_NAMES } from '../../lib/status';
 import { isTime } from '../../lib/time';
 import { describeParents, describeSchedule } from '../../lib/words';
@@ -16,6 +16,7 @@ import { jobAddress } from '../../parts/palette';
 import { useStart } from '../../parts/run-dialog';
 import { useNow, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
+import { RecentStrip } from './recent';
 import { Selection } from './selection';
 
 /** What the list does not tell: whether the newest instant was missed, lost runs. For rows in sight only. */
@@ -30,6 +31,7 @@ const DAY_MS = 86_400_000;
 
 interface Props {
   job: Job;
+  recent?: RecentRun[];
   index: number;
   top: number;
   height: number;
@@ -41,6 +43,7 @@ interface Props {
 
 export const JobRow = memo(function JobRow({
   job,
+  recent,
   index,
   top,
   height,
@@ -93,7 +96,11 @@ export const JobRow = memo(function JobRow({
         <StateIcon state={state} label={false} />
         <div className="two">
           <span>{STATE_NAMES[state]}</span>
-          {hasMissed && state !== 'missed' ? (
+          {job.disabled_reason || job.success_overdue ? (
+            <small className="failures" title={job.disabled_reason}>
+              {job.disabled_reason ? 'after failures' : 'success overdue'}
+            </small>
+          ) : hasMissed && state !== 'missed' ? (
             <small className="failures">
               missed <When at={job.last_missed} zone={job.timezone} />
             </small>
@@ -114,6 +121,9 @@ export const JobRow = memo(function JobRow({
             {() => <NextRuns job={job} />}
           </Drop>
         )}
+      </div>
+      <div role="cell">
+        {recent?.length ? <RecentStrip job={job} runs={recent} /> : <span className="soft wide-only">–</span>}
       </div>
       <div role="cell" className="number">
         {runs === 0 ? (

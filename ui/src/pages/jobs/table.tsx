@@ -7,7 +7,9 @@ import { useIsPhone } from '../../lib/media';
 import { usePreferences } from '../../lib/preferences';
 import { useSight } from '../../lib/sight';
 import { messageOf } from '../../parts/actions';
+import { FirstJob } from '../../parts/first-job';
 import { Icon } from '../../parts/icon';
+import { useRecentRuns } from './recent';
 import { JobRow } from './row';
 import { Selection } from './selection';
 
@@ -18,6 +20,7 @@ const COLUMNS: [string, string, string][] = [
   ['schedule', 'Schedule', 'ASC'],
   ['status', 'State', 'ASC'],
   ['due', 'Next run', 'ASC'],
+  ['', 'Recent runs', ''],
   ['error_count', 'Failures', 'DESC'],
 ];
 
@@ -36,6 +39,12 @@ export function Head({
         <span className="hidden">Selected</span>
       </div>
       {COLUMNS.map(([field, text, first]) => {
+        if (!field)
+          return (
+            <div key={text} role="columnheader" className="sorter">
+              {text}
+            </div>
+          );
         const isSorted = sort === field;
         const other = order === 'ASC' ? 'DESC' : 'ASC';
         return (
@@ -60,10 +69,12 @@ export function Head({
 
 export function Rows({
   search,
+  isFiltered,
   selection,
   setSelection,
 }: {
   search: string;
+  isFiltered: boolean;
   selection: Selection;
   setSelection: (selection: Selection) => void;
 }) {
@@ -88,6 +99,7 @@ export function Rows({
   const error = pages.find((page) => page.isError)?.error;
   const rowAt = (index: number): Job | undefined =>
     pages[Math.floor(index / PAGE) - firstPage]?.data?.rows[index % PAGE];
+  const recentOf = useRecentRuns(rowAt, first, end, isMoving);
 
   const onKeyDown = (event: React.KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -108,8 +120,14 @@ export function Rows({
     return (
       <div className="empty" role="row">
         <div role="cell">
-          <strong>No jobs found.</strong>
-          <span className="soft">Remove a filter, or create a job.</span>
+          {isFiltered ? (
+            <>
+              <strong>No jobs found.</strong>
+              <span className="soft">Remove a filter, or create a job.</span>
+            </>
+          ) : (
+            <FirstJob />
+          )}
         </div>
       </div>
     );
@@ -130,6 +148,7 @@ export function Rows({
           <JobRow
             key={index}
             job={job}
+            recent={recentOf(job.name)}
             index={index}
             top={top}
             height={height}

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { Link } from 'react-router-dom';
 import { useExecutions } from '../../api/queries';
 import type { Execution, Job } from '../../api/types';
+import { runAddress } from '../../lib/addresses';
 import { stripAnsi } from '../../lib/ansi';
 import { formatCount } from '../../lib/count';
 import type { describeLoss } from '../../lib/peers';
@@ -14,7 +15,6 @@ import { jobAddress } from '../../parts/palette';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
-import { runAddress } from '../job/overview';
 
 /** The last line that a run wrote says most often why it failed. */
 function LastWords({ run }: { run?: Execution }) {
@@ -28,7 +28,7 @@ function Missed({ job }: { job: Job }) {
     <li>
       <StateIcon state="missed" />
       <div>
-        <Link to={jobAddress(job.name, 'ledger')} className="name">
+        <Link to={jobAddress(job.name, 'executions')} className="name">
           {job.displayname || job.name}
         </Link>
       </div>
@@ -49,7 +49,7 @@ function Trouble({ job, now }: { job: Job; now: number }) {
       <StateIcon state={state} />
       <div>
         <Link
-          to={state !== 'late' && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'ledger')}
+          to={state !== 'late' && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'executions')}
           className="name"
         >
           {job.displayname || job.name}

@@ -5,6 +5,7 @@ import { type Happening, useHappenings } from '../../api/live';
 import { useOutlook } from '../../api/outlook';
 import { useBusy, useStats } from '../../api/queries';
 import type { Job } from '../../api/types';
+import { runAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { MINUTE } from '../../lib/load';
 import { useZone } from '../../lib/preferences';
@@ -15,7 +16,6 @@ import { Bars } from '../../parts/bars';
 import { StateIcon } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
 import { Took, When } from '../../parts/time';
-import { runAddress } from '../job/overview';
 
 const runCount = (value: number) => `${formatCount(value)} ${value === 1 ? 'run' : 'runs'}`;
 
@@ -35,9 +35,7 @@ export function Running() {
           {rows.map((run) => (
             <li key={`${run.job_name}${run.id}`}>
               <StateIcon state="running" />
-              <Link to={`${jobAddress(run.job_name, 'executions')}?run=${encodeURIComponent(run.id)}`}>
-                {run.job_name}
-              </Link>
+              <Link to={runAddress(run.job_name, run.id)}>{run.job_name}</Link>
               <span className="soft">
                 <Took from={run.started_at} />
               </span>
@@ -157,13 +155,7 @@ export function JustNow() {
         {happenings.map((one) => (
           <li key={one.key}>
             <StateIcon state={stateOf(one)} />
-            <Link
-              to={
-                one.id
-                  ? runAddress(one.job_name, one.id)
-                  : jobAddress(one.job_name, one.kind === 'run_skipped' ? 'ledger' : 'executions')
-              }
-            >
+            <Link to={one.id ? runAddress(one.job_name, one.id) : jobAddress(one.job_name, 'executions')}>
               {one.job_name}
             </Link>
             <span className="soft">

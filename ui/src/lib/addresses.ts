@@ -1,0 +1,13 @@
+// Addresses of a job's runs in the web UI.
+
+const runsAddress = (job: string) => `/jobs/${encodeURIComponent(job)}/show/executions`;
+
+/** `id` names one execution, or is "latest". */
+export const runAddress = (job: string, id: string) => `${runsAddress(job)}?run=${encodeURIComponent(id)}`;
+
+/** A whole run, which may have no execution yet. */
+export const groupAddress = (job: string, group: string) =>
+  `${runsAddress(job)}?group=${encodeURIComponent(group)}`;
+
+/** One run is a page of its own, although it has the path of the list. */
+export const namesRun = (search: string) => /[?&](run|group)=/.test(search);

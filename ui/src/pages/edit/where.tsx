@@ -1,0 +1,66 @@
+// The nodes that a job runs on.
+import { useState } from 'react';
+import { useMembers, useStatus } from '../../api/queries';
+import type { StringMap } from '../../api/types';
+import type { Draft, Put } from '../../lib/draft';
+import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
+import { Choice, DurationField, More, PairsField } from '../../parts/fields';
+
+function describeNodes({ nodes, count }: ReturnType<typeof matchingNodes>): string {
+  if (nodes.length === 0) return 'No node currently matches these tags, so the job cannot run.';
+  const shown = nodes.slice(0, 6).join(', ') + (nodes.length > 6 ? ' …' : '');
+  if (count < nodes.length) return `Runs on ${count} of these ${nodes.length} nodes: ${shown}.`;
+  return `Runs on ${nodes.length === 1 ? '' : `each of ${nodes.length} nodes: `}${shown}.`;
+}
+
+export function Where({ draft, put }: { draft: Draft; put: Put }) {
+  const members = useMembers().data ?? [];
+  const server = useStatus().data?.agent.name;
+  const [round, setRound] = useState(0); // A choice rewrites the tags, so their rows start again.
+  const tags = draft.tags ?? {};
+  const matching = matchingNodes(members, tags, members.find(({ Name }) => Name === server)?.Tags.region);
+  const count = nodeCount(tags);
+  const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
+  const options: [string, string][] = [
+    ['one', 'One node'],
+    ['all', 'All nodes'],
+  ];
+  if (choice === 'some') options.push(['some', `${count} nodes`]);
+  const choose = (next: string) => {
+    put({ tags: next === 'one' ? onOneNode(tags) : onAllNodes(tags) });
+    setRound(round + 1);
+  };
+  // The choice of one node stays unless the typed tags have a count of their own.
+  const narrow = (typed: StringMap) =>
+    put({ tags: choice === 'one' && nodeCount(typed) === Infinity ? onOneNode(typed) : typed });
+  return (
+    <section className="card form">
+      <header>
+        <h2>Where</h2>
+      </header>
+      <Choice label="Run on" value={choice} options={options} onChange={choose} />
+      <p className={`wide ${matching.nodes.length === 0 ? 'error-text' : 'soft'}`} role="status">
+        {members.length > 0 && describeNodes(matching)}
+      </p>
+      <More
+        text="Node tags and waiting"
+        isSet={Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
+      >
+        <PairsField
+          key={round}
+          label="Node tags"
+          value={narrowingTags(tags)}
+          names={[...new Set(members.flatMap((member) => Object.keys(member.Tags)))].sort()}
+          onChange={(typed) => narrow(typed ?? {})}
+          hint="Only nodes with all of these tags are used. Add “:2” to a value to run on two of them."
+        />
+        <DurationField
+          label="Wait for a node"
+          value={draft.wait_for_node}
+          onChange={(wait_for_node) => put({ wait_for_node })}
+          hint="For example, 10m. If no node matches, a run waits this long instead of failing."
+        />
+      </More>
+    </section>
+  );
+}

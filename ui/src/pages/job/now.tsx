@@ -1,0 +1,71 @@
+// What the overview of a job shows first: a run in progress, and why the job needs attention.
+import { Link } from 'react-router-dom';
+import { useBusy } from '../../api/queries';
+import type { Job } from '../../api/types';
+import { runAddress } from '../../lib/addresses';
+import { formatCount } from '../../lib/count';
+import { shortDuration } from '../../lib/time';
+import { Allowed } from '../../parts/allowed';
+import { StateIcon } from '../../parts/icon';
+import { Output } from '../../parts/output';
+import { jobAddress } from '../../parts/palette';
+import { Took, useNow, When } from '../../parts/time';
+import { CancelButton } from './run-details';
+
+const BRIEF_MS = 1_000; // A shorter run would only make the page jump.
+
+/** Shows the oldest execution, so that the output does not change with each one that starts. */
+export function RunningNow({ job }: { job: Job }) {
+  const [execution, ...others] = useBusy().data?.rows.filter((one) => one.job_name === job.name) ?? [];
+  const now = useNow();
+  if (!execution || Math.abs(now - Date.parse(execution.started_at)) < BRIEF_MS) return null;
+  return (
+    <section className="card running-now" aria-label="Running now">
+      <header>
+        <h2>
+          <StateIcon state="running" label={false} />
+          <span className="number">
+            Running for <Took from={execution.started_at} />
+          </span>
+        </h2>
+        <span className="soft spring">
+          on {execution.node_name}
+          {execution.attempt > 1 && `, attempt ${execution.attempt}`}
+        </span>
+        {others.length > 0 && (
+          <Link to={jobAddress(job.name, 'executions')}>{formatCount(others.length)} more running</Link>
+        )}
+        <Allowed to={['logs', job.name]}>
+          <Link to={runAddress(job.name, execution.id)}>Open run</Link>
+        </Allowed>
+        <CancelButton job={job} execution={execution} />
+      </header>
+      <Allowed to={['logs', job.name]}>
+        <Output key={execution.id} job={job.name} execution={execution} />
+      </Allowed>
+    </section>
+  );
+}
+
+export function Alerts({ job }: { job: Job }) {
+  return (
+    <>
+      {job.disabled && job.disabled_reason && (
+        <p className="notice error">
+          <span>
+            <strong>Disabled automatically:</strong> {job.disabled_reason}. Enable the job to resume scheduled
+            runs.
+          </span>
+        </p>
+      )}
+      {job.success_overdue && (
+        <p className="notice warning">
+          <span>
+            <strong>No success within {shortDuration(job.expect_success_within ?? '')}.</strong> Last success:{' '}
+            <When at={job.last_success} zone={job.timezone} empty="never" />.
+          </span>
+        </p>
+      )}
+    </>
+  );
+}
