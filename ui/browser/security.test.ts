@@ -92,8 +92,8 @@ test('a user with only job rules sees only what they may do, and is never denied
   await places.getByText('Jobs').click();
   await button(page, 'Run billing-run now').waitFor();
   expect(await page.getByRole('button', { name: /New job|More actions|Run billing-read/ }).count()).toBe(0);
-  const recent = await page.evaluate(async () => (await fetch('../v1/recent-runs?job=billing-read')).json());
-  expect(recent).toEqual({}); // It needs the capability logs.
+  const recent = await page.request.get(`${server.address}/v1/recent-runs?job=billing-read&job=payroll`);
+  expect(Object.keys(await recent.json())).toEqual(['billing-read']);
   await page.getByRole('link', { name: 'billing-read' }).click();
   await page.getByRole('heading', { name: 'Definition' }).waitFor();
   const tabs = page.getByRole('navigation', { name: 'Job sections' }).getByRole('link');

@@ -107,6 +107,7 @@ export interface Execution {
   status?: string;
   cancelled_by?: string;
   inputs?: RunInputs;
+  backfill?: boolean;
   repeats?: string; // The id of an earlier execution.
   root_group_id?: string; // Of the run that it goes back to over its parents.
   output_truncated?: boolean;
@@ -118,7 +119,7 @@ export type RunResult = 'running' | 'success' | 'failed' | 'partially_failed' | 
 export interface RecentRun {
   group: string;
   result: RunResult;
-  started_at: string;
+  launched_at: string;
   finished_at: string | null;
 }
 

@@ -14,7 +14,7 @@ const REASONS: Record<string, Reason> = {
   },
   queued: {
     title: 'Queued after another run',
-    text: 'The job’s concurrency is “queue”, so a new run waits for the earlier one to finish.',
+    text: 'The run starts when the earlier one has finished.',
   },
   disabled: { title: 'The job was disabled', text: 'Enable the job to resume scheduled runs.' },
   'not started yet': {

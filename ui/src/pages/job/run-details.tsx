@@ -13,8 +13,9 @@ import { Moment, Took, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 
 /** Why it ran: its due time, an earlier run, or somebody. */
-function triggerOf(job: Job, { repeats, scheduled_at, root_group_id: root }: Execution) {
+function triggerOf(job: Job, { repeats, backfill, scheduled_at, root_group_id: root }: Execution) {
   if (repeats) return <Link to={runAddress(job.name, repeats)}>replay</Link>;
+  if (backfill) return 'backfill';
   return scheduled_at ? 'schedule' : root ? 'parent job' : 'manual';
 }
 

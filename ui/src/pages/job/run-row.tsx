@@ -44,7 +44,8 @@ function Timeline({ run, origin, scale, now }: { run: Run; origin: number; scale
 function describeCause({ row, run, origin }: Entry): string {
   if (row?.outcome === 'late' && run) return `Launched ${formatDuration(run.started - origin)} late`;
   if (row) return row.outcome === 'launched' ? 'Scheduled' : explainRow(row).title;
-  const { repeats, scheduled_at, root_group_id } = run!.executions[0]!;
+  const { repeats, backfill, scheduled_at, root_group_id } = run!.executions[0]!;
+  if (backfill) return 'Launched by a backfill';
   return repeats ? 'Replay' : scheduled_at ? 'Scheduled' : root_group_id ? 'After its parent' : 'Manual';
 }
 

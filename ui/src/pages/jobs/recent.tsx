@@ -34,7 +34,7 @@ export function RecentStrip({ job, runs }: { job: Job; runs: RecentRun[] }) {
   const counts = [...new Set(names)].map(
     (name) => `${name}: ${names.filter((other) => other === name).length}`,
   );
-  const describe = ({ started_at: start, finished_at: end }: RecentRun) =>
+  const describe = ({ launched_at: start, finished_at: end }: RecentRun) =>
     `${formatTime(start, zone)}${end ? `, ${formatDuration(Date.parse(end) - Date.parse(start))}` : ''}`;
   return (
     <Link
