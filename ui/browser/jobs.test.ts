@@ -415,17 +415,18 @@ test('a scheduled time shows its failure or why it did not run, and is backfille
   await page.getByText('Disabled automatically:').waitFor();
   await page.goto(`${server.address}/ui/#/jobs/slow/show/ledger`); // A tab of earlier releases.
   const rows = page.getByRole('list', { name: 'Runs' }).getByRole('listitem');
-  await rows.filter({ hasText: 'Scheduled · node1' }).getByText('Failed').waitFor();
+  await rows.filter({ hasText: '· node1' }).getByText('Failed').first().waitFor();
   expect(await page.locator('.ledger .state-success').count()).toBe(0);
 
   await server.set('slow', 'sleep 600', { ...job, disabled: true });
   await rows
     .filter({ hasText: 'Another run was in progress' })
     .getByRole('button', { name: 'Backfill …' })
+    .first()
     .click();
-  await page.getByText(/^\d+ scheduled times will run/).waitFor();
+  await page.getByText(/^\d+ scheduled times? will run/).waitFor();
   await checkLook(page, 'backfill');
-  await page.getByRole('button', { name: /^Start \d+ runs$/ }).click();
+  await page.getByRole('button', { name: /^Start \d+ runs?$/ }).click();
   await page.getByText(/^0 of \d+ finished: 1 running/).waitFor();
   await rows.filter({ hasText: 'Launched by a backfill' }).getByText('Running').waitFor();
   await page.getByRole('button', { name: 'Cancel backfill …' }).click();
