@@ -28,10 +28,9 @@ test('another server takes over, and the open page goes on', async () => {
   await other.run('everywhere');
   const seen = await visit(browser, `${other.address}/ui/`, '/jobs/everywhere/show/timeline');
   const { page } = seen;
-  await expect.poll(() => page.getByRole('link', { name: /^Success on server/ }).count()).toBe(3);
-  const tops = await page
-    .getByRole('link', { name: /^Success on server/ })
-    .evaluateAll((bars) => bars.map((bar) => bar.getBoundingClientRect().top));
+  const bars = page.locator('.ledger li', { hasText: '3 nodes' }).locator('.fill-success');
+  await expect.poll(() => bars.count()).toBe(3);
+  const tops = await bars.evaluateAll((all) => all.map((bar) => bar.getBoundingClientRect().top));
   expect(new Set(tops).size).toBe(3);
   await screenshot(page, 'timeline-of-three-nodes');
 
