@@ -45,10 +45,12 @@ class Api {
  private:
   void add_job_routes();             // jobs.cpp
   void add_job_list_route();         // job_list.cpp
+  void add_recent_runs_route();      // recent_runs.cpp
   void add_restore_route();          // restore.cpp
   void add_execution_routes();       // executions.cpp
   void add_ledger_routes();          // ledger.cpp
   void add_backfill_routes();        // backfill.cpp
+  void add_job_run_routes();         // job_runs.cpp
   void add_history_routes();         // history.cpp
   void add_live_run_routes();        // live_runs.cpp
   void add_bulk_cancel_route();      // bulk_cancel.cpp

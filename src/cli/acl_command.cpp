@@ -93,7 +93,7 @@ Result<int> show_token(const Flags& flags, const std::function<Result<AclToken>(
   const auto token = as_json ? request() : fail(as_json.error());
   if (!token) return fail(token.error());
   if (*as_json) {
-    print_line(json::serialize(token_to_json(*token)));
+    print_line(formatted(flags, json::serialize(token_to_json(*token))));
     return 0;
   }
   print_line("Accessor ID: " + token->accessor());
@@ -121,7 +121,8 @@ Result<int> show_acl_list(const Flags& flags, Result<std::vector<Item>> (*fetch)
     if (*as_json) objects.push_back(to_object(item));
     if (!*as_json) rows.push_back(to_row(item));
   }
-  *as_json ? print_line(json::serialize(objects)) : print(format_table(head, rows));
+  *as_json ? print_line(formatted(flags, json::serialize(objects)))
+           : print(format_table(head, rows));
   return 0;
 }
 
@@ -227,7 +228,7 @@ Result<int> show_acl_policy(const Flags& flags) {
   auto policy = acl_subject(flags, kPolicyName).and_then(std::bind_front(fetch_policy, flags));
   if (!policy) return fail(policy.error());
   if (*as_json) {
-    print_line(json::serialize(policy_to_json(*policy)));
+    print_line(formatted(flags, json::serialize(policy_to_json(*policy))));
   } else {
     std::erase(*policy->mutable_rules(), '\r');
     print_line("Name: " + policy->name() + "\nRules:\n" + policy->rules());

@@ -1,5 +1,6 @@
 #include "cli/api_command.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 #include <cstdlib>
@@ -9,14 +10,11 @@
 #include "base/file.h"
 #include "base/saved_text.h"
 #include "cli/credentials.h"
+#include "cli/time_text.h"
 #include "config/config.h"
+#include "jobfile/tree.h"
 
 namespace dkron::cli {
-namespace {
-
-constexpr char kZeroTime[] = "0001-01-01T00:00:00Z";
-
-}  // namespace
 
 ApiClient client_of(const Flags& flags) {
   const char* variable = std::getenv("DKRON_API_ADDR");
@@ -55,8 +53,27 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
 
 Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {
   const std::string format = flags.get("format", options);
-  if (format != "table" && format != "json") return usage_error("--format must be table or json");
-  return format == "json";
+  if (format == "json" || format == "yaml") return true;
+  const auto option = std::ranges::find(options, kFormat.name, &Option::name);
+  if (option->standard != kFormat.standard)
+    return usage_error("--format must be json or yaml");
+  if (format != "table") return usage_error("--format must be table, json or yaml");
+  return false;
+}
+
+std::string formatted(const Flags& flags, const std::string& json_text) {
+  if (flags.get("format", std::array{kFormat}) != "yaml") return json_text;
+  // Text that is not JSON is printed as it is.
+  return jobfile::json_to_yaml(json_text).value_or(json_text);
+}
+
+Result<int> print_document(const Flags& flags, const std::string& path) {
+  if (auto format = wants_json(flags, std::array{kDocumentFormat}); !format)
+    return fail(format.error());
+  const auto body = client_of(flags).call("GET", path + "?pretty");
+  if (!body) return fail(body.error());
+  print_line(formatted(flags, *body));
+  return 0;
 }
 
 Result<json::value> parse(const std::string& text) {
@@ -73,9 +90,13 @@ std::string text_of(const json::object& object, std::string_view name) {
   return value->is_string() ? std::string(value->as_string()) : json::serialize(*value);
 }
 
+Instant instant_of(const json::object& object, std::string_view name) {
+  return parse_rfc3339(text_of(object, name)).value_or(Instant());
+}
+
 std::string time_of(const json::object& object, std::string_view name) {
-  const std::string text = text_of(object, name);
-  return text.empty() || text == kZeroTime ? "-" : text;
+  const Instant time = instant_of(object, name);
+  return time.is_zero() ? "-" : readable_time(time);
 }
 
 bool is_true(const json::object& object, std::string_view name) {
@@ -117,7 +138,7 @@ Result<int> print_list(const Flags& flags, std::span<const Option> options, cons
   if (!value) return fail(value.error());
   if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
   if (*as_json) {
-    print_line(list->body);
+    print_line(formatted(flags, list->body));
   } else {
     print(to_table(value->as_array()));
   }

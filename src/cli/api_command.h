@@ -25,17 +25,26 @@ using config::Type;
 inline constexpr Option kApiAddr{"api-addr", Type::String, "http://127.0.0.1:8080",
                                  "Address of a server's HTTP API, or up to 16 separated by commas\n"
                                  "(environment: DKRON_API_ADDR)"};
-inline constexpr Option kFormat{"format", Type::String, "table", "Output format: table or json"};
+inline constexpr Option kFormat{"format", Type::String, "table",
+                                "Output format: table, json or yaml"};
+inline constexpr Option kDocumentFormat{"format", Type::String, "json",
+                                        "Output format: json or yaml"};
 inline constexpr std::array kPlainOptions{kApiAddr};
+inline constexpr std::array kDocumentOptions{kApiAddr, kDocumentFormat};
 
 ApiClient client_of(const Flags& flags);  // The flag, else the environment, else the default.
 // With the certificates and credentials of credentials.h.
 ApiClient client_for(const std::string& address, const Flags& flags);
-// From --format; `options` are the command's.
+// Whether --format asks for data (JSON or YAML) instead of a table; `options` are the command's.
 Result<bool> wants_json(const Flags& flags, std::span<const Option> options);
+// The JSON text, converted to YAML if --format asks for that.
+std::string formatted(const Flags& flags, const std::string& json_text);
+// For a command with kDocumentFormat: prints what a GET of `path` returns.
+Result<int> print_document(const Flags& flags, const std::string& path);
 
 Result<json::value> parse(const std::string& text);                      // An answer of the server.
 std::string text_of(const json::object& object, std::string_view name);  // "" when absent.
+Instant instant_of(const json::object& object, std::string_view name);   // Zero when absent.
 std::string time_of(const json::object& object, std::string_view name);  // "-" when absent.
 bool is_true(const json::object& object, std::string_view name);
 

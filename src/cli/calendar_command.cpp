@@ -35,11 +35,7 @@ Result<int> list_calendars(const Flags& flags) {
 
 Result<int> get_calendar(const Flags& flags) {
   if (flags.positional.size() != 1) return usage_error("expected exactly one calendar name");
-  const auto body =
-      client_of(flags).call("GET", calendar_path(flags.positional.front()) + "?pretty");
-  if (!body) return fail(body.error());
-  print_line(*body);
-  return 0;
+  return print_document(flags, calendar_path(flags.positional.front()));
 }
 
 Result<int> set_calendar(const Flags& flags) {
@@ -76,7 +72,7 @@ Command calendar_command() {
   group.is_ours = true;
   group.commands = {
       {"delete", "Delete calendars", "", "NAME...", kPlainOptions, delete_calendars, {}},
-      {"get", "Show a calendar as JSON", "", "NAME", kPlainOptions, get_calendar, {}},
+      {"get", "Show a calendar", "", "NAME", kDocumentOptions, get_calendar, {}},
       {"list", "List calendars", "", "", kCalendarListOptions, list_calendars, {}},
       {"set",
        "Create or replace a calendar from a file",

@@ -40,11 +40,11 @@ int report_unknown(const Found& group, const std::string& word) {
 // Accepts "-n x", "-n=x" and "-nx".
 void expand_short_flags(const Command& command, std::span<const config::Option> options,
                         std::vector<std::string>* arguments) {
-  if (command.short_flags.empty()) return;
+  const auto short_flags = short_flags_of(command);
+  if (short_flags.empty()) return;
   for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
     std::string& word = (*arguments)[i];
-    if (const auto found = command.short_flags.find(word.substr(0, 2));
-        found != command.short_flags.end()) {
+    if (const auto found = short_flags.find(word.substr(0, 2)); found != short_flags.end()) {
       if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
       word.replace(0, 2, found->second);
     }
@@ -164,6 +164,12 @@ tl::unexpected<Error> usage_error(std::string message) {
   return fail(ErrorCode::InvalidArgument, std::move(message));
 }
 
+std::map<std::string, std::string> short_flags_of(const Command& command) {
+  std::map<std::string, std::string> flags = command.short_flags;
+  if (find_option(command.options, "format") != nullptr) flags.emplace("-o", "--format");
+  return flags;
+}
+
 std::vector<std::string> list_values(const config::Flags& flags, std::string_view name) {
   std::vector<std::string> items;
   const auto given = flags.given.find(name);
@@ -206,8 +212,8 @@ Found find_command(const Command& root, std::vector<std::string>* words) {
     const std::size_t at = find_word(*words, found.options());
     if (at == words->size()) break;
     const auto& commands = found.command->commands;
-    const auto sub = std::find_if(commands.begin(), commands.end(),
-                                  [&](const Command& c) { return c.name == (*words)[at]; });
+    const std::string name = (*words)[at] == "ls" ? "list" : (*words)[at];
+    const auto sub = std::ranges::find(commands, name, &Command::name);
     if (sub == commands.end()) break;
     words->erase(words->begin() + static_cast<std::ptrdiff_t>(at));
     found = enter(found, *sub);

@@ -55,6 +55,9 @@ struct Command {
   int error_status = 1;  // For a command whose status 1 means something else.
 };
 
+// Those that the command declares, and -o if it has --format.
+std::map<std::string, std::string> short_flags_of(const Command& command);
+
 // A command and what leads to it.
 struct Found {
   const Command* command;

@@ -2,12 +2,14 @@
 // executions and its end.
 #include <algorithm>
 #include <boost/json.hpp>
+#include <cstdio>
 #include <map>
+#include <set>
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "cli/job_files.h"
 #include "cli/job_support.h"
-#include "net/loop.h"
 
 namespace dkron::cli {
 namespace {
@@ -15,14 +17,16 @@ namespace {
 constexpr Option kRespectConcurrency{
     "respect-concurrency", Type::Bool, "",
     "Apply the job's concurrency policy, and fail if it blocks the run"};
-constexpr Option kWait{"wait", Type::Bool, "",
-                       "Wait for the run to finish, and exit with status 1 if it fails"};
-constexpr std::array kReplayOptions{kApiAddr, kRespectConcurrency, kWait};
+constexpr Option kWait{
+    "wait", Type::Bool, "",
+    "Stream the run's output until it finishes, and exit with status 1 if it fails"};
+constexpr Option kQuiet{"quiet", Type::Bool, "", "With --wait, do not show the run's output"};
+constexpr std::array kReplayOptions{kApiAddr, kRespectConcurrency, kWait, kQuiet};
 constexpr std::array kRunOptions{
     kApiAddr,
     Option{"env", Type::String, "",
            "Environment variable for this run, as NAME=VALUE. Can be repeated."},
-    kRespectConcurrency, kWait};
+    kRespectConcurrency, kWait, kQuiet};
 
 // For so long a server may be away that somebody waits at.
 constexpr Duration kAwayLimit = minutes(2);
@@ -30,6 +34,7 @@ constexpr Duration kAgainPause = seconds(1);
 // A start is recorded within a fifth of a second, unless its node is in trouble.
 constexpr Duration kRecordLimit = seconds(1);
 constexpr Duration kRecordPause = milliseconds(40);
+constexpr Duration kRunPollInterval = milliseconds(100);
 
 std::string describe_execution(const json::object& execution) {
   return "execution " + text_of(execution, "id") + ", attempt " + text_of(execution, "attempt") +
@@ -94,17 +99,6 @@ Result<int> report_end(const ApiClient& client, const std::string& name, const s
   return show_end(name, results);
 }
 
-bool is_away(const Result<net::FetchResult>& answer) {
-  return !answer || (answer->status >= 502 && answer->status <= 504);
-}
-
-void let_pass(Duration time) {
-  net::Loop loop;
-  const auto timer = loop.make_timer();
-  timer->start(time, [&loop] { loop.stop(); });
-  loop.run();
-}
-
 // The server may restart and the leader change while the run goes on: then the same is asked again,
 // and its key makes it one run.
 Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::string& path,
@@ -117,7 +111,7 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
     auto answer = client.ask("POST", path, body, Duration(0), key);
     const Duration now = system_clock().steady();
     if (now - asked_at > kAgainPause) away_since = now;  // It was there all the time.
-    if (!is_away(answer) || now - away_since >= kAwayLimit) return answer;
+    if (!is_server_away(answer) || now - away_since >= kAwayLimit) return answer;
     let_pass(kAgainPause);
   }
 }
@@ -148,13 +142,64 @@ void await_record(const ApiClient& client, const std::string& name, const std::s
   }
 }
 
+// False also for a server of an earlier release, which cannot report the result of one run.
+bool can_stream_output(const ApiClient& client, const std::string& name) {
+  return may_read_logs(client, name) && client.call("GET", job_path(name) + "/runs/0").has_value();
+}
+
+// Prints the output of the run's executions that are not in `shown`, one after another.
+void stream_new_executions(const ApiClient& client, const std::string& name,
+                           const std::string& group, std::set<std::string>* shown) {
+  const std::string path = job_path(name) + "/executions";
+  const auto executions =
+      array_from(client.get_list(path + "?_order=ASC&output_size_limit=0&consistent=true")
+                     .map(&net::FetchResult::body));
+  for (const json::value& value : executions.value_or(json::array())) {
+    const json::object* execution = value.if_object();
+    if (execution == nullptr || text_of(*execution, "group_id") != group) continue;
+    const std::string title =
+        text_of(*execution, "node_name") + ", attempt " + text_of(*execution, "attempt");
+    if (!shown->insert(title).second) continue;
+    std::fflush(stdout);
+    if (shown->size() > 1) print_notes("--- ", {title});
+    const std::string id = net::encode_segment(text_of(*execution, "id"));
+    if (auto printed = print_output_until_end(client, std::string(path).append("/").append(id));
+        !printed)
+      print_notes("warning: ", {"the output is incomplete: " + printed.error().message});
+  }
+}
+
+Result<void> stream_run(const ApiClient& client, const std::string& name,
+                        const std::string& group) {
+  const std::string path = job_path(name) + "/runs/" + group + "?consistent=true";
+  std::set<std::string> shown;
+  Duration reached_at = system_clock().steady();
+  for (;; let_pass(kRunPollInterval)) {
+    const auto response = client.ask("GET", path);
+    if (is_server_away(response) && system_clock().steady() - reached_at < kAwayLimit) continue;
+    if (!response) return fail(response.error());
+    if (response->status == 404) return {};  // The job has been deleted.
+    if (!ApiClient::is_success(*response))
+      return fail(ErrorCode::Internal, ApiClient::error_text(*response));
+    const auto run = object_from(response->body);
+    if (!run) return fail(run.error());
+    stream_new_executions(client, name, group, &shown);
+    if (text_of(*run, "result") != "running") return {};
+    reached_at = system_clock().steady();
+  }
+}
+
 Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
                       std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
   const bool respects = config::read_bool(flags.get("respect-concurrency", kReplayOptions));
-  const std::string path = job_path(name) + action + "?wait=" + (waits ? "true" : "false") +
-                           "&respect_concurrency=" + (respects ? "true" : "false");
+  const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
+  if (is_quiet && !waits) return usage_error("--quiet requires --wait");
   const ApiClient client = client_of(flags);
+  const bool streams = waits && !is_quiet && can_stream_output(client, name);
+  const std::string path = job_path(name) + action +
+                           "?wait=" + (waits && !streams ? "true" : "false") +
+                           "&respect_concurrency=" + (respects ? "true" : "false");
   const auto answer =
       waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));
   if (!answer) return fail(answer.error());
@@ -167,9 +212,13 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
     if (may_read_logs(client, name)) await_record(client, name, group);
     return 0;
   }
-  if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));
-      !result.empty())
+  if (streams) {
+    std::fflush(stdout);
+    if (auto streamed = stream_run(client, name, group); !streamed) return fail(streamed.error());
+  } else if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));
+             !result.empty()) {
     return show_end(name, {{"", result}});
+  }
   const auto job = parse(answer->body);
   if (!job || !job->is_object())
     return fail(ErrorCode::Corrupt, "the server's response is not a job");

@@ -1,8 +1,13 @@
 #include "cli/job_support.h"
 
 #include <boost/json.hpp>
+#include <utility>
 
+#include "base/clock.h"
+#include "base/go_text.h"
+#include "cli/time_text.h"
 #include "net/http.h"
+#include "net/loop.h"
 
 namespace dkron::cli {
 
@@ -22,6 +27,62 @@ std::string execution_result(const json::object& execution) {
   if (is_true(execution, "success")) return "success";
   if (text_of(execution, "status") == "cancelled") return "cancelled";
   return is_true(execution, "lost") ? "lost" : "failed";
+}
+
+std::string execution_duration(const json::object& execution, Instant now) {
+  const Instant started = instant_of(execution, "started_at");
+  const Instant finished = instant_of(execution, "finished_at");
+  return started.is_zero() ? "-"
+                           : readable_duration((finished.is_zero() ? now : finished) - started);
+}
+
+std::string job_trigger(const json::object& job) {
+  const std::string parent = job.contains("parents") ? "several" : text_of(job, "parent_job");
+  return parent.empty() ? text_of(job, "schedule") : "after " + parent;
+}
+
+Result<json::object> object_from(const Result<std::string>& body) {
+  auto value = body.and_then(parse);
+  if (!value) return fail(value.error());
+  if (!value->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a JSON object");
+  return std::move(value->get_object());
+}
+
+Result<json::array> array_from(const Result<std::string>& body) {
+  auto value = body.and_then(parse);
+  if (!value) return fail(value.error());
+  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  return std::move(value->get_array());
+}
+
+Result<Instant> read_job_time(const ApiClient& client, const std::string& job,
+                              const std::string& text) {
+  TimeZone zone = TimeZone::local();
+  if (parse_rfc3339(text + "T00:00:00Z")) {
+    const auto stored = object_from(client.call("GET", job_path(job)));
+    if (!stored) return fail(stored.error());
+    if (const std::string name = text_of(*stored, "timezone"); !name.empty()) {
+      const auto loaded = TimeZone::load(name);
+      if (!loaded) return fail(loaded.error());
+      zone = *loaded;
+    }
+  }
+  const Instant now = system_clock().wall();
+  if (const auto time = parse_time_argument(text, now, now, zone)) return *time;
+  return usage_error("invalid time " + go::quote(text) +
+                     ": write 2026-03-01T02:00:00Z, 2026-03-01, now or -24h");
+}
+
+bool is_server_away(const Result<net::FetchResult>& response) {
+  return !response || (response->status >= 502 && response->status <= 504);
+}
+
+void let_pass(Duration time) {
+  net::Loop loop;
+  const auto timer = loop.make_timer();
+  timer->start(time, [&loop] { loop.stop(); });
+  loop.run();
 }
 
 }  // namespace dkron::cli

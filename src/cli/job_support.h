@@ -3,6 +3,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "cli/api_command.h"
 
@@ -12,6 +13,31 @@ std::string job_path(const std::string& name);
 Result<std::string> single_name(const Flags& flags);  // The one positional argument.
 // "running", "success", "cancelled", "lost" or "failed".
 std::string execution_result(const json::object& execution);
+// Up to `now` while it is running.
+std::string execution_duration(const json::object& execution, Instant now);
+// Its schedule, or its parents.
+std::string job_trigger(const json::object& job);
+
+// "running: 3 of 10 finished ..."; job_backfill.cpp.
+std::string backfill_summary(const json::object& backfill);
+
+Result<json::object> object_from(const Result<std::string>& body);
+Result<json::array> array_from(const Result<std::string>& body);
+// The value of a time flag or argument. Dates are in the time zone of the job.
+Result<Instant> read_job_time(const ApiClient& client, const std::string& job,
+                              const std::string& text);
+// No response, or one that a failover or a restart causes.
+bool is_server_away(const Result<net::FetchResult>& response);
+void let_pass(Duration time);
+
+// For dkron job ...: job_list.cpp, job_status.cpp, job_ledger.cpp, job_backfill.cpp, job_logs.cpp
+std::vector<Command> job_list_commands();
+std::vector<Command> job_status_commands();
+std::vector<Command> job_ledger_commands();
+Command job_backfill_command();
+Command job_logs_command();
+// Prints the output of the execution at `path` as it arrives, and ends the last line.
+Result<void> print_output_until_end(const ApiClient& client, const std::string& path);
 
 // job_live.cpp, job_run.cpp
 Result<int> run_job(const Flags& flags);
@@ -20,7 +46,5 @@ Result<int> replay_run(const Flags& flags);
 std::span<const Option> replay_options();
 Result<int> cancel_runs(const Flags& flags);
 std::span<const Option> cancel_options();
-Result<int> show_logs(const Flags& flags);
-std::span<const Option> logs_options();
 
 }  // namespace dkron::cli

@@ -48,14 +48,14 @@ void print_messages(const json::object& report) {
 }
 
 // Prints what the members said; status 1 when one of them did not follow.
-Result<int> show_report(const std::string& body, bool as_json, bool is_list) {
+Result<int> show_report(const Flags& flags, const std::string& body, bool as_json, bool is_list) {
   const auto value = parse(body);
   if (!value) return fail(value.error());
   if (!value->is_object())
     return fail(ErrorCode::Corrupt, "the server's response is not a keyring report");
   const json::object& report = value->as_object();
   if (as_json) {
-    print_line(body);
+    print_line(formatted(flags, body));
   } else {
     if (is_list) print(key_table(report));
     print_messages(report);
@@ -78,7 +78,7 @@ Result<int> ask_keyring(const Flags& flags, const std::string& method, std::stri
   const bool is_report =
       answer->status == 200 || (answer->status == 500 && answer->body.starts_with("{\"members\""));
   if (!is_report) return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
-  return show_report(answer->body, *as_json, is_list);
+  return show_report(flags, answer->body, *as_json, is_list);
 }
 
 Result<int> list_keys(const Flags& flags) {

@@ -36,7 +36,7 @@ Result<int> change_drain(const Flags& flags, const std::string& action) {
   if (!value) return fail(value.error());
   if (!value->is_object() || !value->as_object().contains("drained"))
     return fail(ErrorCode::Corrupt, "the server's response has no drain state");
-  print_line(*as_json ? *body : drain_report(name, value->as_object()));
+  print_line(*as_json ? formatted(flags, *body) : drain_report(name, value->as_object()));
   return 0;
 }
 

@@ -82,7 +82,7 @@ Result<int> list_peers(const Flags& flags) {
   const auto configuration = fetch_raft_configuration(flags);
   if (!configuration) return fail(configuration.error());
   if (*as_json) {
-    print_line(to_json(*configuration));
+    print_line(formatted(flags, to_json(*configuration)));
   } else {
     print_peers(*configuration);
   }

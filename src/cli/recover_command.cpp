@@ -39,7 +39,7 @@ Result<int> show_entries(const Flags& flags) {
   auto entries = recover::tell_entries(*data, range->first, range->second);
   if (!entries) return failed(entries.error());
   if (*as_json) {
-    print_line(recover::to_json(*entries));
+    print_line(formatted(flags, recover::to_json(*entries)));
     return 0;
   }
   for (const recover::ToldEntry& entry : *entries) {
@@ -66,7 +66,7 @@ Result<int> inspect(const Flags& flags) {
   auto found = flags.has("api-addr") ? read_report(flags.get("api-addr", kInspectOptions), flags)
                                      : data_directory(flags).and_then(inspect_directory);
   if (!found) return failed(found.error());
-  print_line(*as_json ? recover::to_json(*found) : describe(*found));
+  print_line(*as_json ? formatted(flags, recover::to_json(*found)) : describe(*found));
   return found->damage.empty() && found->state_problem.empty() ? 0 : 1;
 }
 

@@ -83,7 +83,7 @@ Result<int> run_diff(const Flags& flags) {
       kCompareTimeout);
   const auto diff = body.and_then(to_object);
   if (!diff) return failed(diff.error());
-  print_line(*as_json ? *body : diff_text(*diff));
+  print_line(*as_json ? formatted(flags, *body) : diff_text(*diff));
   return 0;
 }
 

@@ -72,7 +72,7 @@ Result<int> plan_recovery(const Flags& flags) {
   if (!plan) return failed(plan.error());
   const std::string file = flags.get("out", kPlanOptions);
   const std::string text = recover::to_json(*plan);
-  print_line(*as_json ? text : describe(*plan, file, directories));
+  print_line(*as_json ? formatted(flags, text) : describe(*plan, file, directories));
   if (auto written = write_file_durably(file, text + "\n"); !written) return fail(written.error());
   return 0;
 }

@@ -73,7 +73,8 @@ Result<int> show_scheduler(const Flags& flags) {
   if (!as_json) return fail(as_json.error());
   auto response = call_scheduler(flags, "GET", "");
   if (!response) return fail(response.error());
-  print_line(*as_json ? json::serialize(*response) : scheduler_report(*response, "policy"));
+  print_line(*as_json ? formatted(flags, json::serialize(*response))
+                      : scheduler_report(*response, "policy"));
   return 0;
 }
 
@@ -83,7 +84,7 @@ Result<int> pause_scheduler(const Flags& flags) {
   const auto response = call_scheduler(flags, "POST", "/pause");
   if (!response) return fail(response.error());
   if (*as_json) {
-    print_line(json::serialize(*response));
+    print_line(formatted(flags, json::serialize(*response)));
   } else if (is_true(*response, "changed")) {
     print_line("Paused the scheduler. No scheduled runs start until `dkron scheduler resume`.");
   } else {
@@ -98,7 +99,8 @@ Result<int> preview_resume(const Flags& flags, const std::string& missed, bool a
   if (missed == "skip") {
     for (json::object* job : due_jobs_in(*response)) (*job)["runs"] = 0;
   }
-  print_line(as_json ? json::serialize(*response) : scheduler_report(*response, missed));
+  print_line(as_json ? formatted(flags, json::serialize(*response))
+                     : scheduler_report(*response, missed));
   if (!as_json) print_line("Dry run: nothing was changed.");
   return 0;
 }
@@ -113,7 +115,7 @@ Result<int> resume_scheduler(const Flags& flags) {
   auto response = call_scheduler(flags, "POST", "/resume?missed=" + missed);
   if (!response) return fail(response.error());
   if (*as_json) {
-    print_line(json::serialize(*response));
+    print_line(formatted(flags, json::serialize(*response)));
   } else if (is_true(*response, "changed")) {
     print("Resumed the scheduler.\n" + due_jobs_report(*response, "Jobs that came due:"));
   } else {

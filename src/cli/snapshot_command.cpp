@@ -23,6 +23,7 @@ constexpr std::array kSaveOptions{
     Option{"stale", Type::Bool, "",
            "Save without contacting the leader. The latest changes may be missing."},
     Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
+constexpr std::array kSnapshotJobsOptions{kDocumentFormat};
 constexpr std::array kSnapshotListOptions{kFormat};
 constexpr std::array kSnapshotInspectOptions{kFormat,
                                              Option{"jobs", Type::Bool, "", "Also list the jobs"}};
@@ -148,14 +149,14 @@ std::string job_line(const store::JobDefinition& job) {
 }
 
 // As they come, however many they are.
-Result<void> print_jobs(const Path& file, bool as_json) {
+Result<void> append_jobs(const Path& file, bool as_json, std::string* out) {
   bool is_first = true;
   const auto read = archive::decode(file, [&](const archive::Row& row) {
     store::JobDefinition job;
     if (!row.key.starts_with("j/") || !job.ParseFromString(row.value)) return;
-    if (as_json && !is_first) print(",");
+    if (as_json && !is_first) *out += ',';
     is_first = false;
-    print(as_json ? job_json(job) : job_line(job));
+    *out += as_json ? job_json(job) : job_line(job);
   });
   return read ? Result<void>() : fail(read.error());
 }
@@ -167,14 +168,14 @@ Result<int> inspect_snapshot(const Flags& flags) {
   if (!file) return fail(file.error());
   const auto contents = archive::decode(file->file());
   if (!contents) return fail(contents.error());
-  print(*as_json ? to_json(*contents) : to_text(*contents));
+  std::string text = *as_json ? to_json(*contents) : to_text(*contents);
   const bool with_jobs = config::read_bool(flags.get("jobs", kSnapshotInspectOptions));
   if (with_jobs) {
-    print(*as_json ? ",\"jobs\":[" : "Jobs:\n");
-    if (auto printed = print_jobs(file->file(), *as_json); !printed) return fail(printed.error());
-    if (*as_json) print("]");
+    text += *as_json ? ",\"jobs\":[" : "Jobs:\n";
+    if (auto read = append_jobs(file->file(), *as_json, &text); !read) return fail(read.error());
+    if (*as_json) text += ']';
   }
-  if (*as_json) print("}\n");
+  print(*as_json ? formatted(flags, text + "}\n") : text);
   return 0;
 }
 
@@ -183,6 +184,7 @@ Result<int> inspect_snapshot(const Flags& flags) {
 // For `dkron job apply`, so that single jobs can be taken from a backup.
 Result<int> extract_jobs(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected a snapshot file");
+  if (auto format = wants_json(flags, kSnapshotJobsOptions); !format) return fail(format.error());
   std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
   const bool takes_all = missing.empty();
   std::string body = "[";
@@ -198,7 +200,7 @@ Result<int> extract_jobs(const Flags& flags) {
   if (!read) return fail(read.error());
   if (!missing.empty())
     return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
-  print_line(model::pretty(body + "]"));
+  print_line(formatted(flags, model::pretty(body + "]")));
   return 0;
 }
 
@@ -227,7 +229,7 @@ Result<int> list_snapshots(const Flags& flags) {
     objects.emplace_back(json::object{
         {"file", file.path.string()}, {"written_at", time}, {"bytes", file.size_bytes}});
   }
-  print_line(*as_json ? json::serialize(objects)
+  print_line(*as_json ? formatted(flags, json::serialize(objects))
                       : format_table({"FILE", "WRITTEN", "BYTES"}, rows));
   return 0;
 }
@@ -279,10 +281,10 @@ Command snapshot_command() {
   group.name = "snapshot";
   group.summary = "Save and restore snapshots of the cluster state";
   Command jobs = snapshot_subcommand(
-      "jobs", "Print the jobs in a snapshot as JSON",
+      "jobs", "Print the jobs in a snapshot",
       "Prints the definitions of the named jobs, or of all jobs, in the format that `dkron job\n"
       "apply` accepts. Needs no running server.",
-      {}, extract_jobs);
+      kSnapshotJobsOptions, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
   Command listing = snapshot_subcommand(
       "list", "List the files in a snapshot directory or S3 prefix",

@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
+#include <cstdint>
+#include <filesystem>
 
 #include <algorithm>
 #include <cerrno>
@@ -15,6 +17,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/api_addresses.h"
+#include "cli/progress_bar.h"
 #include "cli/snapshot_location.h"
 #include "cli/snapshot_support.h"
 #include "recover/recovery.h"
@@ -49,7 +52,8 @@ class Upload {
     auto pages = archive::Pages::open(file);
     if (!pages) return fail(pages.error());
     if (auto begun = ask("POST", path_, {}); !begun) return begun;
-    auto sent = send(&*pages);
+    std::error_code ignored;
+    auto sent = send(&*pages, std::filesystem::file_size(file, ignored));
     if (!sent) (void)client_.ask("DELETE", path_);  // It would be given up later anyway.
     return sent;
   }
@@ -61,7 +65,9 @@ class Upload {
     return id;
   }
 
-  Result<void> send(archive::Pages* pages) {
+  Result<void> send(archive::Pages* pages, std::uintmax_t file_bytes) {
+    ProgressBar progress("Restoring the snapshot");
+    std::uint64_t sent_bytes = 0;
     std::uint64_t number = 0;
     std::string page;
     while (true) {
@@ -69,6 +75,8 @@ class Upload {
       if (!found) return fail(found.error());
       if (!*found) return ask("POST", path_ + "/finish?pages=" + std::to_string(number), {});
       if (auto sent = ask("PUT", path_ + "/" + std::to_string(++number), page); !sent) return sent;
+      sent_bytes += page.size();
+      progress.update(static_cast<double>(sent_bytes) / static_cast<double>(file_bytes));
     }
   }
 

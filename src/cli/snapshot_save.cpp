@@ -1,11 +1,13 @@
 // How a snapshot comes from a server, or from the data directory of one, into a file.
 #include <fcntl.h>
 #include <unistd.h>
+#include <cstdint>
 
 #include <cerrno>
 #include <functional>
 
 #include "agent/daemon.h"
+#include "cli/progress_bar.h"
 #include "cli/snapshot_support.h"
 #include "raft/identity.h"
 #include "recover/committed_state.h"
@@ -18,8 +20,11 @@ Result<void> download(const ApiClient& client, const Path& file, bool is_stale) 
   auto opened = open_file(file, O_CREAT | O_TRUNC | O_WRONLY);
   if (!opened) return fail(opened.error());
   Result<void> written;
+  ProgressBar progress("Saving the snapshot");
+  std::uint64_t received_bytes = 0;
   auto fetched = client.download(is_stale ? "/v1/snapshot?stale" : "/v1/snapshot",
                                  [&](std::string_view bytes) {
+                                   progress.update_bytes(received_bytes += bytes.size());
                                    written = write_all(opened->get(), bytes, file);
                                    return written.has_value();
                                  });

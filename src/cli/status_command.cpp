@@ -65,7 +65,7 @@ Result<int> print_cluster_status(const Flags& flags, bool as_json) {
   const json::object* health = value->if_object();
   if (health == nullptr || !health->contains("status"))
     return fail(ErrorCode::Corrupt, "the server's response has no status");
-  print_line(as_json ? *body : status_report(*health));
+  print_line(as_json ? formatted(flags, *body) : status_report(*health));
   const std::string status = text_of(*health, "status");
   if (status == "healthy") return 0;
   return status == "degraded" ? kExitDegraded : kExitUnavailable;

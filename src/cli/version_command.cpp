@@ -1,6 +1,9 @@
+#include <array>
 #include <cstdio>
 
 #include "agent/daemon.h"
+#include "base/go_text.h"
+#include "cli/api_command.h"
 #include "cli/commands.h"
 #include "cli/commit.h"
 
@@ -11,7 +14,16 @@ Command version_command() {
   command.name = "version";
   command.summary = "Show the version";
   command.reads_config = false;
-  command.run = [](const config::Flags&) -> Result<int> {
+  static constexpr std::array kOptions{kFormat};
+  command.options = kOptions;
+  command.run = [](const config::Flags& flags) -> Result<int> {
+    const auto as_json = wants_json(flags, kOptions);
+    if (!as_json) return fail(as_json.error());
+    if (*as_json) {
+      print_line(formatted(flags, "{\"version\":" + go::quote(agent::version()) +
+                                      ",\"commit\":" + go::quote(commit()) + "}"));
+      return 0;
+    }
     // Labels and the protocol line are the reference's; scripts read them.
     std::printf(
         "Name: Dkron\nVersion: %s\nCodename: C++\nAgent Protocol: 5 (Understands back to: 2)\n"

@@ -13,6 +13,7 @@
 #include "jobfile/canonical.h"
 #include "jobfile/tree.h"
 #include "model/news.h"
+#include "model/next_runs.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -109,7 +110,7 @@ std::string list_runs(const model::Job& job, const DiffContext& context) {
   const auto schedule = model::parse_schedule(job, context.server_zone);
   if (!schedule) return "unknown (" + schedule.error().message + ")";
   std::vector<std::string> times;
-  for (const Instant run : next_runs(job, context.server_zone, context.now, kRunsShown))
+  for (const Instant run : model::next_runs(job, context.server_zone, context.now, kRunsShown))
     times.push_back(format_rfc3339(run, schedule->zone().to_civil(run).utc_offset_seconds));
   return times.empty() ? "none" : fmt::format("{}", fmt::join(times, "  "));
 }
@@ -144,24 +145,6 @@ std::string step_heading(Action action, std::string_view noun, const std::string
 }
 
 }  // namespace
-
-std::vector<Instant> next_runs(const model::Job& job, const TimeZone& server_zone, Instant now,
-                               std::size_t count) {
-  std::vector<Instant> runs;
-  const auto schedule = model::parse_schedule(job, server_zone);
-  if (!schedule) return runs;
-  model::Job state = job;
-  if (schedule->kind() == cron::Schedule::Kind::Every && !job.next.is_zero())
-    state.last_instant = job.next - schedule->interval();
-  while (runs.size() < count) {
-    const Instant run = model::next_activation(state, *schedule, now);
-    if (run.is_zero() || (!job.expires_at.is_zero() && run > job.expires_at)) break;
-    runs.push_back(run);
-    state.last_instant = run;
-    now = std::max(now, run);
-  }
-  return runs;
-}
 
 std::string describe_step(const JobStep& step, const DiffContext& context) {
   const std::string heading = step_heading(step.action, "job", step.name, step.file);

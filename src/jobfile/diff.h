@@ -19,10 +19,6 @@ struct DiffContext {
   Instant now;
 };
 
-// The first `count` scheduled times after `now`. An @every job keeps the phase of its `next`.
-std::vector<Instant> next_runs(const model::Job& job, const TimeZone& server_zone, Instant now,
-                               std::size_t count);
-
 // Lines of text. Empty if nothing changes.
 std::string describe_step(const JobStep& step, const DiffContext& context);
 std::string describe_plan(const Plan& plan, const DiffContext& context);

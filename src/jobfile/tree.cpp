@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "base/go_text.h"
+#include "codec/json.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -87,8 +88,11 @@ void append_yaml_entries(std::string* out, const codec::Node& parent, std::size_
     }
     const bool is_text = node.kind == codec::ValueKind::String;
     if (!node.children.empty()) {
+      const std::size_t start = out->size();
       *out += '\n';
       append_yaml_entries(out, node, indent + 2);
+      // The first entry shares the line of the dash.
+      if (parent.kind == codec::ValueKind::List) out->erase(start, indent + 2);
     } else if (is_text && can_be_block(node.text)) {
       append_yaml_block(out, node.text, indent + 2);
     } else {
@@ -114,6 +118,17 @@ void append_json_tree(std::string* out, const codec::Node& node, const std::stri
     append_json_tree(out, child, inner);
   }
   out->append(node.children.empty() ? "" : line_start).append(is_map ? "}" : "]");
+}
+
+codec::Node tree_of_json(const codec::JsonValue& value, std::string key) {
+  codec::Node node{.kind = value.kind(), .key = std::move(key)};
+  if (node.is_scalar()) {
+    node.text = value.text();
+    return node;
+  }
+  for (const auto& entry : value)
+    node.children.push_back(tree_of_json(entry.value, entry.key.text()));
+  return node;
 }
 
 }  // namespace
@@ -149,6 +164,20 @@ std::string to_yaml(const codec::Node& map) {
   std::string out;
   append_yaml_entries(&out, map, 0);
   return out;
+}
+
+Result<std::string> json_to_yaml(std::string_view json) {
+  std::size_t offset = 0;
+  const auto value = codec::read_json_value(json, &offset, codec::kDocumentDepthLimit);
+  if (!value || !*value) return invalid("the text is not JSON");
+  std::string out;
+  // One entry at a time, so that a long list needs no large tree.
+  for (const auto& entry : **value) {
+    codec::Node parent{.kind = (*value)->kind()};
+    parent.children.push_back(tree_of_json(entry.value, entry.key.text()));
+    append_yaml_entries(&out, parent, 0);
+  }
+  return out.empty() ? std::string((*value)->raw()) + '\n' : out;
 }
 
 }  // namespace dkron::jobfile

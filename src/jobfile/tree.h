@@ -22,5 +22,7 @@ std::string to_compact_json(const codec::Node& node);
 // Both end with a line break. The root of YAML must be a map.
 std::string to_indented_json(const codec::Node& node);
 std::string to_yaml(const codec::Node& map);
+// For a JSON map or list of any size.
+Result<std::string> json_to_yaml(std::string_view json);
 
 }  // namespace dkron::jobfile

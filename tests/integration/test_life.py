@@ -227,12 +227,12 @@ class Commands(ServerTest):
         job = '[{"name":"cli1","schedule":"@manually","executor":"shell","executor_config":{"command":"echo hi"}}]'
         self.assertEqual(run_dkron("job", "apply", "-", environment=address, stdin=job).stdout, "job cli1 (-) created\n")
         listed = run_dkron("job", "list", environment=address).stdout.splitlines()
-        self.assertEqual(listed[0].split(), ["NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED"])
+        self.assertEqual(listed[0].split(), ["NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"])
         self.assertEqual(listed[1].split()[:2], ["cli1", "@manually"])
         ran = run_dkron("job", "run", "cli1", "--wait", environment=address)
         self.assertEqual(ran.returncode, 0, ran.stderr)
         execution = s.executions("cli1")[0]
-        self.assertEqual(ran.stdout, f"job cli1 started, group {execution['group_id']}\n"
+        self.assertEqual(ran.stdout, f"job cli1 started, group {execution['group_id']}\nhi\n"
                                      f"execution {execution['id']}, attempt 1: success\njob cli1: success\n")
         shown = run_dkron("job", "executions", "cli1", "--output", environment=address).stdout
         self.assertIn("success", shown)
@@ -252,7 +252,7 @@ class Commands(ServerTest):
         started = run_dkron("job", "run", "bad1", environment=address)
         self.assertRegex(started.stdout, r"\Ajob bad1 started, group \d{19}\n\Z")
         s.wait_finished("bad1", 2)
-        ran = run_dkron("job", "run", "bad1", "--wait", environment=address)
+        ran = run_dkron("job", "run", "bad1", "--wait", "--quiet", environment=address)
         self.assertEqual(ran.returncode, 1)
         self.assertRegex(ran.stdout, r"\Ajob bad1 started, group \d+\nexecution \d+-node1, attempt 1: failed\n"
                                      r"execution \d+-node1, attempt 2: failed\njob bad1: failed\n\Z")
