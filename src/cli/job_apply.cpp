@@ -127,7 +127,9 @@ Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   for (const jobfile::JobStep& step : plan.jobs) {
     if (auto done = apply_step(store, "job", step); !done) return fail(done.error());
     if (step.stays_disabled)
-      print_line("  note: it stays disabled; use `dkron job enable`, or set disabled to false");
+      print_line(
+          "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
+          "disabled to false");
   }
   if (plan.calendars.size() + plan.jobs.size() == 1) return 0;
   const std::size_t deletions = plan.count(Action::Delete);

@@ -94,8 +94,7 @@ Command job_convert_command() {
           .run = convert_job_files,
           .commands = {},
           .target_flags = {"from"},
-          .reads_config = false,
-          .short_flags = {{"-o", "--format"}}};
+          .reads_config = false};
 }
 
 }  // namespace dkron::cli

@@ -140,8 +140,7 @@ std::vector<Command> job_export_commands() {
        .options = kJobExportOptions,
        .run = export_jobs,
        .commands = {},
-       .target_flags = {"set"},
-       .short_flags = {{"-o", "--format"}}},
+       .target_flags = {"set"}},
       {.name = "rollback",
        .summary = "Restore an earlier definition of a job",
        .description =

@@ -1,6 +1,7 @@
 #include "cli/job_store.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 
 #include "cli/job_support.h"
 #include "jobfile/canonical.h"
@@ -36,6 +37,8 @@ Result<model::Job> read_stored_job(const codec::JsonValue& value) {
   auto job = model::read_job(value, false);
   if (!job) return fail(ErrorCode::Corrupt, "cannot read the server's job: " + job.error().message);
   job->next = parse_rfc3339(json_field(value, "next").text()).value_or(Instant());
+  if (const auto reason = json_field(value, "disabled_reason"); reason.is(codec::ValueKind::String))
+    job->disabled_reason = reason.text();
   for (const auto& child : json_field(value, "dependent_jobs"))
     job->dependent_jobs.push_back(child.value.text());
   return job;
@@ -105,6 +108,15 @@ Result<std::vector<model::Job>> JobStore::list_set(const std::string& set) {
       *jobs, [&set](const model::Job& job) { return !set.empty() && jobfile::set_of(job) != set; });
   for (const model::Job& job : *jobs) listed_[job.name] = job;
   return jobs;
+}
+
+bool JobStore::fills_in_owner() {
+  if (!fills_in_owner_) {
+    const auto self = object_from(client_.call("GET", "/v1/acl/self"));
+    const std::string kind = self ? text_of(*self, "kind") : "";
+    fills_in_owner_ = kind == "token" || kind == "session" || kind == "jwt";
+  }
+  return *fills_in_owner_;
 }
 
 Result<std::vector<std::string>> JobStore::list_calendar_names() const {

@@ -28,6 +28,7 @@ class JobStore final : public jobfile::ClusterView {
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
   // An empty `set` gives all jobs. find_job() then needs no request for them.
   Result<std::vector<model::Job>> list_set(const std::string& set) override;
+  bool fills_in_owner() override;
   Result<std::vector<std::string>> list_calendar_names() const;
   Result<std::vector<Revision>> list_revisions(const std::string& name) const;  // Newest first.
   // The local zone if the server's has the same offsets, or else the server's current offset.
@@ -43,6 +44,7 @@ class JobStore final : public jobfile::ClusterView {
   ApiClient client_;
   Instant now_;
   std::map<std::string, model::Job> listed_;
+  std::optional<bool> fills_in_owner_;
 };
 
 }  // namespace dkron::cli

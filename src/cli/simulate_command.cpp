@@ -15,7 +15,7 @@
 #include "cli/progress_bar.h"
 #include "cli/simulate_input.h"
 #include "cli/simulate_output.h"
-#include "jobfile/tree.h"
+#include "cli/time_text.h"
 #include "simulate/checks.h"
 #include "simulate/simulation.h"
 
@@ -48,7 +48,7 @@ constexpr std::array kSimulateOptions{
            "Show the outcome of each scheduled time of this job, or of all with *\n(repeatable)"},
     Option{"server-timezone", Type::String, "Local",
            "Time zone of the servers, for dates and for jobs without a timezone"},
-    Option{"format", Type::String, "table", "Output format: table, json or yaml"},
+    kFormat,
 };
 
 using GivenDurations = std::map<std::string, Duration>;
@@ -56,20 +56,6 @@ using GivenDurations = std::map<std::string, Duration>;
 tl::unexpected<Error> bad_flag_value(const std::string& flag, const std::string& value,
                                      const std::string& advice) {
   return usage_error("invalid value " + go::quote(value) + " for --" + flag + ": " + advice);
-}
-
-// "+DURATION" counts from `base`, and a date starts at midnight in `zone`.
-std::optional<Instant> read_simulated_time(const std::string& text, Instant now, Instant base,
-                                           const TimeZone& zone) {
-  if (text == "now") return now;
-  if (text.starts_with('+')) {
-    const auto offset = parse_duration(text);
-    return offset ? std::optional(base + *offset) : std::nullopt;
-  }
-  if (const auto time = parse_rfc3339(text)) return *time;
-  const auto midnight = parse_rfc3339(text + "T00:00:00Z");
-  if (!midnight) return std::nullopt;
-  return zone.from_civil(TimeZone::utc().to_civil(*midnight).civil).before;
 }
 
 Result<void> read_simulated_times(const Flags& flags, simulate::Scenario* scenario) {
@@ -82,14 +68,14 @@ Result<void> read_simulated_times(const Flags& flags, simulate::Scenario* scenar
   scenario->from = now;
   for (const auto& [flag, target] : {std::pair("from", &scenario->from), {"to", &scenario->to}}) {
     const std::string text = flags.get(flag, kSimulateOptions);
-    const auto time = read_simulated_time(text, now, scenario->from, *zone);
+    const auto time = parse_time_argument(text, now, scenario->from, *zone);
     if (!time)
       return bad_flag_value(flag, text, "write 2027-03-01T02:00:00Z, 2027-03-01, now or +30d");
     *target = *time;
   }
   for (const std::string& text : list_values(flags, "outage")) {
     const std::size_t slash = text.find('/');
-    const auto start = read_simulated_time(text.substr(0, slash), now, scenario->from, *zone);
+    const auto start = parse_time_argument(text.substr(0, slash), now, scenario->from, *zone);
     const auto length = parse_duration(slash == text.npos ? "" : text.substr(slash + 1));
     if (!start || !length)
       return bad_flag_value("outage", text, "write TIME/DURATION, as in 2027-03-01T02:00:00Z/2h");
@@ -191,21 +177,9 @@ Result<simulate::Report> simulate_with_progress(const simulate::Scenario& scenar
   return simulate::simulate(scenario, [&progress](double done) { progress.update(done); });
 }
 
-Result<void> print_simulation(const SimulationResult& result, const std::string& format) {
-  if (format != "yaml") {
-    print(format == "json" ? simulation_json(result) + "\n" : simulation_text(result));
-    return {};
-  }
-  const auto tree = codec::read_documents(codec::Format::Json, simulation_json(result));
-  if (!tree) return fail(tree.error());
-  print(jobfile::to_yaml(tree->roots.front()));
-  return {};
-}
-
 Result<int> run_simulation(const Flags& flags) {
-  const std::string format = flags.get("format", kSimulateOptions);
-  if (format != "table" && format != "json" && format != "yaml")
-    return usage_error("--format must be table, json or yaml");
+  const auto as_json = wants_json(flags, kSimulateOptions);
+  if (!as_json) return fail(as_json.error());
   const auto checks = read_checks(flags);
   if (!checks) return fail(checks.error());
   SimulationResult result;
@@ -217,7 +191,7 @@ Result<int> run_simulation(const Flags& flags) {
     if (auto failure = check.find_failure(result.scenario, result.report))
       result.failed_checks.push_back(std::move(*failure));
   }
-  if (auto printed = print_simulation(result, format); !printed) return fail(printed.error());
+  print(*as_json ? formatted(flags, simulation_json(result) + "\n") : simulation_text(result));
   std::fflush(stdout);
   for (const std::string& failure : result.failed_checks)
     std::fprintf(stderr, "Check failed: %s\n", failure.c_str());
@@ -245,7 +219,7 @@ Command simulate_command() {
   command.rules = {{"file", FlagRule::Kind::Excludes, "api-addr"}};
   command.argument_advice = "Name each file or directory with -f";
   command.target_flags = {"from", "to"};
-  command.short_flags = {{"-f", "--file"}, {"-o", "--format"}};
+  command.short_flags = {{"-f", "--file"}};
   return command;
 }
 

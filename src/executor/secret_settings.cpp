@@ -32,6 +32,17 @@ Config config_with_examples(const Registry& registry, const model::Job& job) {
   return config;
 }
 
+Result<void> check_job_settings(const Registry& registry, const model::Job& job) {
+  const Descriptor* executor = registry.find(job.executor);
+  if (executor == nullptr) return {};
+  if (auto valid = check_secret_targets(*executor, job.secrets); !valid) return valid;
+  auto config = executor->validate(config_with_examples(registry, job));
+  if (!config || job.inputs.empty()) return config;
+  model::RunInputs inputs;
+  for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");
+  return executor->check_inputs(inputs);
+}
+
 Result<SecretValues> resolve_secrets(const model::JobSecrets& references,
                                      const model::RunSecrets& secrets) {
   if (!secrets.error.empty()) return fail(ErrorCode::NotFound, secrets.error);

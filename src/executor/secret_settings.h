@@ -17,6 +17,9 @@ Result<void> check_secret_targets(const Descriptor& descriptor, const model::Job
 // The job's settings for checks and warnings, with a harmless example in place of each secret.
 Config config_with_examples(const Registry& registry, const model::Job& job);
 
+// Checks the job's settings, secrets and declared inputs. An unknown executor passes.
+Result<void> check_job_settings(const Registry& registry, const model::Job& job);
+
 // Fails with the reason why the run cannot have its secrets.
 Result<SecretValues> resolve_secrets(const model::JobSecrets& references,
                                      const model::RunSecrets& secrets);

@@ -9,26 +9,10 @@
 #include "model/rows.h"
 
 namespace dkron::jobfile {
-namespace {
-
-Result<void> check_for_executor(const model::Job& job, const executor::Registry& executors) {
-  const executor::Descriptor* descriptor = executors.find(job.executor);
-  if (descriptor == nullptr) return {};
-  model::RunInputs defaults;
-  for (const auto& [name, input] : job.inputs)
-    defaults.env[name] = input.default_value.value_or("");
-  return executor::check_secret_targets(*descriptor, job.secrets)
-      .and_then(
-          [&] { return descriptor->validate(executor::config_with_examples(executors, job)); })
-      .and_then(
-          [&] { return job.inputs.empty() ? Result<void>() : descriptor->check_inputs(defaults); });
-}
-
-}  // namespace
 
 Result<void> check_job(const model::Job& job, const executor::Registry& executors) {
   const auto valid = model::validate(job, TimeZone::utc()).and_then([&] {
-    return check_for_executor(job, executors);
+    return executor::check_job_settings(executors, job);
   });
   if (!valid) return invalid(with_hint(valid.error().message));
   if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)

@@ -161,7 +161,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
   return {};
 }
 
-// Operators and the server also write these fields, so a file that omits them leaves them alone.
+// A file that omits a field leaves alone what the server itself has written there.
 void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step) {
   model::Job& after = *step->after;
   const std::string written = set_of(after);
@@ -178,8 +178,9 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
   if (!after.metadata || !after.metadata->contains(kSetKey) || !wanted.empty())
     assign_set(wanted.empty() ? stored : wanted, &after);
   if (!step->before) return;
-  if (!definition.sets_owner) after.owner = step->before->owner;
-  step->stays_disabled = step->before->disabled && !definition.sets_disabled;
+  if (!definition.sets_owner && after.owner != step->before->owner && cluster_.fills_in_owner())
+    after.owner = step->before->owner;
+  step->stays_disabled = !step->before->disabled_reason.empty() && !definition.sets_disabled;
   if (step->stays_disabled) after.disabled = true;
 }
 

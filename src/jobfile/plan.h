@@ -28,6 +28,8 @@ class ClusterView {
   virtual Result<Stored<model::Job>> find_job(const std::string& name) = 0;
   virtual Result<Stored<model::Calendar>> find_calendar(const std::string& name) = 0;
   virtual Result<std::vector<model::Job>> list_set(const std::string& set) = 0;
+  // Whether the server makes the caller the owner of a job that has none.
+  virtual bool fills_in_owner() { return false; }
 };
 
 enum class Action : std::uint8_t { Create, Update, Keep, Delete };
@@ -40,7 +42,7 @@ struct JobStep {
   std::optional<model::Job> before{};
   std::optional<model::Job> after{};
   bool may_exist = false;       // A creation may replace a job that the caller cannot read.
-  bool stays_disabled = false;  // Only because the file does not set `disabled`.
+  bool stays_disabled = false;  // By its failure limit; the file does not set `disabled`.
 };
 
 struct CalendarStep {

@@ -32,6 +32,7 @@ class FileCluster final : public ClusterView {
     }
     return members;
   }
+  bool fills_in_owner() override { return has_token; }
 
   Plan plan(std::string_view files, const std::string& set = "", bool prune = false) {
     return make_plan(parse_valid(files), {set, prune, kTestNow}, executors, *this).value();
@@ -42,6 +43,7 @@ class FileCluster final : public ClusterView {
     return describe_plan(made, {executors, TimeZone::utc(), kTestNow});
   }
 
+  bool has_token = false;
   executor::Registry executors;
   std::map<std::string, Stored<model::Job>> jobs;
   std::map<std::string, Stored<model::Calendar>> calendars;
@@ -79,11 +81,14 @@ TEST(Plan, a_changed_calendar_moves_the_runs_of_an_unchanged_job) {
 )");
 }
 
-TEST(Plan, a_file_leaves_the_state_owner_and_set_alone_unless_it_names_them) {
+TEST(Plan, omitted_fields_are_reset_unless_the_server_has_written_them) {
   FileCluster cluster(
       "{name: a, schedule: '@daily', disabled: true, owner: o, jitter: 60s,"
       " metadata: {dkron_set: s}}");
   const std::string job = "name: a\nschedule: '@daily'\njitter: 1m\n";
+  EXPECT_THAT(cluster.diff(job), HasSubstr("  - disabled: true\n  - owner: \"o\"\n"));
+  cluster.has_token = true;
+  cluster.jobs["a"].value->disabled_reason = "a run failed";
   EXPECT_EQ(cluster.diff(job), "");
   EXPECT_TRUE(cluster.plan(job).jobs.at(0).stays_disabled);
   EXPECT_THAT(cluster.diff(job + "disabled: false\nowner: ''"),

@@ -48,14 +48,7 @@ bool has_run_history(const model::Job& job) {
 
 Result<void> LeaderControl::validate(const model::Job& job) const {
   if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
-  const executor::Descriptor* executor = services_.executors.find(job.executor);
-  if (executor == nullptr) return {};
-  if (auto valid = executor::check_secret_targets(*executor, job.secrets); !valid) return valid;
-  const auto config = executor->validate(executor::config_with_examples(services_.executors, job));
-  if (!config || job.inputs.empty()) return config;
-  model::RunInputs inputs;
-  for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");
-  return executor->check_inputs(inputs);
+  return executor::check_job_settings(services_.executors, job);
 }
 
 std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {

@@ -1,7 +1,7 @@
 dkron_library(model
   SOURCES imported_history.cpp
           calendar.cpp ical_events.cpp ical_expansion.cpp ical_lines.cpp inputs.cpp job.cpp job_file.cpp job_order.cpp
-          job_warnings.cpp json_read.cpp json_write.cpp mail_addresses.cpp news.cpp next_runs.cpp raft_servers.cpp recurrence_rule.cpp
+          job_warnings.cpp json_read.cpp json_write.cpp mail_addresses.cpp news.cpp next_runs.cpp job_fields.cpp raft_servers.cpp recurrence_rule.cpp
           retry.cpp rows.cpp secrets.cpp unicode.cpp wire.cpp
   DEPS dkron_base dkron_codec dkron_cron dkron_proto Boost::json PkgConfig::ICU PkgConfig::LIBICAL unistring)
 dkron_test(model

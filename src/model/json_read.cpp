@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "base/ascii.h"
-#include "base/edit_distance.h"
 #include "base/go_text.h"
 #include "codec/compact_json.h"
 #include "codec/source_text.h"
+#include "model/job_fields.h"
 #include "model/job_json.h"
 #include "model/secrets.h"
 #include "model/unicode.h"
@@ -358,69 +358,6 @@ Result<void> read_member(Job* job, Job* computed, std::string_view name, const J
   return {};
 }
 
-// The fields that read_member() accepts and that a client can set.
-constexpr std::string_view kSettableFields[] = {"name",
-                                                "displayname",
-                                                "timezone",
-                                                "schedule",
-                                                "owner",
-                                                "owner_email",
-                                                "disabled",
-                                                "tags",
-                                                "metadata",
-                                                "retries",
-                                                "parent_job",
-                                                "processors",
-                                                "concurrency",
-                                                "executor",
-                                                "executor_config",
-                                                "ephemeral",
-                                                "expires_at",
-                                                "starts_at",
-                                                "dst_policy",
-                                                "missed_runs",
-                                                "keep_executions",
-                                                "retry",
-                                                "retry_on",
-                                                "retry_node",
-                                                "max_run_time",
-                                                "notify_on",
-                                                "late_after",
-                                                "too_long_after",
-                                                "only_on",
-                                                "not_on",
-                                                "parents",
-                                                "parents_needed",
-                                                "jitter",
-                                                "on_parent",
-                                                "inputs",
-                                                "concurrency_scope",
-                                                "secrets",
-                                                "concurrency_key",
-                                                "stop_on_failure",
-                                                "disable_after_failures",
-                                                "expect_success_within",
-                                                "wait_for_node"};
-
-constexpr std::string_view kComputedFields[] = {
-    "success_count",        "error_count",     "last_success",   "last_error",
-    "last_missed",          "status",          "next",           "dependent_jobs",
-    "consecutive_failures", "disabled_reason", "success_overdue"};
-
-// Suggests the closest field within two edits, or within one edit for a short name.
-std::string unknown_field_warning(std::string_view name) {
-  std::size_t limit = name.size() <= 4 ? 2 : 3;
-  std::string_view closest;
-  for (const std::string_view field : kSettableFields) {
-    const std::size_t distance = edit_distance(name, field);
-    if (distance >= limit) continue;
-    limit = distance;
-    closest = field;
-  }
-  const std::string text = "unknown field " + go::quote(name) + " is ignored";
-  return closest.empty() ? text : text + "; did you mean " + go::quote(closest) + "?";
-}
-
 // Reports the parts of a job that reading ignores.
 class IgnoredParts {
  public:
@@ -484,8 +421,7 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     const bool is_short = key.raw().size() <= kNameLimitBytes;
     const std::string name = utf8(is_short ? ascii_lower(key.text())
                                            : std::string(key.raw().substr(1, kNameLimitBytes)));
-    if (std::ranges::count(kSettableFields, name) + std::ranges::count(kComputedFields, name) ==
-        0) {
+    if (!is_job_field(name)) {
       if (name != "id") ignored->add_unknown(name);  // The ID repeats the name.
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);

@@ -69,14 +69,14 @@ class JobFiles(JobCommandTest):
         self.assertEqual(self.shared.call("GET", "/v1/calendars/d-off").status, 404)
 
         self.assertIn("3 created, 0 updated, 0 unchanged", self.job("apply", "-f", directory).stdout)
-        self.job("disable", "d-child")
         self.assertEqual(self.job("diff", "-f", directory).stdout, "0 to create, 0 to update, 3 unchanged\n")
         (directory / "b.yaml").write_text("name: d-main\nschedule: 0 0 3 1 1 *\n")
         self.assertRegex(self.job("diff", "-f", directory, status=1).stdout,
                          r'~ schedule: "0 0 2 1 1 \*" -> "0 0 3 1 1 \*"\n.*\n'
                          r'.*before: \S+T02:00.*\n.*after:  \S+T03:00')
         self.assertIn("0 created, 1 updated, 1 unchanged", self.job("apply", directory).stdout)
-        self.assertTrue(self.shared.get("/v1/jobs/d-child")["disabled"])
+        self.job("disable", "d-child")
+        self.assertIn("- disabled: true", self.job("diff", "-f", directory, status=1).stdout)
 
     def prune_on_a_terminal(self, file, answer):
         """Runs `answer` when the question is asked, and types what it returns."""
