@@ -191,8 +191,7 @@ std::vector<Command> job_apply_commands() {
        .description =
            "Creates or updates the jobs and calendars in JSON or YAML files. Each FILE, like each\n"
            "-f, is a file, a directory, or - for standard input. All files are checked first, and\n"
-           "nothing is changed if one has an error. A disabled job stays disabled unless its\n"
-           "file sets disabled to false.",
+           "nothing is changed if one has an error. Omitted fields return to their defaults.",
        .arguments = "[FILE...]",
        .options = kJobApplyOptions,
        .run = apply_job_files,
