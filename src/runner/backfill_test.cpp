@@ -182,6 +182,36 @@ TEST_F(BackfillTest, missed_only_takes_recorded_misses_that_no_backfill_has_run)
   EXPECT_THAT(plan->warnings, ElementsAre(HasSubstr("left out 2 times")));
 }
 
+TEST_F(BackfillTest, missed_only_leaves_out_restored_times_and_repeats_canceled_ones) {
+  define("allow", -40);
+  step_down();
+  become_leader({at(kStart - 30)});
+  settle();
+  ASSERT_EQ(rows(), (Texts{"-40+2 restored", "-20+2 superseded", "0+1  run"}));
+  ASSERT_EQ(start(request(-40, 0, 1, true)), "");
+  EXPECT_THAT(backfill().warnings(), ElementsAre(HasSubstr("2 times that may have run")));
+  ASSERT_EQ(cancel(), "");
+  finish(1, false);
+  ASSERT_EQ(start(request(-40, 0, 2, true)), "");
+  EXPECT_THAT(dispatched(), ElementsAre(0, -20, -20, -10));
+}
+
+TEST_F(BackfillTest, leaves_the_status_the_regular_history_and_dependent_jobs_alone) {
+  job_.set_keep_executions(4);
+  define("allow", 0);
+  bench_.set_job(testing_support::job_named("child", "a"));
+  settle();
+  finish(0, false);
+  ASSERT_EQ(start(request(-100, -10)), "");
+  for (std::size_t number = 1; number <= 10; ++number) finish(number, true);
+  EXPECT_EQ(dispatched().size(), 11U);
+  EXPECT_EQ(job().status, "failed");
+  const auto executions = *state::list_executions(bench_.store.reader(), job(), UINT32_MAX);
+  EXPECT_EQ(executions.size(), bench_.state("a").execution_count());
+  EXPECT_LE(executions.size(), 5U);
+  EXPECT_FALSE(executions.front().is_backfill);
+}
+
 TEST_F(BackfillTest, a_recovery_cancels_it_because_later_times_may_have_run) {
   define("allow");
   ASSERT_EQ(start(request(-30, -10)), "");

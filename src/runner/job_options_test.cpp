@@ -114,7 +114,9 @@ TEST_F(JobOptionsTest, a_time_waits_for_its_node_beyond_the_missed_run_window_an
   become_leader();
   pass_until(35);
   EXPECT_EQ(rows(), Texts{});
+  step_down();
   leader_.nodes.dead.clear();
+  become_leader();
   pass_until(39);
   EXPECT_THAT(dispatched(), ElementsAre(10, 20, 30));
 }

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "model/rows.h"
 #include "runner/node_choice.h"
+#include "runner/node_waits.h"
 #include "runner/paused_steps.h"
 #include "state/commands.h"
 #include "state/machine.h"
@@ -118,7 +119,6 @@ void Launcher::stop() {
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
-  node_waits_.clear();
   in_hand_.clear();
   held_.clear();
   loading_.clear();
@@ -142,7 +142,6 @@ void Launcher::on_change(const state::JobChanged& change) {
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
   held_.erase(change.uid);
-  node_waits_.forget(change.uid);
   scheduler_.remove(change.uid);
 }
 
@@ -248,7 +247,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return;
   }
   const auto plan = steps_of(summary, planned, now);
-  if (!plan) return put_off(summary.uid, now + NodeWaits::kPollInterval);
+  if (!plan) return put_off(summary.uid, now + kNodePollInterval);
   const std::vector<Step>& steps = *plan;
   if (steps.empty()) {
     held_.erase(summary.uid);
@@ -303,7 +302,7 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
 // Empty while the scheduler is paused, except for times that must never run: those are recorded at
 // once, because the next leader may not learn of them. Nullopt while the job waits for a node.
 std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
-                                                    const Planned& planned, Instant now) {
+                                                    const Planned& planned, Instant now) const {
   // A limit far ahead of the clock is of a clock that was wrong.
   const Instant decided = decided_until(summary.uid);
   const bool may_have_run = summary.next <= decided && decided - now <= state::kClockBack;
@@ -331,7 +330,8 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
                                    job.expires_at,   held_.count(summary.uid) != 0};
   auto steps = job.wait_for_node == Duration(0)
                    ? std::optional(scheduler::plan(input))
-                   : node_waits_.plan(job, input, !services_.nodes.select(job, job.tags).empty());
+                   : plan_with_node_wait(input, job.wait_for_node,
+                                         !services_.nodes.select(job, job.tags).empty());
   if (!steps) return std::nullopt;
   return attribute_to_pauses(std::move(*steps), planned.schedule, pauses_);
 }

@@ -19,7 +19,6 @@
 
 #include "runner/admission.h"
 #include "runner/job_walk.h"
-#include "runner/node_waits.h"
 #include "runner/planned_jobs.h"
 #include "runner/replay_pace.h"
 #include "runner/services.h"
@@ -95,7 +94,7 @@ class Launcher {
   void add_commands(const state::JobSummary& summary, const Planned& planned,
                     std::vector<raft::Command>* commands, std::vector<Pending>* pending);
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
-                                                       const Planned& planned, Instant now);
+                                                       const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
   bool must_wait_its_turn(const state::JobSummary& summary, const model::Job& job,
                           const scheduler::Step& step) const;
@@ -111,7 +110,6 @@ class Launcher {
   scheduler::Scheduler scheduler_;
   Admission admission_;
   ReplayPace replays_;
-  NodeWaits node_waits_;
   std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
   // Were held back since their last outcome; with their tickets.

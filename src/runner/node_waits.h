@@ -1,31 +1,20 @@
-// NodeWaits: the jobs whose scheduled times are waiting for a node (`wait_for_node`).
+// The plan for the due times of a job with `wait_for_node`.
 //
-// Nothing is recorded while a time waits, so a new leader finds it due and waits for the rest of
-// the period. Main loop's thread.
+// Nothing is recorded while a time waits, and the plan depends only on its arguments. A new leader
+// therefore finds the time due and waits for the rest of the period. Pure, thread-safe.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 #include "scheduler/plan.h"
 
 namespace dkron::runner {
 
-class NodeWaits {
- public:
-  static constexpr Duration kPollInterval = milliseconds(500);
+inline constexpr Duration kNodePollInterval = milliseconds(500);
 
-  // Replaces scheduler::plan() for a job with wait_for_node. Nullopt: the oldest due time waits.
-  std::optional<std::vector<scheduler::Step>> plan(const model::Job& job,
-                                                   scheduler::PlanInput input, bool has_node);
-  void forget(std::uint64_t uid) { without_node_at_.erase(uid); }
-  void clear() { without_node_at_.clear(); }
-
- private:
-  // When each job was last seen without a node. Its times up to then have waited.
-  std::unordered_map<std::uint64_t, Instant> without_node_at_;
-};
+// Replaces scheduler::plan(). Nullopt: the oldest due time is waiting.
+std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
+                                                                Duration wait, bool has_node);
 
 }  // namespace dkron::runner

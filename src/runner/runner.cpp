@@ -335,14 +335,16 @@ void Runner::start_child_later(store::FollowUp follow_up, const std::string& nam
 }
 
 bool Runner::waits_for_node(const store::FollowUp& follow_up, const model::Job& child) {
-  const std::tuple key{follow_up.uid(), follow_up.group(), child.uid};
-  if (child.wait_for_node > Duration(0) && !child.disabled &&
-      services_.nodes.select(child, child.tags).empty()) {
-    const Duration now = services_.clock.steady();
-    if (now - without_node_since_.try_emplace(key, now).first->second < child.wait_for_node)
-      return true;
-  }
-  without_node_since_.erase(key);
+  if (child.wait_for_node == Duration(0) && !without_node_since_.contains(child.uid)) return false;
+  NodeWaits& waits = without_node_since_[child.uid];
+  const std::pair key{follow_up.uid(), follow_up.group()};
+  const Duration now = services_.clock.steady();
+  const Duration since = waits.try_emplace(key, now).first->second;
+  if (waits.size() <= kNodeWaitsLimit && now - since < child.wait_for_node && !child.disabled &&
+      services_.nodes.select(child, child.tags).empty())
+    return true;
+  waits.erase(key);
+  if (waits.empty()) without_node_since_.erase(child.uid);
   return false;
 }
 

@@ -12,7 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "runner/services.h"
@@ -25,6 +25,8 @@ class Runner {
  public:
   static constexpr Duration kAgain = seconds(1);  // Pause after a proposal that did not go through.
   static constexpr std::size_t kPageRuns = 512;   // Taken over at a time.
+  // Runs of one dependent job that wait for a node. Further ones fail at once.
+  static constexpr std::size_t kNodeWaitsLimit = 100;
 
   Runner(Services services, GroupIds& groups);
 
@@ -84,9 +86,10 @@ class Runner {
   std::unique_ptr<Timer> retry_timer_;
   std::vector<store::FollowUp> delayed_follow_ups_;  // Tried again when the timer ends.
   std::unique_ptr<Timer> follow_up_timer_;
-  // Since when a child or a queued run has had no node, by steady time. The key is the follow-up's
-  // uid and group, and the child's uid.
-  std::map<std::tuple<std::uint64_t, std::int64_t, std::uint64_t>, Duration> without_node_since_;
+  // Since when a child or a queued run has had no node, by steady time. The keys are the child's
+  // uid, and the follow-up's uid and group.
+  using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
+  std::map<std::uint64_t, NodeWaits> without_node_since_;
   store::SchedulerState pauses_;
   std::vector<store::FollowUp> paused_turns_;  // Queued scheduled runs, at most one for each job.
 };

@@ -162,6 +162,7 @@ class Applier {
   // For a state that may lack runs which were launched. Runs in progress continue.
   Result<void> abandon_backfills(const store::Time& now, const std::string& by);
   Result<void> trim_backfilled(std::uint64_t uid, std::size_t keep);
+  Result<void> erase_backfill_executions(std::uint32_t keep, store::JobState* state);
   void put_backfill(const store::Backfill& backfill);
 
   // apply_failures.cpp
@@ -292,7 +293,8 @@ class Applier {
   Result<void> tell_last(const store::JobDefinition& definition, const store::JobState& state,
                          std::int64_t group);
   Result<void> trim_executions(const store::DoneCommand& newest,
-                               const store::JobDefinition& definition, store::JobState* state);
+                               const store::JobDefinition& definition, store::JobState* state,
+                               bool is_backfill);
   Result<std::int64_t> erase_executions(std::int64_t from, std::uint32_t keep,
                                         store::JobState* state);
 

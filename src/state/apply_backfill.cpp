@@ -261,6 +261,28 @@ Result<void> Applier::trim_backfilled(std::uint64_t uid, std::size_t keep) {
   return {};
 }
 
+// Erases the oldest executions of backfills beyond half of `keep`, until at most `keep` executions
+// are left. This keeps a long backfill from displacing all regular runs.
+Result<void> Applier::erase_backfill_executions(std::uint32_t keep, store::JobState* state) {
+  std::vector<std::string> backfilled;
+  const std::string rows = store::keys::executions_of(state->uid());
+  auto scanned = batch_.scan(
+      rows, store::keys::end_of(rows), [&backfilled](std::string_view key, std::string_view value) {
+        store::Execution row;
+        if (row.ParseFromArray(value.data(), static_cast<int>(value.size())) && row.is_backfill())
+          backfilled.emplace_back(key);
+        return true;
+      });
+  if (!scanned) return scanned;
+  const std::size_t share = (keep + 1) / 2;
+  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i) {
+    batch_.erase(backfilled[i]);
+    batch_.erase(backfilled[i].replace(0, 1, "o"));
+    state->set_execution_count(state->execution_count() - 1);
+  }
+  return {};
+}
+
 void Applier::put_backfill(const store::Backfill& backfill) {
   put(store::keys::backfill(backfill.uid()), backfill);
   if (!has_pending(backfill)) batch_.erase(store::keys::backfill_times(backfill.uid()));

@@ -37,6 +37,12 @@ bool follows(const store::JobDefinition& child, std::string_view status) {
   return (child.on_parent() == "failure") == (status != "success");
 }
 
+// A replaced run and a backfill run say nothing about how the job is doing now. They set no status
+// and trigger no children.
+bool speaks_for_job(const store::OpenGroup& group) {
+  return !group.is_replaced() && group.kind() != store::OpenGroup::BACKFILL;
+}
+
 // A restored counter may stand at the end of its range.
 std::int32_t one_more(std::int32_t count) {
   return count == INT32_MAX ? count : count + 1;
@@ -157,11 +163,11 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
   } else {
     target->set_phase(store::Target::FINAL);
   }
-  const bool counts = is_complete(**group) && !(*group)->is_replaced();
+  const bool counts = is_complete(**group) && speaks_for_job(**group);
   changes_.push_back(AttemptFinished{command.uid(), model::to_execution(row, {}),
                                      is_complete(**group), false, row.has_retry(),
                                      counts && is_recovery(state, status_of(**group))});
-  if (auto trimmed = trim_executions(command, definition, &state); !trimmed)
+  if (auto trimmed = trim_executions(command, definition, &state, row.is_backfill()); !trimmed)
     return fail(trimmed.error());
   return keep_or_complete(definition, **group, &state);
 }
@@ -229,7 +235,7 @@ Result<void> Applier::record_without_node(std::int64_t group_number,
   changes_.push_back(AttemptFinished{definition.uid(), model::to_execution(row, {}), true});
   if (auto started = start_followers(definition, *state, group, "failed"); !started)
     return fail(started.error());
-  return trim_executions(done, definition, state);
+  return trim_executions(done, definition, state, false);
 }
 
 // A result for an attempt that is not open: a repetition (nothing to do), or the real result of one
@@ -275,8 +281,8 @@ Result<raft::Outcome> Applier::late_result(const store::DoneCommand& command,
     if (!status) return fail(status.error());
     recovers = is_recovery(*state, *status);
     state->set_status(*status);
-    if (*status == "success" && !replacement.is_backfill()) count_success(definition, state);
-  } else if (group != nullptr && complete && !group->is_replaced()) {
+    if (*status == "success") count_success(definition, state);
+  } else if (group != nullptr && complete && speaks_for_job(*group)) {
     recovers = is_recovery(*state, status_of(*group));
   }
   changes_.push_back(AttemptFinished{command.uid(), model::to_execution(replacement, {}), complete,
@@ -343,7 +349,7 @@ Result<void> Applier::close_group(const store::JobDefinition& definition,
   batch_.erase(keys::group(group.uid(), group.group()));
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
-  if (!group.is_replaced()) {
+  if (speaks_for_job(group)) {
     state->set_status(std::string(status_of(group)));
     state->set_status_group(group.group());
   }
@@ -359,9 +365,9 @@ Result<void> Applier::complete_group(const store::JobDefinition& definition,
                                      const store::OpenGroup& group, store::JobState* state) {
   const std::string_view status = status_of(group);
   const bool runs_again = state->is_queued();
-  count_run(definition, group, status == "success", state);
+  if (speaks_for_job(group)) count_run(definition, group, status == "success", state);
   if (auto closed = close_group(definition, group, state); !closed) return closed;
-  if (!group.is_replaced()) {
+  if (speaks_for_job(group)) {
     const auto has_followers = start_followers(definition, *state, group, status);
     if (!has_followers) return fail(has_followers.error());
     if (*has_followers) return {};
@@ -425,10 +431,13 @@ Result<void> Applier::tell_last(const store::JobDefinition& definition,
 // times: those of a clock that was far ahead would count as the newest for long, and go first.
 Result<void> Applier::trim_executions(const store::DoneCommand& newest,
                                       const store::JobDefinition& definition,
-                                      store::JobState* state) {
+                                      store::JobState* state, bool is_backfill) {
   const std::uint32_t wanted = std::min(definition.keep_executions(), model::kKeepExecutionsLimit);
   const std::uint32_t keep = wanted == 0 ? kDefaultKeepExecutions : wanted;
   if (state->execution_count() <= keep + std::max(keep / 4, 1U)) return {};
+  if (is_backfill) {
+    if (auto erased = erase_backfill_executions(keep, state); !erased) return erased;
+  }
   const Instant present =
       std::max(get_time(newest.now()), Instant::from_unix_nanos(newest.group()));
   const Duration ahead = (present + kClockBack) - Instant::from_unix(0);

@@ -41,7 +41,6 @@ void expect_success(const store::JobDefinition& definition, Instant since, store
 
 void Applier::count_run(const store::JobDefinition& definition, const store::OpenGroup& group,
                         bool has_succeeded, store::JobState* state) {
-  if (group.is_replaced() || group.kind() == store::OpenGroup::BACKFILL) return;
   if (has_succeeded) return count_success(definition, state);
   const std::uint32_t limit = failure_limit_of(definition);
   if (limit == 0 || definition.disabled() || is_canceled_by_user(group)) return;

@@ -21,7 +21,7 @@ std::string times_text(std::size_t count) {
 
 Result<void> check_backfill_request(const model::Job& job, const store::BackfillRequest& request) {
   if (job.is_child())
-    return invalid("job " + job.name + " has no schedule of its own; backfill its parent");
+    return invalid("job " + job.name + " runs after its parent and has no scheduled times");
   if (job.ephemeral) {
     return invalid("job " + job.name +
                    " is ephemeral and would be deleted after the first run; use `dkron job run`");
@@ -80,7 +80,7 @@ bool lacks_run(const store::LedgerRow& row) {
          row.reason() != Row::EXPIRED;
 }
 
-// A time without a record may have run, so it does not count as missed.
+// A time without a record, or from before a restore, may have run, so it does not count as missed.
 Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, BackfillPlan* plan) {
   const auto ledger = list_ledger(reader, uid, 0, UINT64_MAX);
   if (!ledger) return fail(ledger.error());
@@ -97,8 +97,12 @@ Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, B
   std::vector<Instant> missed;
   for (const Instant time : plan->times) {
     while (row != ledger->rows.rend() && get_time(row->last()) < time) ++row;
-    if (backfilled->contains(time) || have_run.contains(time)) continue;
-    if (row == ledger->rows.rend() || time < get_time(row->first())) {
+    const auto earlier = backfilled->find(time);
+    if (have_run.contains(time) ||
+        (earlier != backfilled->end() && earlier->second.result() != "cancelled"))
+      continue;
+    if (row == ledger->rows.rend() || time < get_time(row->first()) ||
+        row->reason() == store::LedgerRow::RESTORED) {
       ++unrecorded;
     } else if (lacks_run(*row)) {
       missed.push_back(time);
@@ -108,8 +112,8 @@ Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, B
   if (unrecorded == 0) return {};
   plan->warnings.push_back(
       "left out " + times_text(unrecorded) +
-      " that the ledger does not cover: the job was disabled or did not have this schedule, or the "
-      "rows have expired");
+      " that may have run: the job was disabled or had another schedule, the ledger's rows have "
+      "expired, or the cluster was restored");
   return {};
 }
 
@@ -135,6 +139,8 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
   if (request.missed_only()) {
     if (auto kept = keep_missed_times(reader, job.uid, &plan); !kept) return fail(kept.error());
   }
+  if (!job.dependent_jobs.empty())
+    plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");
   if (request.parallel() > 1 && job.concurrency != "allow") {
     plan.warnings.push_back("the job's concurrency is " + job.concurrency +
                             ", so the backfill runs one time after another");

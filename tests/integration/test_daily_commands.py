@@ -12,7 +12,7 @@ from harness import BINARY, ServerTest, eventually, run_dkron
 
 class DailyCommands(ServerTest):
     def setUp(self):
-        self.s = self.server()
+        self.s = self.server().start()
         eventually(lambda: self.s.get("/v1/cluster/version")["cluster_version"] >= 7, "cluster version 7")
 
     def dkron(self, *arguments, status=0):
