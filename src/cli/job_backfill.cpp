@@ -45,11 +45,13 @@ Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
   json::object request{{"missed_only", has_backfill_flag(flags, "missed-only")},
                        {"dry_run", has_backfill_flag(flags, "dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
-  for (const char* end : {"from", "to"}) {
-    const auto time = read_job_time(client, name, flags.get(end, kBackfillOptions));
-    if (!time) return fail(time.error());
-    request[end] = format_rfc3339(*time);
-  }
+  const auto from = read_job_time(client, name, flags.get("from", kBackfillOptions));
+  const auto to = from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from;
+  if (!to) return fail(to.error());
+  request["from"] = format_rfc3339(from->first);
+  // Today's date ends now.
+  const Instant now = system_clock().wall().floor_seconds();
+  request["to"] = format_rfc3339(std::clamp(now, to->first, to->last));
   auto response =
       object_from(client.call("POST", job_path(name) + "/backfill", json::serialize(request)));
   if (!response) return response;
@@ -135,13 +137,17 @@ std::string backfill_summary(const json::object& backfill) {
       status == "cancelled" ? "cancelled by " + text_of(backfill, "cancelled_by") : status;
   text += ", " + count_text(backfill_count(backfill, "total"), "time") + " from " +
           time_of(backfill, "from") + " to " + time_of(backfill, "to") + ": " +
-          text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") + " failed";
+          text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") +
+          (status == "cancelled" ? " failed or cancelled" : " failed");
   if (backfill_count(backfill, "running") > 0)
     text += ", " + text_of(backfill, "running") + " running";
   if (backfill_count(backfill, "pending") > 0)
     text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
   const std::string waits_for = text_of(backfill, "waiting_for");
-  return waits_for.empty() ? text : text + "; waiting for " + waits_for;
+  if (!waits_for.empty()) text += "; waiting for " + waits_for;
+  if (waits_for.starts_with("a gap"))
+    text += ". If the schedule has no such gap, disable the job until the backfill ends";
+  return text;
 }
 
 Command job_backfill_command() {
@@ -151,7 +157,7 @@ Command job_backfill_command() {
           .summary = "Run a job for past scheduled times",
           .description =
               "Runs a job once for each scheduled time from --from to --to, both included, up to\n"
-              "10,000 times. A date is its midnight in the job's time zone, or else in yours.\n"
+              "10,000 times. A date is that whole day in the job's time zone, or else in yours.\n"
               "Without a range, shows the job's running or most recent backfill.",
           .arguments = "NAME",
           .options = kBackfillOptions,

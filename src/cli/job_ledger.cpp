@@ -46,18 +46,36 @@ Result<int> show_ledger(const Flags& flags) {
       ledger_table);
 }
 
-// Without a time, it is the job's latest scheduled time.
+// Of a day, and without any time, it is the latest one that the ledger has.
 Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
   const std::string& name = flags.positional.front();
-  if (flags.has("at") && flags.positional.size() > 1)
-    return usage_error("give either TIME or --at, not both");
-  if (flags.has("at")) return read_job_time(client, name, flags.get("at", kJobExplainOptions));
-  if (flags.positional.size() > 1) return read_job_time(client, name, flags.positional[1]);
-  const auto rows = array_from(client.call("GET", job_path(name) + "/ledger?_start=0&_end=1"));
+  const bool has_argument = flags.positional.size() > 1;
+  if (flags.has("at") && has_argument) return usage_error("give either TIME or --at, not both");
+  const bool has_time = flags.has("at") || has_argument;
+  const auto span = has_time ? read_job_time(client, name,
+                                             has_argument ? flags.positional[1]
+                                                          : flags.get("at", kJobExplainOptions))
+                             : TimeSpan{Instant(), system_clock().wall()};
+  if (!span) return fail(span.error());
+  if (span->first == span->last) return span->first;
+  const auto rows = array_from(
+      client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
+          .map(&net::FetchResult::body));
   if (!rows) return fail(rows.error());
-  if (!rows->empty() && rows->front().is_object())
-    return instant_of(rows->front().get_object(), "until");
-  return system_clock().wall().floor_seconds();
+  for (const json::value& row : *rows) {
+    for (const char* field : {"until", "scheduled_at"}) {
+      const Instant time = row.is_object() ? instant_of(row.get_object(), field) : Instant();
+      if (!has_time || (time >= span->first && time <= span->last)) return time;
+    }
+  }
+  return has_time ? span->first : span->last.floor_seconds();
+}
+
+std::string disabled_note(const ApiClient& client, const std::string& name) {
+  const auto job = object_from(client.call("GET", job_path(name)));
+  if (!job || !is_true(*job, "disabled")) return "";
+  const std::string reason = text_of(*job, "disabled_reason");
+  return "\nThe job is now disabled" + (reason.empty() ? "" : " because " + reason) + ".";
 }
 
 Result<int> explain_time(const Flags& flags) {
@@ -76,7 +94,8 @@ Result<int> explain_time(const Flags& flags) {
   const std::string result =
       row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
   if (!result.empty()) text += " Result: " + result + ".";
-  print_line(*as_json ? formatted(flags, *body) : text);
+  print_line(*as_json ? formatted(flags, *body)
+                      : text + disabled_note(client, flags.positional.front()));
   return 0;
 }
 

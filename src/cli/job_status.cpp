@@ -71,6 +71,12 @@ std::string job_status_text(const json::object& status, Instant now) {
   return text;
 }
 
+bool is_waiting_for_node(const ApiClient& client, const std::string& name) {
+  const auto rows = array_from(client.call("GET", job_path(name) + "/ledger?_start=0&_end=1"));
+  return rows && !rows->empty() && rows->front().is_object() &&
+         text_of(rows->front().get_object(), "outcome") == "waiting";
+}
+
 Result<int> show_job_status(const Flags& flags) {
   const auto name = single_name(flags);
   const auto as_json = name ? wants_json(flags, kJobStatusOptions) : fail(name.error());
@@ -94,9 +100,10 @@ Result<int> show_job_status(const Flags& flags) {
     }
   }
   const auto backfill = object_from(client.call("GET", job_path(*name) + "/backfill"));
-  const char* state = !running.empty()            ? "running"
-                      : is_true(*job, "disabled") ? "disabled"
-                                                  : "idle";
+  const char* state = !running.empty()                     ? "running"
+                      : is_true(*job, "disabled")          ? "disabled"
+                      : is_waiting_for_node(client, *name) ? "waiting"
+                                                           : "idle";
   const json::object status{{"state", state},
                             {"job", *job},
                             {"running", std::move(running)},

@@ -56,10 +56,11 @@ Result<json::array> array_from(const Result<std::string>& body) {
   return std::move(value->get_array());
 }
 
-Result<Instant> read_job_time(const ApiClient& client, const std::string& job,
-                              const std::string& text) {
+Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
+                               const std::string& text) {
   TimeZone zone = TimeZone::local();
-  if (parse_rfc3339(text + "T00:00:00Z")) {
+  const auto date = parse_rfc3339(text + "T00:00:00Z");
+  if (date) {
     const auto stored = object_from(client.call("GET", job_path(job)));
     if (!stored) return fail(stored.error());
     if (const std::string name = text_of(*stored, "timezone"); !name.empty()) {
@@ -68,10 +69,16 @@ Result<Instant> read_job_time(const ApiClient& client, const std::string& job,
       zone = *loaded;
     }
   }
-  const Instant now = system_clock().wall();
-  if (const auto time = parse_time_argument(text, now, now, zone)) return *time;
-  return usage_error("invalid time " + go::quote(text) +
-                     ": write 2026-03-01T02:00:00Z, 2026-03-01, now or -24h");
+  const Instant now = system_clock().wall().floor_seconds();
+  const auto first = parse_time_argument(text, now, now, zone);
+  if (!first) {
+    return usage_error("invalid time " + go::quote(text) +
+                       ": write 2026-03-01T02:00:00Z, 2026-03-01, now or, after a flag, -24h");
+  }
+  if (!date) return TimeSpan{*first, *first};
+  const auto end =
+      parse_time_argument(format_rfc3339(*date + hours(24)).substr(0, 10), now, now, zone);
+  return TimeSpan{*first, end ? *end - seconds(1) : *first};
 }
 
 bool is_server_away(const Result<net::FetchResult>& response) {

@@ -23,9 +23,14 @@ std::string backfill_summary(const json::object& backfill);
 
 Result<json::object> object_from(const Result<std::string>& body);
 Result<json::array> array_from(const Result<std::string>& body);
-// The value of a time flag or argument. Dates are in the time zone of the job.
-Result<Instant> read_job_time(const ApiClient& client, const std::string& job,
-                              const std::string& text);
+// The value of a time flag or argument. A date is that whole day in the job's time zone, and any
+// other value is a single instant.
+struct TimeSpan {
+  Instant first;
+  Instant last;
+};
+Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
+                               const std::string& text);
 // No response, or one that a failover or a restart causes.
 bool is_server_away(const Result<net::FetchResult>& response);
 void let_pass(Duration time);

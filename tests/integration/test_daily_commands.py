@@ -53,7 +53,7 @@ class DailyCommands(ServerTest):
         job = {"schedule": "0 30 6 * * *", "timezone": "Asia/Tokyo", "command": "printenv DKRON_SCHEDULED_AT"}
         self.s.set_job("daily", **job)
         self.s.set_job("daily", owner="no", **job)
-        days = ("job", "backfill", "daily", "--from", "2024-03-01", "--to", "2024-03-03")
+        days = ("job", "backfill", "daily", "--from", "2024-03-01", "--to", "2024-03-02")
         times = ["2024-02-29T21:30:00Z", "2024-03-01T21:30:00Z"]
         self.assertEqual(self.dkron(*days, "--dry-run").splitlines()[:-1], times)
         self.assertIn("completed, 2 times", self.dkron(*days, "--wait"))
@@ -61,7 +61,7 @@ class DailyCommands(ServerTest):
         self.assertIn("no backfill in progress", self.dkron("job", "backfill", "daily", "--cancel", status=1))
         self.assertIn("--from requires --to", self.dkron(*days[:5], status=1))
         self.assertRegex(self.dkron("job", "ledger", "daily"), times[0] + " +- +1 +backfilled +success")
-        self.assertRegex(self.dkron("job", "explain", "daily", times[0]), r"A backfill launched it.*Result: success")
+        self.assertRegex(self.dkron("job", "explain", "daily", "2024-03-01"), r"A backfill launched it.*Result: success")
         self.assertRegex(self.dkron("job", "history", "daily"), r" owner\n.*oldest revision")
         self.assertRegex(self.dkron("job", "next", "daily", "--count=2"), r"\n(daily +\S+T06:30:00\+09:00 .*\n){2}\Z")
         self.assertRegex(self.dkron("job", "next"), r"\ndaily +\S+T21:30:00Z")
