@@ -154,7 +154,7 @@ std::vector<Command> job_ledger_commands() {
       {"explain",
        "Explain why a job did or did not run",
        "Explains why a job did or did not run at TIME, which is an RFC 3339 time or a date.\n"
-       "The default is the job's latest scheduled time.",
+       "For a date it takes that day's last scheduled time, and by default the latest one.",
        "NAME [TIME]",
        kJobExplainOptions,
        explain_time,

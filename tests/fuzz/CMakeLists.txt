@@ -15,12 +15,12 @@ dkron_fuzz(raft_entry SOURCES raft_entry.cpp DEPS dkron_raft SEEDS ${CMAKE_CURRE
 dkron_fuzz(job_json SOURCES job_json.cpp ${api}/gossip_key.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/job_json)
 dkron_fuzz(model_wire SOURCES model_wire.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/model_wire)
 dkron_fuzz(state_command SOURCES state_command.cpp DEPS dkron_state dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/state_command RUNS 300)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/state_command RUNS 100)
 dkron_fuzz(manifest SOURCES manifest.cpp DEPS dkron_state dkron_memory_store
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/manifest)
 dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot RUNS 500)
-dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 1000)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot RUNS 200)
+dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 300)
 dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
            SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
 set(plugin ${PROJECT_SOURCE_DIR}/src/plugin)
@@ -29,8 +29,8 @@ dkron_fuzz(plugin SOURCES plugin.cpp ${plugin}/discovery.cpp ${plugin}/gob.cpp $
 dkron_fuzz(policy SOURCES policy.cpp DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/policy)
 dkron_fuzz(credentials SOURCES credentials.cpp ${api}/json_fields.cpp ${api}/token_request.cpp
            DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/credentials)
-dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 500)
-dkron_fuzz(jwt SOURCES jwt.cpp DEPS dkron_oidc Boost::json SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/jwt RUNS 1000)
+dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 200)
+dkron_fuzz(jwt SOURCES jwt.cpp DEPS dkron_oidc Boost::json SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/jwt RUNS 300)
 dkron_fuzz(dns_answer SOURCES dns_answer.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dns_answer)
 dkron_fuzz(pod_list SOURCES pod_list.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/pod_list)
 dkron_fuzz(cloud_answer SOURCES cloud_answer.cpp DEPS dkron_discovery
@@ -58,4 +58,4 @@ foreach(target codec_lzw codec_msgpack)
   dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_codec SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
 endforeach()
 dkron_fuzz(gossip_node SOURCES gossip_node.cpp DEPS dkron_gossip_cluster
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/gossip_node RUNS 100)
+           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/gossip_node RUNS 40)

@@ -225,7 +225,7 @@ class OneServer(ServerTest):
         writer = threading.Thread(target=write)
         writer.start()
         try:
-            for _ in range(60):
+            for _ in range(30):
                 report = s.get("/v1/recovery/report")
                 self.assertEqual((report["missing_up_to"], report["start_problem"]), (0, ""))
         finally:

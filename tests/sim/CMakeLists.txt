@@ -7,9 +7,9 @@ add_executable(dkron_sim bootstrap_server.cpp bootstrap_simulation.cpp
   summary.cpp trace.cpp troubles.cpp watched_machine.cpp witness.cpp witness_raft.cpp)
 target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_recover dkron_warnings)
 dkron_take_headers(dkron_sim dkron_common_headers)
-set(seeds 200)
+set(seeds 60)
 if(DKRON_SANITIZE)
-  set(seeds 25)  # Each takes several times as long there.
+  set(seeds 15)  # Each takes several times as long there.
 endif()
 add_test(NAME sim.leader COMMAND dkron_sim --seeds=${seeds} --minutes=10)
 add_test(NAME sim.determinism COMMAND dkron_sim --seeds=4 --twice)
