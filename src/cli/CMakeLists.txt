@@ -31,6 +31,8 @@ endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   # A megabyte less to read at each start. The C library refuses what Debian 12's mold makes of it.
   target_link_options(dkron PRIVATE -fuse-ld=bfd LINKER:-z,pack-relative-relocs)
+  # The commands wait for the network, and this is the largest unit to compile.
+  target_compile_options(dkron PRIVATE -O1)
 endif()
 dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
