@@ -138,7 +138,7 @@ Result<raft::Outcome> Applier::import_history(const store::ImportHistoryCommand&
     if (command.adds_to_counters()) count_imported(execution.row().success(), &state);
   }
   merge_imported_results(command.results(), &state);
-  if (auto trimmed = trim_executions(newest, definition, &state); !trimmed)
+  if (auto trimmed = trim_executions(newest, definition, &state, false); !trimmed)
     return fail(trimmed.error());
   put_state(definition, &state);
   return accept(answer);
