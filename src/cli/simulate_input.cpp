@@ -8,7 +8,9 @@
 
 #include "base/saved_text.h"
 #include "cli/api_command.h"
+#include "cli/job_files.h"
 #include "cli/job_support.h"
+#include "jobfile/check.h"
 #include "jobfile/definitions.h"
 #include "model/calendar.h"
 #include "model/job_json.h"
@@ -66,7 +68,7 @@ Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Sce
       jobfile::read_definitions(paths, scenario->from, [] { return read_input("-"); });
   std::ranges::for_each(definitions.warnings, warn_about_input);
   for (jobfile::JobDefinition& definition : definitions.jobs) {
-    if (const auto valid = model::validate(definition.job, scenario->server_zone); !valid) {
+    if (const auto valid = jobfile::check_job(definition.job, executors_for_checks()); !valid) {
       definitions.errors.push_back(definition.source.to_string() + ": job " + definition.job.name +
                                    ": " + valid.error().message);
     }

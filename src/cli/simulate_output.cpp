@@ -29,7 +29,7 @@ std::string name_of_cause(simulate::Idleness::Cause cause) {
 
 std::string describe_effect(const simulate::ClockChange& change) {
   constexpr std::array kTexts{"does not run: the clocks skip this time",
-                              "runs right after the clocks skip this time",
+                              "runs once, right after the clocks skip this time",
                               "runs twice: the clocks repeat this time"};
   return kTexts.at(static_cast<std::size_t>(change.effect)) +
          std::string(change.is_chosen ? " (set by dst_policy)" : "");
@@ -134,6 +134,8 @@ json::object simulated_job_json(const SimulationResult& result, std::size_t numb
   for (const simulate::ClockChange& change : found.clock_changes) {
     changes.push_back(json::object{{"local_time", change.local_time},
                                    {"timezone", change.zone},
+                                   {"count", change.count},
+                                   {"lost_runs", change.lost_runs},
                                    {"effect", name_of_effect(change.effect)},
                                    {"set_by_policy", change.is_chosen}});
   }
@@ -158,8 +160,10 @@ std::string simulation_text(const SimulationResult& result) {
     const std::string& name = result.scenario.jobs[number].job.name;
     const simulate::JobReport& found = result.report.jobs[number];
     jobs.push_back(simulated_job_row(result, number));
-    for (const simulate::ClockChange& change : found.clock_changes)
-      changes.push_back({name, change.local_time, change.zone, describe_effect(change)});
+    for (const simulate::ClockChange& change : found.clock_changes) {
+      changes.push_back({name, change.local_time, change.zone, std::to_string(change.count),
+                         std::to_string(change.lost_runs), describe_effect(change)});
+    }
     if (found.idleness) idle.push_back({name, found.idleness->text});
     if (!found.stopped_at.is_zero()) stopped.push_back({name, format_rfc3339(found.stopped_at)});
     for (const simulate::LedgerRow& row : found.ledger)
@@ -169,7 +173,8 @@ std::string simulation_text(const SimulationResult& result) {
          format_table({"JOB", "DURATION", "RUNS", "PEAK", "OVERLAP", "LATE", "MISSED", "SKIPPED",
                        "CANCELLED"},
                       jobs) +
-         titled_table("Daylight saving time", {"JOB", "LOCAL TIME", "ZONE", "EFFECT"}, changes) +
+         titled_table("Daylight saving time",
+                      {"JOB", "LOCAL TIME", "ZONE", "TIMES", "LOST", "EFFECT"}, changes) +
          titled_table("Jobs without a run", {"JOB", "REASON"}, idle) +
          titled_table("Jobs that the cluster deletes or disables", {"JOB", "TIME"}, stopped) +
          titled_table("Ledger", {"JOB", "SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "REASON"},

@@ -35,20 +35,29 @@ std::optional<ClockChange> examine_change(const model::Job& job, const cron::Sch
   const auto fixed = at_fixed_offset(job, before);
   if (!fixed) return std::nullopt;
   // By the old offset, these are the local times that are skipped, or shown for the first time.
-  const Instant time = fixed->next_after(std::min(change, change + step) - nanoseconds(1));
-  if (time.is_zero() || time >= std::max(change, change + step)) return std::nullopt;
-  if (is_due_every_hour(*fixed, time)) return std::nullopt;
+  const Instant end = std::max(change, change + step);
+  const Instant first = fixed->next_after(std::min(change, change + step) - nanoseconds(1));
+  if (first.is_zero() || first >= end || is_due_every_hour(*fixed, first)) return std::nullopt;
 
   const bool is_gap = step > seconds(0);
-  const Instant affected = (is_gap ? change : time - step) + schedule.delay();
-  if (affected < from || affected >= to) return std::nullopt;
-  ClockChange found{ClockChange::Effect::Twice,
-                    format_rfc3339(time, static_cast<std::int32_t>(before.count())).substr(0, 19),
-                    zone.name()};
-  if (!is_gap) return is_due_at(schedule, affected) ? std::optional(found) : std::nullopt;
-  const bool is_moved = job.dst_policy == "run_once_after_gap" && is_due_at(schedule, affected);
+  ClockChange found{
+      .effect = ClockChange::Effect::Twice, .local_time = "", .zone = zone.name(), .count = 0};
+  for (Instant time = first; !time.is_zero() && time < end; time = fixed->next_after(time)) {
+    const Instant affected = (is_gap ? change : time - step) + schedule.delay();
+    if (affected < from || affected >= to || (!is_gap && !is_due_at(schedule, affected))) continue;
+    if (++found.count == 1)
+      found.local_time =
+          format_rfc3339(time, static_cast<std::int32_t>(before.count())).substr(0, 19);
+  }
+  if (found.count == 0) return std::nullopt;
+  if (!is_gap) return found;
+  const bool is_moved =
+      job.dst_policy == "run_once_after_gap" && is_due_at(schedule, change + schedule.delay());
   found.effect = is_moved ? ClockChange::Effect::Moved : ClockChange::Effect::Skipped;
   found.is_chosen = is_moved || job.dst_policy == "skip";
+  // The run after the gap makes up for nothing if the job is due then anyway.
+  const auto after = at_fixed_offset(job, before + step);
+  found.lost_runs = is_moved && after && !is_due_at(*after, change) ? found.count - 1 : found.count;
   return found;
 }
 

@@ -190,16 +190,32 @@ TEST_F(Simulation, reports_what_clock_changes_skip_move_and_repeat) {
   run();
   const std::string spring = "2027-03-28T02:30:00";
   EXPECT_EQ(report.jobs[0].clock_changes,
-            (Changes{{Effect::Skipped, spring, "Europe/Berlin"},
+            (Changes{{Effect::Skipped, spring, "Europe/Berlin", false, 1, 1},
                      {Effect::Twice, "2027-10-31T02:30:00", "Europe/Berlin"}}));
   EXPECT_EQ(report.jobs[1].clock_changes,
             (Changes{{Effect::Moved, spring, "Europe/Berlin", true}}));
   EXPECT_EQ(report.jobs[2].clock_changes,
-            (Changes{{Effect::Skipped, spring, "Europe/Berlin", true}}));
+            (Changes{{Effect::Skipped, spring, "Europe/Berlin", true, 1, 1}}));
   EXPECT_EQ(report.jobs[1].counts.runs, 365U);
   EXPECT_EQ(report.jobs[2].counts.runs, 364U);
   EXPECT_EQ(report.jobs[3].counts.runs, 8'760U);
   EXPECT_EQ(failure("dst"), "dst: a clock change skips or repeats a run: default");
+}
+
+TEST_F(Simulation, counts_the_times_that_a_clock_change_affects) {
+  set_range("2027-01-01T00:00:00Z", hours(24) * 365);
+  scenario.server_zone = TimeZone::load("Europe/Berlin").value();
+  add("default", "0 */15 2 * * *");
+  add("once", "0 */15 2 * * *", R"("dst_policy":"run_once_after_gap")");
+  add("due-anyway", "0 */15 2,3 * * *", R"("dst_policy":"run_once_after_gap")");
+  run();
+  EXPECT_EQ(report.jobs[0].clock_changes.at(0).lost_runs, 4U);
+  EXPECT_EQ(report.jobs[0].clock_changes.at(1).count, 4U);
+  EXPECT_EQ(report.jobs[1].clock_changes.at(0).count, 4U);
+  EXPECT_EQ(report.jobs[1].clock_changes.at(0).lost_runs, 3U);
+  EXPECT_EQ(report.jobs[1].counts.runs, 365U * 4 - 3);
+  EXPECT_EQ(report.jobs[2].clock_changes.at(0).lost_runs, 4U);
+  EXPECT_EQ(report.jobs[2].counts.runs, 365U * 8 - 4);
 }
 
 TEST_F(Simulation, explains_jobs_without_a_run) {

@@ -145,6 +145,8 @@ class Simulate(ServerTest):
                 self.assertIn(message, result.stderr)
         result = run_dkron("simulate", "-f", "-", *WEEK, stdin="name: broken\nschedule: 0 0 25 * * *\n")
         self.assertRegex(result.stderr, r":1: job broken: can't parse job schedule")
+        path = self.write([job("bad-env", "@daily", executor_config={"command": "true", "env": "{"})])
+        self.assertRegex(run_dkron("simulate", "-f", path, *WEEK).stderr, r"job bad-env: .*env")
 
     def test_a_terminal_shows_progress(self):
         path = self.write([job("busy", "* * * * * *")])
