@@ -29,12 +29,16 @@ constexpr Option kJobSetOption{"set", Type::String, "",
                                "Name of the set that the jobs belong to, for --prune"};
 constexpr Option kPruneOption{"prune", Type::Bool, "",
                               "Delete the jobs of the set that are not in the files"};
-constexpr std::array kJobDiffOptions{kApiAddr, kJobFileOption, kJobSetOption, kPruneOption};
+constexpr Option kAllowEmptyOption{"allow-empty", Type::Bool, "",
+                                   "Let --prune delete the whole set if the files define no job"};
+constexpr std::array kJobDiffOptions{kApiAddr, kJobFileOption, kJobSetOption, kPruneOption,
+                                     kAllowEmptyOption};
 constexpr std::array kJobApplyOptions{
     kApiAddr,
     kJobFileOption,
     kJobSetOption,
     kPruneOption,
+    kAllowEmptyOption,
     Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"},
     Option{"yes", Type::Bool, "", "Prune without asking"}};
 constexpr std::array kJobValidateOptions{
@@ -58,7 +62,7 @@ Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now)
 
 Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now) {
   const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), has_switch(flags, "prune"),
-                                     now};
+                                     now, has_switch(flags, "allow-empty")};
   if (flags.has("set") && !model::validate_name(options.set))
     return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
   const auto definitions = read_job_arguments(flags, now);
@@ -70,6 +74,7 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
                   ? jobfile::make_plan(*definitions, options, executors_for_checks(), store)
                   : jobfile::make_offline_plan(*definitions, now, executors_for_checks());
   if (!plan) return plan;
+  print_notes("warning: ", plan->set_warnings);
   print_notes("error: ", plan->errors);
   const std::size_t errors = definitions->errors.size() + plan->errors.size();
   if (errors == 0) return plan;
@@ -185,6 +190,7 @@ Result<int> validate_job_files(const Flags& flags) {
 
 std::vector<Command> job_apply_commands() {
   const FlagRule prune_needs_set{"prune", FlagRule::Kind::Requires, "set"};
+  const FlagRule empty_needs_prune{"allow-empty", FlagRule::Kind::Requires, "prune"};
   std::vector<Command> commands{
       {.name = "apply",
        .summary = "Create or update jobs and calendars from files",
@@ -196,7 +202,7 @@ std::vector<Command> job_apply_commands() {
        .options = kJobApplyOptions,
        .run = apply_job_files,
        .commands = {},
-       .rules = {prune_needs_set},
+       .rules = {prune_needs_set, empty_needs_prune},
        .target_flags = {"set"}},
       {.name = "diff",
        .summary = "Show what applying job files would change",
@@ -207,7 +213,7 @@ std::vector<Command> job_apply_commands() {
        .options = kJobDiffOptions,
        .run = diff_job_files,
        .commands = {},
-       .rules = {prune_needs_set},
+       .rules = {prune_needs_set, empty_needs_prune},
        .target_flags = {"set"},
        .error_status = kDiffErrorStatus},
       {.name = "validate",

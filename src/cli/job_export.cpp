@@ -38,7 +38,13 @@ Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStor
   const std::string set = flags.get("set", kJobExportOptions);
   if (flags.has("set") && (set.empty() || !flags.positional.empty()))
     return usage_error("give either job names, or --set with the name of a set");
-  if (flags.positional.empty()) return store.list_set(set);
+  if (flags.positional.empty()) {
+    auto members = store.list_set(set);
+    if (members && members->empty() && !set.empty())
+      return fail(ErrorCode::NotFound,
+                  "the set " + set + " has no job that you can read; check its name");
+    return members;
+  }
   std::vector<model::Job> jobs;
   for (const std::string& name : std::set(flags.positional.begin(), flags.positional.end())) {
     if (name.empty()) return usage_error("a job name must not be empty");

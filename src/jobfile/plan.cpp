@@ -175,8 +175,15 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
            fmt::format("it belongs to the set {}; to move it, add \"{}: {}\" to its metadata",
                        stored, kSetKey, wanted));
   }
-  if (!after.metadata || !after.metadata->contains(kSetKey) || !wanted.empty())
-    assign_set(wanted.empty() ? stored : wanted, &after);
+  if (wanted.empty() && !written.empty() && written != stored && !step->may_exist) {
+    report(&plan_.set_warnings, definition,
+           fmt::format("metadata.{} adds it to the set {}, so a --prune of that set can delete it; "
+                       "if it is a copy of another job, set that key to \"\"",
+                       kSetKey, written));
+  }
+  const bool has_key = after.metadata && after.metadata->contains(kSetKey);
+  const std::string& without_flag = has_key ? written : stored;
+  assign_set(wanted.empty() ? without_flag : wanted, &after);
   if (!step->before) return;
   if (!definition.sets_owner && after.owner != step->before->owner && cluster_.fills_in_owner())
     after.owner = step->before->owner;
@@ -207,6 +214,13 @@ Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* s
 
 Result<void> Planner::find_deletions() {
   if (!options_.prune) return {};
+  if (definitions_.jobs.empty() && !options_.allow_empty) {
+    plan_.errors.push_back(
+        fmt::format("the files define no job, so --prune would delete every job of the set {}; "
+                    "to do that, add --allow-empty",
+                    options_.set));
+    return {};
+  }
   const auto members = cluster_.list_set(options_.set);
   if (!members) return fail(members.error());
   for (const model::Job& job : *members) {

@@ -61,6 +61,8 @@ struct Plan {
   // Each starts with a file and line, if it has one. With errors, the steps must not be used.
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
+  // Unlike `warnings`, these have no counterpart in the server's responses.
+  std::vector<std::string> set_warnings;
 
   std::size_t count(Action action) const;
 };
@@ -69,6 +71,7 @@ struct PlanOptions {
   std::string set{};   // Empty: each job stays in its set.
   bool prune = false;  // Delete the jobs of the set that the files lack.
   Instant now{};
+  bool allow_empty = false;  // Prune even if the files define no job.
 };
 
 // Fails only if the cluster cannot be read.

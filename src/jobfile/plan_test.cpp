@@ -35,7 +35,8 @@ class FileCluster final : public ClusterView {
   bool fills_in_owner() override { return has_token; }
 
   Plan plan(std::string_view files, const std::string& set = "", bool prune = false) {
-    return make_plan(parse_valid(files), {set, prune, kTestNow}, executors, *this).value();
+    return make_plan(parse_valid(files), {set, prune, kTestNow, allow_empty}, executors, *this)
+        .value();
   }
   std::string diff(std::string_view files, const std::string& set = "", bool prune = false) {
     const Plan made = plan(files, set, prune);
@@ -44,6 +45,7 @@ class FileCluster final : public ClusterView {
   }
 
   bool has_token = false;
+  bool allow_empty = true;
   executor::Registry executors;
   std::map<std::string, Stored<model::Job>> jobs;
   std::map<std::string, Stored<model::Calendar>> calendars;
@@ -119,6 +121,34 @@ TEST(Plan, finds_what_the_server_would_refuse) {
                                             HasSubstr(":3: job c: calendar gone"),
                                             HasSubstr(":4: job p: its ancestors form a cycle"),
                                             HasSubstr(":5: job d: its parents have no common")));
+}
+
+TEST(Plan, files_without_a_job_prune_nothing_by_default) {
+  FileCluster cluster("{name: a, schedule: '@daily', metadata: {dkron_set: s}}");
+  cluster.allow_empty = false;
+  for (const char* files :
+       {"[]", "---\n", "# a\n", "null", "{kind: calendar, name: c, dates: []}"}) {
+    const Plan plan = cluster.plan(files, "s", true);
+    EXPECT_THAT(plan.errors, ElementsAre(HasSubstr("--allow-empty"))) << files;
+    EXPECT_EQ(plan.count(Action::Delete), 0U) << files;
+  }
+}
+
+TEST(Plan, warns_about_a_job_that_joins_a_set_through_its_metadata) {
+  const std::string rest = ", schedule: '@daily', metadata: {dkron_set: s}}";
+  FileCluster cluster("{name: a" + rest);
+  EXPECT_THAT(cluster.plan("{name: copy" + rest).set_warnings,
+              ElementsAre(HasSubstr("job copy: metadata.dkron_set adds it to the set s")));
+  EXPECT_THAT(cluster.plan("{name: copy" + rest, "s").set_warnings, ElementsAre());
+  EXPECT_THAT(cluster.plan("{name: a" + rest).set_warnings, ElementsAre());
+}
+
+TEST(Plan, an_empty_set_name_leaves_the_set_and_is_not_stored) {
+  FileCluster cluster("{name: a, schedule: '@daily', metadata: {dkron_set: s}}");
+  const std::string job = "{name: a, schedule: '@daily', metadata: {dkron_set: ''}}";
+  cluster.jobs["a"].value = cluster.plan(job).jobs.at(0).after;
+  EXPECT_FALSE(cluster.jobs["a"].value->metadata.value().contains(kSetKey));
+  EXPECT_EQ(cluster.diff(job), "");
 }
 
 TEST(Plan, prunes_only_its_set_and_children_first) {

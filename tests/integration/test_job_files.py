@@ -106,6 +106,11 @@ class JobFiles(JobCommandTest):
 
         self.assertIn("job p-c: it was changed by another request",
                       self.prune_on_a_terminal(file, take_one_out_of_the_set))
+        self.assertIn("add --allow-empty",
+                      self.job("apply", "--prune", "--yes", "--set", "s", "-", stdin="[]", status=1).stderr)
+        self.assertIn("- delete job p-a",
+                      self.job("diff", "--prune", "--allow-empty", "--set", "s", "-", stdin="[]", status=1).stdout)
+        self.assertIn("the set typo has no job", self.job("export", "--set", "typo", status=1).stderr)
         self.assertIn("job p-b deleted", self.job("apply", "--prune", "--yes", "--set", "s", "-f", file).stdout)
         self.assertEqual([self.exists(name) for name in ("p-a", "p-b", "p-c", "p-other")], [True, False, True, True])
 
