@@ -20,7 +20,7 @@ constexpr std::array kJobConvertOptions{
     Option{"timezone", Type::String, "", "Time zone of the entries that name none"},
     Option{"system", Type::Bool, "",
            "The crontabs have a user field. By default, that is assumed for /etc/crontab,\n"
-           "files in cron.d, and files with an entry for root"},
+           "files in cron.d, and files whose entries seem to name root and other users"},
     Option{"user", Type::String, "", "Run the jobs of user crontabs as this user"}};
 
 Result<model::StringMap> read_node_tags(const std::vector<std::string>& pairs) {

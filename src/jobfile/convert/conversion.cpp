@@ -39,33 +39,61 @@ std::optional<std::string> Conversion::decode(const InputFile& file) {
     add_error({file.name, 1}, decoded.error().message);
     return std::nullopt;
   }
+  if (decoded->find('\n') == std::string::npos) {
+    std::string text = *decoded;
+    std::ranges::replace(text, '\r', '\n');
+    return text;
+  }
   std::string text;
   for (std::size_t i = 0; i < decoded->size(); ++i) {
-    if (decoded->compare(i, 2, "\r\n") != 0) text += (*decoded)[i] == '\r' ? '\n' : (*decoded)[i];
+    if (decoded->compare(i, 2, "\r\n") != 0) text += (*decoded)[i];
+  }
+  if (const std::size_t lone = text.find('\r'); lone != text.npos) {
+    const auto breaks = std::ranges::count(std::string_view(text).substr(0, lone), '\n');
+    add_warning({file.name, static_cast<std::size_t>(breaks) + 1},
+                "a carriage return without a line feed is kept as part of its line");
   }
   return text;
 }
 
 void Conversion::add_job(const Source& source, model::Job job, const std::optional<Times>& times) {
-  if (jobs_.size() == kConvertedJobsLimit)
-    return add_error(source, "at most 10000 jobs can be converted at once");
+  if (is_full_) return;
+  if (jobs_.size() == kConvertedJobsLimit) return stop(source, "10000 jobs");
   job.name = unused_name(job.name);
   job.tags = options_.tags;
   if (times) set_times(*times, &job);
   if (job.timezone.empty()) job.timezone = options_.timezone;
+  FileEntry entry{canonical_job(job), {"From " + source.to_string()}};
+  if (!take_room(source, to_indented_json(entry.definition).size() + entry.comments[0].size()))
+    return;
   if (const auto valid = check_job(job, executors_); !valid)
     return add_error(source, valid.error().message);
   for (const std::string& warning : find_job_warnings(job, executors_, now_))
     add_warning(source, warning);
-  jobs_.push_back({canonical_job(job), {"From " + source.to_string()}});
+  jobs_.push_back(std::move(entry));
 }
 
 void Conversion::add_error(const Source& source, std::string_view why) {
-  errors_.push_back(fmt::format("{}: not converted: {}", source.to_string(), why));
+  std::string message = fmt::format("{}: not converted: {}", source.to_string(), why);
+  if (take_room(source, message.size())) errors_.push_back(std::move(message));
 }
 
 void Conversion::add_warning(const Source& source, std::string_view text) {
-  warnings_.push_back(fmt::format("{}: {}", source.to_string(), text));
+  std::string message = fmt::format("{}: {}", source.to_string(), text);
+  if (take_room(source, message.size())) warnings_.push_back(std::move(message));
+}
+
+bool Conversion::take_room(const Source& source, std::size_t bytes) {
+  total_bytes_ += bytes;
+  if (!is_full_ && total_bytes_ > kConvertedTotalLimitBytes) stop(source, "16 MiB of output");
+  return !is_full_;
+}
+
+void Conversion::stop(const Source& source, std::string_view limit) {
+  is_full_ = true;
+  errors_.push_back(
+      fmt::format("{}: stopped here: one conversion is limited to {}; convert the rest separately",
+                  source.to_string(), limit));
 }
 
 std::vector<FileEntry> Conversion::entries() const {

@@ -22,6 +22,8 @@ namespace dkron::jobfile {
 
 inline constexpr std::size_t kConvertedFileLimitBytes = std::size_t{4} * 1024 * 1024;
 inline constexpr std::size_t kConvertedJobsLimit = 10'000;
+// Of the jobs as JSON, including those that are refused, and of the messages.
+inline constexpr std::size_t kConvertedTotalLimitBytes = std::size_t{16} * 1024 * 1024;
 // The window of missed runs where the source catches up without a limit.
 inline constexpr Duration kCatchUpWindow = hours(24 * 366);
 
@@ -53,6 +55,9 @@ class Conversion {
   void add_error(const Source& source, std::string_view why);
   void add_warning(const Source& source, std::string_view text);
 
+  // A limit was reached, which is the last error. Further jobs and messages are dropped.
+  bool is_full() const { return is_full_; }
+
   // Calendars, then jobs.
   std::vector<FileEntry> entries() const;
   std::size_t job_count() const { return jobs_.size(); }
@@ -60,6 +65,8 @@ class Conversion {
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
+  bool take_room(const Source& source, std::size_t bytes);
+  void stop(const Source& source, std::string_view limit);
   std::string unused_name(std::string_view wanted);
   void set_times(const Times& times, model::Job* job);
   std::string add_weekday_calendar(const Values& weekdays);
@@ -74,6 +81,8 @@ class Conversion {
   std::map<std::string, int> name_uses_;
   std::vector<std::string> errors_;
   std::vector<std::string> warnings_;
+  std::size_t total_bytes_ = 0;
+  bool is_full_ = false;
 };
 
 void convert_crontab(const InputFile& file, Conversion* conversion);

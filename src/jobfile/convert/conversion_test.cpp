@@ -1,5 +1,7 @@
 #include "jobfile/convert/conversion.h"
 
+#include <cstdio>
+
 #include "base/base64.h"
 #include "jobfile/convert/unit_syntax.h"
 #include "jobfile/test_support.h"
@@ -19,6 +21,31 @@ class Convert : public testing::Test {
   }
   std::string setting(std::size_t index, const std::string& key) const {
     return job(index).executor_config.value()[key];
+  }
+  // Without the one that each job gets because the registry is empty.
+  std::vector<std::string> warnings() const {
+    std::vector<std::string> all = conversion.warnings();
+    std::erase_if(
+        all, [](const std::string& text) { return text.find("is not available") != text.npos; });
+    return all;
+  }
+  void convert_service(const std::string& settings) {
+    convert_systemd(
+        {{"-", "# /a.timer\n[Timer]\nOnCalendar=daily\n# /a.service\n[Service]\n" + settings}},
+        &conversion);
+  }
+  // The command's output, followed by its exit code. `input` is a format for printf.
+  std::string run(std::size_t index, const std::string& input = "") const {
+    const std::string line = "cd /; export GLOB='*'; printf " + shell_quote(input) +
+                             " | /bin/sh -c " + shell_quote(setting(index, "command")) +
+                             " 2>/dev/null; printf %s $?";
+    // NOLINTNEXTLINE(cert-env33-c): the shell's reading of the command is what is tested.
+    std::FILE* pipe = ::popen(line.c_str(), "r");
+    if (pipe == nullptr) return "no shell";
+    std::string output(1024, '\0');
+    output.resize(std::fread(output.data(), 1, output.size(), pipe));
+    ::pclose(pipe);
+    return output;
   }
 
   executor::Registry executors;
@@ -52,7 +79,7 @@ notify_on:
   EXPECT_EQ(job(1).name, "back_up-2");
   EXPECT_EQ(job(1).owner_email, "");
   EXPECT_EQ(setting(1, "command"), R"(exec /bin/bash -c 'B=1 back_up '\''it'\''')");
-  EXPECT_THAT(conversion.warnings(), Contains(HasSubstr("tab:2: MAILTO: \"root\"")));
+  EXPECT_THAT(warnings(), Contains(HasSubstr("tab:2: MAILTO: \"root\"")));
   EXPECT_THAT(conversion.errors(),
               ElementsAre(HasSubstr("tab:9: not converted: @reboot"), HasSubstr("tab:10"),
                           HasSubstr("tab:11"), HasSubstr("not six")));
@@ -63,6 +90,80 @@ TEST_F(Convert, a_system_crontab_is_recognized_by_its_path_or_by_root) {
   convert_crontab({"-", "0 0 * * * root b\n"}, &conversion);
   EXPECT_EQ(setting(0, "su") + setting(1, "su"), "www-dataroot");
   EXPECT_THAT(conversion.errors(), ElementsAre(HasSubstr("is not a user")));
+}
+
+TEST_F(Convert, a_guess_about_the_user_field_is_reported) {
+  convert_crontab({"quiet", "HOME=/\n@daily /bin/a b\n@daily cd /srv && b\n@daily c -v\n"},
+                  &conversion);
+  convert_crontab({"piped", "HOME=/\n0 1 * * * www-data /bin/x\n"}, &conversion);
+  convert_crontab({"mixed", "HOME=/\n@daily root x\n@daily docker ps\n"}, &conversion);
+  convert_crontab({"path", "HOME=/\n@daily root x\n@daily /bin/y\n"}, &conversion);
+  convert_crontab({"system", "HOME=/\n@daily root x\n@daily www-data /bin/y\n"}, &conversion);
+  EXPECT_THAT(warnings(),
+              ElementsAre(HasSubstr("piped:2: assuming that the file has no user field"),
+                          HasSubstr("mixed:2: assuming that the file has no"),
+                          HasSubstr("path:2: assuming that the file has no"),
+                          HasSubstr("\"root\" is a user; if that is wrong, use --system=false")));
+  EXPECT_EQ(setting(5, "command"), "docker ps");
+  EXPECT_EQ(setting(9, "su"), "www-data");
+}
+
+TEST_F(Convert, a_carriage_return_ends_a_line_only_in_a_file_without_line_feeds) {
+  convert_crontab({"tab", "HOME=/\r\n@daily /bin/rm /tmp/a\rb\n"}, &conversion);
+  convert_crontab({"mac", "HOME=/\r@daily /a\r@daily /b\r"}, &conversion);
+  EXPECT_EQ(setting(0, "command"), "/bin/rm /tmp/a\rb");
+  EXPECT_EQ(setting(2, "command"), "/b");
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("tab:2: a carriage return")));
+}
+
+TEST_F(Convert, two_backslashes_give_a_warning) {
+  convert_crontab({"tab", "HOME=/\n@daily /a \\%\n@daily /a \\\\b\n"}, &conversion);
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("tab:3: \\\\ is kept")));
+}
+
+TEST_F(Convert, stops_at_the_limit_of_the_total_size) {
+  // The file's name is repeated in the comment of each job, and is the cheapest way to fill it.
+  std::string text;
+  for (int i = 0; i < 10'000; ++i) text += "@daily /a\n";
+  convert_crontab({std::string(200'000, 'x'), text}, &conversion);
+  EXPECT_LT(conversion.job_count(), 84U);
+  EXPECT_THAT(conversion.errors(), ElementsAre(HasSubstr("limited to 16 MiB")));
+}
+
+TEST_F(Convert, success_codes_apply_to_each_main_command_only) {
+  convert_service(
+      "SuccessExitStatus=1 3\nExecStart=false ; echo b\nExecStart=sh -c 'exit "
+      "3'\nExecStartPost=echo c\n");
+  convert_service("SuccessExitStatus=1\nExecStartPre=false\nExecStart=echo b\n");
+  convert_service("SuccessExitStatus=1\nExecStart=sh -c 'exit 7'\nExecStart=echo b\n");
+  convert_service("SuccessExitStatus=1\nExecStart=false\n");
+  EXPECT_EQ(run(0), "b\nc\n0");
+  EXPECT_EQ(run(1), "1");
+  EXPECT_EQ(setting(1, "success_codes"), "");
+  EXPECT_EQ(run(2), "7");
+  EXPECT_EQ(setting(3, "success_codes"), "0,1");
+}
+
+TEST_F(Convert, an_environment_file_is_read_without_being_evaluated) {
+  convert_service(
+      "EnvironmentFile=-/none/a\nEnvironmentFile=/dev/stdin\nExecStart=printf [%%s] ${PW} ${B} "
+      "${C} ${D}\n");
+  convert_service("EnvironmentFile=/none/a\nExecStart=echo ran\n");
+  convert_service("EnvironmentFile=/none/*\nExecStart=echo ran\n");
+  EXPECT_EQ(run(0, "PW=a$b&c\n\n#PW=no\n; PW=no\nPW\n B = \" x `y` \"\r\nC='$(z)'\nD=p = q"),
+            "[a$b&c][ x `y` ][$(z)][p = q]0");
+  EXPECT_THAT(run(1), testing::AnyOf("1", "2"));
+  EXPECT_THAT(warnings(), Contains(HasSubstr("backslash escapes")));
+  EXPECT_THAT(conversion.errors(), ElementsAre(HasSubstr("wildcards")));
+}
+
+TEST_F(Convert, a_bare_variable_is_split_as_systemd_does) {
+  convert_service("ExecStart=printf [%%s] $GLOB $A\nEnvironment=\"A='x  y' *\"\n");
+  EXPECT_EQ(run(0), "[*][x  y][*]0");
+  EXPECT_THAT(warnings(), ElementsAre());
+  convert_service("EnvironmentFile=/a\nExecStart=a $A\n");
+  EXPECT_THAT(warnings(), Contains(HasSubstr("$A is split at every blank")));
+  EXPECT_FALSE(to_shell_commands("a $A ; a $A", {{"A", std::string(200'000, 'x')}}));
 }
 
 TEST_F(Convert, both_day_fields_combine_as_in_cron) {
@@ -101,8 +202,8 @@ TimeoutStartSec=5
 )"}},
                   &conversion);
   EXPECT_THAT(conversion.errors(), ElementsAre());
-  EXPECT_THAT(conversion.warnings(), Contains("-:4: OnBootSec= is not converted"));
-  EXPECT_THAT(conversion.warnings(), Contains("-:20: PrivateTmp= is not converted"));
+  EXPECT_THAT(warnings(), Contains("-:4: OnBootSec= is not converted"));
+  EXPECT_THAT(warnings(), Contains("-:20: PrivateTmp= is not converted"));
   EXPECT_EQ(job(0).schedule, "0 0 2 * * friL");
   EXPECT_EQ(setting(0, "timeout"), "2m");
   EXPECT_EQ(job(0).jitter, minutes(90));
@@ -124,10 +225,11 @@ TEST_F(Convert, units_without_a_counterpart_are_errors) {
 }
 
 TEST(UnitSyntax, command_lines_keep_their_meaning_in_a_shell) {
-  EXPECT_EQ(to_shell_command(R"(a "b c" > * $X x${Y}z $$Z '' \; ; :d $X \x41\n)").value(),
-            "a 'b c' '>' '*' $X x\"${Y}\"z '$Z' '' ';' && d '$X' 'A\n'");
+  EXPECT_THAT(
+      to_shell_commands(R"(a "b c" > * $X x${Y}z $$Z '' \; ; :d $X \x41\n)", {}).value().commands,
+      ElementsAre("a 'b c' '>' '*' $X x\"${Y}\"z '$Z' '' ';'", "d '$X' 'A\n'"));
   for (const char* bad : {"a 'b", "+a", "; a", "a \\x4"})
-    EXPECT_FALSE(to_shell_command(bad)) << bad;
+    EXPECT_FALSE(to_shell_commands(bad, {})) << bad;
   for (const char* bad : {"", "nan", "-1s", "1 fortnight", "200y"})
     EXPECT_FALSE(parse_time_span(bad)) << bad;
 }
@@ -175,8 +277,8 @@ kind: Service
   EXPECT_EQ(to_compact_json(pod.value().roots.at(0)),
             R"({"spec":{"hostNetwork":true,"containers":[{"name":"a","image":"1"}],)"
             R"("volumes":[{"secret":{"defaultMode":288}}]}})");
-  EXPECT_THAT(conversion.warnings(), Contains(HasSubstr("k.yaml:14: \"podFailurePolicy\"")));
-  EXPECT_THAT(conversion.warnings(), Contains(HasSubstr("k.yaml:23: the kind \"Service\"")));
+  EXPECT_THAT(warnings(), Contains(HasSubstr("k.yaml:14: \"podFailurePolicy\"")));
+  EXPECT_THAT(warnings(), Contains(HasSubstr("k.yaml:23: the kind \"Service\"")));
   EXPECT_THAT(conversion.errors(), ElementsAre(HasSubstr("k.yaml:21")));
 }
 

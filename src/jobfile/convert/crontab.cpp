@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/go_text.h"
@@ -60,13 +61,14 @@ std::pair<std::string, std::string> split_off_input(std::string_view text) {
   return parts;
 }
 
+constexpr std::string_view kPreparations[] = {"cd",    "test", "[",      "command",
+                                              "sleep", ".",    "source", "export"};
+constexpr std::string_view kWrappers[] = {
+    "env",  "nice", "ionice", "nohup", "exec", "sudo", "timeout", "flock", "chronic", "if",
+    "then", "{",    "sh",     "bash",  "php",  "perl", "ruby",    "node",  "python3", "python"};
+
 // The program that does the work: "cd /srv && nice ./backup.sh" gives "backup".
 std::string name_from_command(std::string command) {
-  static constexpr std::string_view kPreparations[] = {"cd",    "test", "[",      "command",
-                                                       "sleep", ".",    "source", "export"};
-  static constexpr std::string_view kWrappers[] = {
-      "env",  "nice", "ionice", "nohup", "exec", "sudo", "timeout", "flock", "chronic", "if",
-      "then", "{",    "sh",     "bash",  "php",  "perl", "ruby",    "node",  "python3", "python"};
   std::ranges::replace_if(
       command, [](char c) { return c == '&' || c == '|' || c == '('; }, ';');
   for (const std::string_view part : split_at(command, ';')) {
@@ -86,13 +88,53 @@ bool is_system_crontab_path(const Path& path) {
   return directory == "cron.d" || (directory == "etc" && path.filename() == "crontab");
 }
 
-bool has_entry_for_root(const std::vector<std::string_view>& lines) {
-  return std::ranges::any_of(lines, [](std::string_view line) {
-    line = go::trim_space(line);
-    if (line.starts_with('#') || is_assignment(line)) return false;
-    take_time_fields(&line);
-    return take_word(&line) == "root";
-  });
+// Whether the word after the time fields can be a user, given the rest of its line.
+bool may_be_user(std::string_view word, std::string_view rest) {
+  const auto is_name_character = [](char c) {
+    return go::is_digit(c) || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || c == '_' ||
+           c == '-' || c == '.';
+  };
+  if (rest.starts_with("-n ")) take_word(&rest);
+  return !rest.empty() && rest.find_first_of("-<>|&;") != 0 &&
+         std::ranges::all_of(word, is_name_character) &&
+         std::ranges::count(kPreparations, word) + std::ranges::count(kWrappers, word) == 0;
+}
+
+// A file has a user field if each entry can have one, and the entries for root outnumber those that
+// read just as well without it, such as "docker ps". Warns unless no entry can have one.
+bool guess_user_field(const std::string& file, const std::vector<std::string_view>& lines,
+                      Conversion* conversion) {
+  std::size_t for_root = 0;
+  std::size_t unclear = 0;
+  bool is_contradicted = false;
+  Source first{file, 0};
+  std::string_view first_word;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    std::string_view line = go::trim_space(lines[i]);
+    if (line.starts_with('#') || is_assignment(line) || !parse_cron_times(take_time_fields(&line)))
+      continue;
+    const std::string_view word = take_word(&line);
+    if (!may_be_user(word, line)) {
+      is_contradicted = true;
+      continue;
+    }
+    if (word == "root") {
+      ++for_root;
+    } else if (!line.starts_with('/')) {
+      ++unclear;
+    }
+    if (first_word.empty()) {
+      first.line = i + 1;
+      first_word = word;
+    }
+  }
+  if (first_word.empty()) return false;
+  const bool has_field = !is_contradicted && for_root > unclear;
+  conversion->add_warning(first, fmt::format("assuming that the file has {} user field, so {} is a "
+                                             "{}; if that is wrong, use --system={}",
+                                             has_field ? "a" : "no", go::quote(first_word),
+                                             has_field ? "user" : "program", !has_field));
+  return has_field;
 }
 
 class CrontabReader {
@@ -193,6 +235,11 @@ void CrontabReader::add_entry(const Source& source, std::string_view line) {
   if (line.starts_with("-n ")) take_word(&line);
   const auto [command, input] = split_off_input(line);
   if (command.empty()) return conversion_->add_error(source, "the command is missing");
+  if (line.find("\\\\") != line.npos) {
+    conversion_->add_warning(source,
+                             "\\\\ is kept as two backslashes, but some versions of cron reduce it "
+                             "to one; check the command");
+  }
   if (!env_.contains("HOME") && !std::exchange(has_explained_home_, true)) {
     conversion_->add_warning(
         source,
@@ -213,10 +260,12 @@ void convert_crontab(const InputFile& file, Conversion* conversion) {
   const auto text = conversion->decode(file);
   if (!text) return;
   const std::vector<std::string_view> lines = split_at(*text, '\n');
-  CrontabReader reader(conversion->options().has_user_field.value_or(
-                           is_system_crontab_path(file.name) || has_entry_for_root(lines)),
-                       conversion);
-  for (std::size_t i = 0; i < lines.size(); ++i)
+  const std::optional<bool> given = conversion->options().has_user_field;
+  CrontabReader reader(
+      given ? *given
+            : is_system_crontab_path(file.name) || guess_user_field(file.name, lines, conversion),
+      conversion);
+  for (std::size_t i = 0; i < lines.size() && !conversion->is_full(); ++i)
     reader.add_line({file.name, i + 1}, go::trim_space(lines[i]));
 }
 

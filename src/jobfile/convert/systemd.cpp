@@ -1,6 +1,5 @@
 // systemd timers and their services. Each trigger of a timer becomes a job of the shell executor.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -12,6 +11,7 @@
 #include "base/go_text.h"
 #include "base/saved_text.h"
 #include "jobfile/convert/conversion.h"
+#include "jobfile/convert/service_command.h"
 #include "jobfile/convert/unit_loader.h"
 
 namespace dkron::jobfile {
@@ -33,7 +33,7 @@ class TimerReader {
   Result<bool> read_setting(const UnitSetting& setting);
   Result<bool> read_timer_setting(const UnitSetting& setting);
   Result<bool> read_service_setting(const UnitSetting& setting);
-  Result<bool> read_command(const UnitSetting& setting, const std::string& value);
+  Result<bool> read_success_codes(const std::string& value);
   Result<bool> read_environment(const std::string& value);
   Result<bool> read_time_limit(const char* name, const std::string& value);
   void add_trigger(const UnitSetting& trigger);
@@ -43,10 +43,10 @@ class TimerReader {
   Conversion* conversion_;
   model::Job job_;
   model::StringMap settings_{{"shell", "true"}};
-  model::StringMap env_;
+  ServiceSteps steps_;
   std::string group_;
   bool is_oneshot_ = false;
-  std::map<std::string, std::vector<std::string>, std::less<>> commands_;
+  std::map<std::string, std::vector<UnitSetting>, std::less<>> commands_;
   std::vector<UnitSetting> triggers_;
 };
 
@@ -72,12 +72,14 @@ void TimerReader::convert(const std::vector<UnitSetting>& timer,
         timer.front().source,
         timer_ + " has no OnCalendar=, OnUnitActiveSec= or OnUnitInactiveSec=");
   }
-  std::vector<std::string> steps;
   for (const std::string_view key : kCommandKeys) {
-    for (const std::string& step : commands_[std::string(key)]) steps.push_back(step);
+    for (UnitSetting& step : commands_[std::string(key)])
+      steps_.settings.push_back(std::move(step));
   }
-  settings_["command"] = fmt::format("{}", fmt::join(steps, " && "));
-  if (!env_.empty()) settings_["env"] = env_setting(env_);
+  const auto command = to_command_settings(steps_, conversion_);
+  if (!command) return;
+  settings_.insert(command->begin(), command->end());
+  if (!steps_.env.empty()) settings_["env"] = env_setting(steps_.env);
   if (!group_.empty())
     settings_["su"] =
         fmt::format("{}:{}", settings_["su"].empty() ? "root" : settings_["su"], group_);
@@ -139,20 +141,18 @@ Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
   if (is_oneshot_ ? key == "TimeoutStartSec" || key == "TimeoutSec" : key == "RuntimeMaxSec")
     return read_time_limit("timeout", setting.value);
   if (key == "TimeoutStopSec") return read_time_limit("kill_grace", setting.value);
-  if (key == "SuccessExitStatus") {
-    if (setting.value.find_first_not_of("0123456789 ") != std::string::npos) return false;
-    std::string& codes = settings_["success_codes"];
-    if (codes.empty() || setting.value.empty()) codes = "0";
-    for (const std::string_view code : go::fields(setting.value)) codes.append(",").append(code);
-    return true;
-  }
+  if (key == "SuccessExitStatus") return read_success_codes(setting.value);
   const bool is_command = std::ranges::count(kCommandKeys, key) > 0;
   if (!is_command && key != "Environment" && key != "User" && key != "Group" &&
       key != "WorkingDirectory")
     return false;
   const auto value = expand_specifiers(setting.value, service_);
   if (!value) return fail(value.error());
-  if (is_command) return read_command(setting, *value);
+  if (is_command) {
+    commands_[key].push_back({setting.source, setting.section, key, *value});
+    if (value->empty()) commands_[key].clear();
+    return true;
+  }
   if (key == "Environment") return read_environment(*value);
   if (key == "WorkingDirectory") {
     if (value->ends_with('~')) return invalid("write the path of the home directory");
@@ -163,22 +163,13 @@ Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
   return true;
 }
 
-Result<bool> TimerReader::read_command(const UnitSetting& setting, const std::string& value) {
-  std::vector<std::string>& steps = commands_[setting.key];
-  if (value.empty()) {
-    steps.clear();
-  } else if (setting.key == "EnvironmentFile") {
-    const bool is_optional = value.starts_with('-');
-    const std::string path = shell_quote(value.substr(is_optional ? 1 : 0));
-    const std::string load = "set -a && . " + path + " && set +a";
-    steps.push_back(is_optional ? fmt::format("if [ -e {} ]; then {}; fi", path, load) : load);
-    conversion_->add_warning(
-        setting.source,
-        "EnvironmentFile= is read by /bin/sh; quote its values that contain blanks");
-  } else {
-    auto command = to_shell_command(value);
-    if (!command) return fail(command.error());
-    steps.push_back(std::move(*command));
+Result<bool> TimerReader::read_success_codes(const std::string& value) {
+  if (value.find_first_not_of("0123456789 ") != std::string::npos) return false;
+  if (value.empty()) steps_.success_codes.clear();
+  for (const std::string_view word : go::fields(value)) {
+    const auto code = read_number(word);
+    if (!code || *code > 255) return invalid("expected exit codes from 0 to 255");
+    if (*code != 0) steps_.success_codes.insert(*code);
   }
   return true;
 }
@@ -186,11 +177,11 @@ Result<bool> TimerReader::read_command(const UnitSetting& setting, const std::st
 Result<bool> TimerReader::read_environment(const std::string& value) {
   const auto words = split_unit_words(value);
   if (!words) return fail(words.error());
-  if (words->empty()) env_.clear();
+  if (words->empty()) steps_.env.clear();
   for (const std::string& word : *words) {
     const std::size_t equals = word.find('=');
     if (equals == word.npos) return invalid("expected NAME=VALUE; quote values with blanks");
-    env_[word.substr(0, equals)] = word.substr(equals + 1);
+    steps_.env[word.substr(0, equals)] = word.substr(equals + 1);
   }
   return true;
 }
@@ -203,6 +194,7 @@ Result<bool> TimerReader::read_time_limit(const char* name, const std::string& v
 }
 
 void TimerReader::add_trigger(const UnitSetting& trigger) {
+  if (conversion_->is_full()) return;
   if (trigger.key == "OnCalendar") {
     const auto times = expand_specifiers(trigger.value, timer_).and_then(parse_on_calendar);
     if (times) return conversion_->add_job(trigger.source, job_, *times);
@@ -244,6 +236,7 @@ void convert_systemd(const std::vector<InputFile>& files, Conversion* conversion
   UnitLoader loader(files, conversion);
   const Units given = loader.units();
   for (const auto& [name, settings] : given) {
+    if (conversion->is_full()) return;
     if (name.ends_with(".timer")) convert_timer(name, settings.front().source, &loader, conversion);
   }
   for (const auto& [name, settings] : given) {

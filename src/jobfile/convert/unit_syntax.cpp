@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/go_text.h"
+#include "model/job.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -66,9 +67,8 @@ bool is_variable_name(std::string_view name) {
   });
 }
 
-// systemd splits $NAME at blanks if it is a whole word, and replaces ${NAME} anywhere.
+// systemd replaces ${NAME} anywhere in a word.
 std::string to_shell_word(std::string_view word) {
-  if (word.starts_with('$') && is_variable_name(word.substr(1))) return std::string(word);
   std::string out;
   std::string literal;
   while (!word.empty()) {
@@ -86,7 +86,9 @@ std::string to_shell_word(std::string_view word) {
   return literal.empty() && !out.empty() ? out : out + shell_quote(literal);
 }
 
-Result<std::string> to_single_command(std::vector<std::string> words) {
+Result<std::string> to_single_command(std::vector<std::string> words, const model::StringMap& known,
+                                      std::set<std::string>* split_variables,
+                                      std::size_t* total_bytes) {
   const std::size_t start = words.empty() ? std::string::npos : words[0].find_first_not_of("-@:+!");
   if (start == std::string::npos) return invalid("the program is missing");
   const std::string prefix = words[0].substr(0, start);
@@ -95,7 +97,17 @@ Result<std::string> to_single_command(std::vector<std::string> words) {
   words[0].erase(0, start);
   for (std::string& word : words) {
     if (word == "\\;") word = ";";
-    word = prefix.find(':') == prefix.npos ? to_shell_word(word) : shell_quote(word);
+    if (prefix.find(':') != prefix.npos) {
+      word = shell_quote(word);
+    } else if (!word.starts_with('$') || !is_variable_name(std::string_view(word).substr(1))) {
+      word = to_shell_word(word);
+    } else if (const auto value = known.find(word.substr(1)); value != known.end()) {
+      word = value->second;
+    } else {
+      split_variables->insert(word.substr(1));
+    }
+    *total_bytes += word.size();
+    if (*total_bytes > model::kJobLimitBytes) return invalid("the command is larger than 256 KiB");
   }
   std::string command = fmt::format("{}", fmt::join(words, " "));
   if (prefix.find('-') == prefix.npos) return command;
@@ -200,21 +212,22 @@ Result<std::vector<std::string>> split_unit_words(std::string_view text) {
   return words;
 }
 
-Result<std::string> to_shell_command(std::string_view line) {
+Result<ShellCommands> to_shell_commands(std::string_view line, const model::StringMap& known) {
   const auto words = split_unit_words(line);
   if (!words) return fail(words.error());
   // A quoted semicolon is an argument, but it looks like a separator once its quotes are gone.
   if (line.find("\";\"") != line.npos || line.find("';'") != line.npos)
     return invalid("write a semicolon that is an argument as \\;");
-  std::vector<std::string> commands;
+  ShellCommands result;
+  std::size_t total_bytes = 0;
   for (auto first = words->begin(); first != words->end();) {
     const auto last = std::find(first, words->end(), ";");
-    auto command = to_single_command({first, last});
-    if (!command) return command;
-    commands.push_back(std::move(*command));
+    auto command = to_single_command({first, last}, known, &result.split_variables, &total_bytes);
+    if (!command) return fail(command.error());
+    result.commands.push_back(std::move(*command));
     first = last == words->end() ? last : last + 1;
   }
-  return fmt::format("{}", fmt::join(commands, " && "));
+  return result;
 }
 
 Result<Duration> parse_time_span(std::string_view text) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,8 +29,12 @@ void read_unit_file(const InputFile& file, Units* units, Conversion* conversion)
 Result<std::string> expand_specifiers(std::string_view text, std::string_view unit);
 // Removes quotes and resolves escapes.
 Result<std::vector<std::string>> split_unit_words(std::string_view text);
-// A value of ExecStart= as a command for /bin/sh.
-Result<std::string> to_shell_command(std::string_view line);
+struct ShellCommands {
+  std::vector<std::string> commands;
+  std::set<std::string> split_variables;  // Those that the shell has to split into words.
+};
+// A value of ExecStart= as commands for /bin/sh. `known` has the text that replaces a word $NAME.
+Result<ShellCommands> to_shell_commands(std::string_view line, const model::StringMap& known);
 // Such as "1h 30min". "infinity" gives zero.
 Result<Duration> parse_time_span(std::string_view text);
 
