@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <unistd.h>
+#include <boost/json.hpp>
 
 #include <array>
 #include <cstdio>
@@ -31,8 +32,8 @@ constexpr Option kPruneOption{"prune", Type::Bool, "",
                               "Delete the jobs of the set that are not in the files"};
 constexpr Option kAllowEmptyOption{"allow-empty", Type::Bool, "",
                                    "Let --prune delete the whole set if the files define no job"};
-constexpr std::array kJobDiffOptions{kApiAddr, kJobFileOption, kJobSetOption, kPruneOption,
-                                     kAllowEmptyOption};
+constexpr std::array kJobDiffOptions{kApiAddr,     kJobFileOption,    kJobSetOption,
+                                     kPruneOption, kAllowEmptyOption, kFormat};
 constexpr std::array kJobApplyOptions{
     kApiAddr,
     kJobFileOption,
@@ -42,7 +43,7 @@ constexpr std::array kJobApplyOptions{
     Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"},
     Option{"yes", Type::Bool, "", "Prune without asking"}};
 constexpr std::array kJobValidateOptions{
-    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}};
+    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}, kFormat};
 
 bool has_switch(const Flags& flags, std::string_view name) {
   return flags.has(name) && config::read_bool(flags.get(name, {}));
@@ -163,15 +164,58 @@ Result<int> apply_job_files(const Flags& flags) {
   return apply_job_plan(*plan, store);
 }
 
+// Returns whether anything would change.
+bool print_job_plan_data(const Flags& flags, const jobfile::Plan& plan,
+                         const jobfile::DiffContext& context) {
+  json::array changes;
+  const auto add = [&changes](const char* kind, const auto& step, const std::string& text) {
+    if (text.empty()) return;
+    const char* action = step.action == Action::Create   ? "create"
+                         : step.action == Action::Update ? "update"
+                         : step.action == Action::Delete ? "delete"
+                                                         : "reschedule";
+    changes.push_back(json::object{{"kind", kind},
+                                   {"name", step.name},
+                                   {"action", action},
+                                   {"file", step.file},
+                                   {"text", text}});
+  };
+  for (const jobfile::CalendarStep& step : plan.calendars) {
+    jobfile::Plan one;
+    one.calendars = {step};
+    add("calendar", step, jobfile::describe_plan(one, context));
+  }
+  for (const jobfile::JobStep& step : plan.jobs)
+    add("job", step, jobfile::describe_step(step, context));
+  print_notes("warning: ", plan.warnings);
+  print_line(formatted(flags, json::serialize(changes)));
+  return !changes.empty();
+}
+
 Result<int> diff_job_files(const Flags& flags) {
+  const auto as_json = wants_json(flags, kJobDiffOptions);
+  if (!as_json) return fail(as_json.error());
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
   return plan_from_flags(flags, store, now).map([&](const jobfile::Plan& plan) {
-    return show_job_plan(plan, store, now) ? 1 : 0;
+    const bool differs =
+        *as_json ? print_job_plan_data(flags, plan,
+                                       {executors_for_checks(), store.guess_server_zone(), now})
+                 : show_job_plan(plan, store, now);
+    return differs ? 1 : 0;
   });
 }
 
+json::array notes_of(const std::vector<std::string>& first,
+                     const std::vector<std::string>& second) {
+  json::array notes(first.begin(), first.end());
+  notes.insert(notes.end(), second.begin(), second.end());
+  return notes;
+}
+
 Result<int> validate_job_files(const Flags& flags) {
+  const auto as_json = wants_json(flags, kJobValidateOptions);
+  if (!as_json) return fail(as_json.error());
   const Instant now = system_clock().wall();
   const auto definitions = read_job_arguments(flags, now);
   if (!definitions) return fail(definitions.error());
@@ -180,9 +224,14 @@ Result<int> validate_job_files(const Flags& flags) {
   print_notes("error: ", plan.errors);
   const std::size_t errors = definitions->errors.size() + plan.errors.size();
   const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
-  print_line(fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
-                         count_text(definitions->calendars.size(), "calendar"),
-                         count_text(errors, "error"), count_text(warnings, "warning")));
+  const json::object report{{"jobs", definitions->jobs.size()},
+                            {"calendars", definitions->calendars.size()},
+                            {"errors", notes_of(definitions->errors, plan.errors)},
+                            {"warnings", notes_of(definitions->warnings, plan.warnings)}};
+  print_line(*as_json ? formatted(flags, json::serialize(report))
+                      : fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
+                                    count_text(definitions->calendars.size(), "calendar"),
+                                    count_text(errors, "error"), count_text(warnings, "warning")));
   return errors > 0 || (warnings > 0 && has_switch(flags, "strict")) ? 1 : 0;
 }
 

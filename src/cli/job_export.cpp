@@ -80,6 +80,8 @@ Result<int> export_jobs(const Flags& flags) {
   }
   for (model::Job& job : *jobs) {
     jobfile::assign_set("", &job);
+    // What the failure limit did is state, not part of the definition.
+    if (!job.disabled_reason.empty()) job.disabled = false;
     entries.push_back({jobfile::canonical_job(job)});
   }
   return print_job_file(jobfile::write_job_file(std::move(entries), *as_json));

@@ -75,7 +75,10 @@ class JobFiles(JobCommandTest):
                          r'~ schedule: "0 0 2 1 1 \*" -> "0 0 3 1 1 \*"\n.*\n'
                          r'.*before: \S+T02:00.*\n.*after:  \S+T03:00')
         self.assertIn("0 created, 1 updated, 1 unchanged", self.job("apply", directory).stdout)
+        self.assertEqual(json.loads(self.job("validate", directory, "-o", "json").stdout)["errors"], [])
         self.job("disable", "d-child")
+        changes = json.loads(self.job("diff", directory, "-o", "json", status=1).stdout)
+        self.assertEqual([(change["name"], change["action"]) for change in changes], [("d-child", "update")])
         self.assertIn("- disabled: true", self.job("diff", "-f", directory, status=1).stdout)
 
     def prune_on_a_terminal(self, file, answer):
