@@ -120,7 +120,7 @@ Result<json::array> find_next_times(const Flags& flags, const std::string& count
   const auto found = array_from(client_of(flags).call(
       "GET", is_for_all ? "/v1/jobs?_sort=due&_order=ASC&_start=0&_end=" + count
                         : job_path(flags.positional.front()) + "/next?count=" + count));
-  if (!found) return found;
+  if (!found) return fail(found.error());
   json::array times;
   for (const json::value& value : *found) {
     if (!is_for_all) {

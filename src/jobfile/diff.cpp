@@ -147,7 +147,7 @@ std::string step_heading(Action action, std::string_view noun, const std::string
 }  // namespace
 
 std::string describe_step(const JobStep& step, const DiffContext& context) {
-  const std::string heading = step_heading(step.action, "job", step.name, step.file);
+  std::string heading = step_heading(step.action, "job", step.name, step.file);
   if (step.action == Action::Delete) return heading;
   if (step.action != Action::Keep)
     return heading + describe_fields(step, context.executors) + describe_runs(step, context);

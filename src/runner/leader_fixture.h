@@ -85,6 +85,7 @@ class LeaderFixture : public testing::Test {
   // The scheduled time of each dispatched attempt, in seconds from the start.
   std::vector<std::int64_t> dispatched() const {
     std::vector<std::int64_t> times;
+    times.reserve(leader_.nodes.dispatched.size());
     for (const state::AttemptOpened& attempt : leader_.nodes.dispatched)
       times.push_back(attempt.scheduled_at.unix_seconds() - kStart);
     return times;

@@ -73,7 +73,7 @@ std::string name_from_command(std::string command) {
       command, [](char c) { return c == '&' || c == '|' || c == '('; }, ';');
   for (const std::string_view part : split_at(command, ';')) {
     for (const std::string_view word : go::fields(part)) {
-      const std::string program = Path(word).stem().string();
+      std::string program = Path(word).stem().string();
       if (std::ranges::count(kPreparations, program) > 0) break;
       if (std::ranges::count(kWrappers, program) == 0 && word.find('=') == word.npos &&
           word[0] != '-' && !go::is_digit(word[0]))
