@@ -328,6 +328,20 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
   return match;
 }
 
+std::vector<const Peer*> PeerTable::select_absent(const model::StringMap& tags,
+                                                  const ExecutorNeed& executor) const {
+  const Wish wish = read_wish(tags);
+  std::vector<const Peer*> absent;
+  for (const auto& [name, peer] : peers_) {
+    if (!peer.is_alive() && peer.has_journal() && !is_drained(name) && matches(peer, wish) &&
+        peer.allows(executor.name) && peer.may_have(executor))
+      absent.push_back(&peer);
+  }
+  std::ranges::stable_sort(absent, std::greater<>(), &Peer::gone_since);
+  absent.resize(std::min(absent.size(), wish.count));
+  return absent;
+}
+
 // Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,

@@ -135,6 +135,10 @@ class PeerTable {
       const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
       state::ClusterVersion min_version = state::kFirstClusterVersion,
       const ExecutorNeed& executor = {}) const;
+  // For a run that can wait: the matching members that have failed or shut down, most recent first,
+  // as many as the smallest count says. Dkron 4 agents and drained nodes are left out.
+  std::vector<const Peer*> select_absent(const model::StringMap& tags,
+                                         const ExecutorNeed& executor) const;
 
   // These three are thread-safe, unlike the rest.
   // Whether any member reports the plugin, even one that is not alive.

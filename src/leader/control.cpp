@@ -1,5 +1,6 @@
 #include "leader/control.h"
 
+#include "leader/run_requirement.h"
 #include "model/rows.h"
 #include "model/secrets.h"
 #include "model/twin_messages.h"
@@ -275,6 +276,13 @@ void LeaderControl::run_job(model::Job job, const state::RunOptions& options, On
   command.set_name(job.name);
   command.set_group(services_.groups.next());
   runner::add_nodes(services_.runner.nodes, services_.runner.random, job, &command);
+  // The run is committed for a node that is away, and is dispatched when it returns.
+  if (command.targets().empty() && job.wait_for_node > Duration(0)) {
+    for (const cluster::Peer* peer :
+         services_.peers.select_absent(job.tags.value_or(model::StringMap()),
+                                       executor_need(job, services_.executors, services_.peers)))
+      state::add_targets(&command, {{peer->name, peer->journal}});
+  }
   command.set_respect_concurrency(options.respect_concurrency);
   model::set_inputs(options.inputs, &command);
   command.set_repeats(options.repeats);

@@ -196,6 +196,19 @@ TEST_F(BackfillTest, missed_only_leaves_out_restored_times_and_repeats_canceled_
   EXPECT_THAT(dispatched(), ElementsAre(0, -20, -20, -10));
 }
 
+TEST_F(BackfillTest, missed_only_takes_the_times_at_which_the_job_was_disabled) {
+  define("allow");
+  pass_until(15);
+  store::ToggleJobCommand toggle;
+  toggle.set_name("a");
+  model::set_time(toggle.mutable_now(), leader_.clock.wall());
+  toggle.mutable_overdue()->set_schedule_revision(bench_.definition("a").schedule_revision());
+  bench_.apply(state::Kind::ToggleJob, toggle);
+  pass_until(35);
+  ASSERT_EQ(start(request(0, 35, 2, true)), "");
+  EXPECT_THAT(dispatched(), ElementsAre(10, 20, 30));
+}
+
 TEST_F(BackfillTest, leaves_the_status_the_regular_history_and_dependent_jobs_alone) {
   job_.set_keep_executions(4);
   define("allow", 0);

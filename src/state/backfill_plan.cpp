@@ -7,6 +7,7 @@
 
 #include "model/rows.h"
 #include "state/backfill_rows.h"
+#include "state/job_versions.h"
 #include "state/run_history.h"
 #include "state/views.h"
 
@@ -80,8 +81,24 @@ bool lacks_run(const store::LedgerRow& row) {
          row.reason() != Row::EXPIRED;
 }
 
+// A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was
+// created disabled does not count: during a migration, another cluster runs it.
+bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobVersion>& versions) {
+  auto version = std::ranges::find_if(
+      versions, [time](const JobVersion& one) { return one.changed_at < time; });
+  if (version == versions.end() || !version->job.disabled || version->changed_at.is_zero() ||
+      version->job.schedule != job.schedule || version->job.timezone != job.timezone)
+    return false;
+  return std::any_of(version, versions.end(),
+                     [](const JobVersion& one) { return !one.job.disabled; });
+}
+
 // A time without a record, or from before a restore, may have run, so it does not count as missed.
-Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, BackfillPlan* plan) {
+Result<void> keep_missed_times(const store::Reader& reader, const model::Job& job,
+                               BackfillPlan* plan) {
+  const std::uint64_t uid = job.uid;
+  const auto versions = list_versions(reader, job.name);
+  if (!versions) return fail(versions.error());
   const auto ledger = list_ledger(reader, uid, 0, UINT64_MAX);
   if (!ledger) return fail(ledger.error());
   const auto backfilled = list_backfilled_runs(reader, uid);
@@ -101,19 +118,19 @@ Result<void> keep_missed_times(const store::Reader& reader, std::uint64_t uid, B
     if (have_run.contains(time) ||
         (earlier != backfilled->end() && earlier->second.result() != "cancelled"))
       continue;
-    if (row == ledger->rows.rend() || time < get_time(row->first()) ||
-        row->reason() == store::LedgerRow::RESTORED) {
+    const bool has_row = row != ledger->rows.rend() && time >= get_time(row->first());
+    if (has_row ? row->reason() == store::LedgerRow::RESTORED
+                : !was_disabled_at(time, job, *versions)) {
       ++unrecorded;
-    } else if (lacks_run(*row)) {
+    } else if (!has_row || lacks_run(*row)) {
       missed.push_back(time);
     }
   }
   plan->times = std::move(missed);
   if (unrecorded == 0) return {};
-  plan->warnings.push_back(
-      "left out " + times_text(unrecorded) +
-      " that may have run: the job was disabled or had another schedule, the ledger's rows have "
-      "expired, or the cluster was restored");
+  plan->warnings.push_back("left out " + times_text(unrecorded) +
+                           " that may have run: the job did not exist or had another schedule, the "
+                           "ledger's rows have expired, or the cluster was restored");
   return {};
 }
 
@@ -137,7 +154,7 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                             format_rfc3339(job.next) + " on, which the scheduler may still run");
   }
   if (request.missed_only()) {
-    if (auto kept = keep_missed_times(reader, job.uid, &plan); !kept) return fail(kept.error());
+    if (auto kept = keep_missed_times(reader, job, &plan); !kept) return fail(kept.error());
   }
   if (!job.dependent_jobs.empty())
     plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");

@@ -86,8 +86,11 @@ class JobOptions(ClusterTest):
                    "the agent is away")
         server.set_job("patient", wait_for_node="10m", **quiet)
         eventually(lambda: [row["outcome"] for row in server.ledger("patient")] == ["waiting"], "a time waits")
+        server.set_job("manual", wait_for_node="10m", tags={"kind": "worker"}, notify_on=["none"])
+        server.run("manual", wait=False)
         agent.start()
-        self.assertTrue(all(e["success"] for e in server.wait_finished("patient")))
+        for name in ("patient", "manual"):
+            self.assertTrue(all(e["success"] for e in server.wait_finished(name)))
 
 
 if __name__ == "__main__":
