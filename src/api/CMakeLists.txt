@@ -21,5 +21,5 @@ dkron_test(api
   SOURCES browser_policy_test.cpp
           cluster_health_test.cpp exchange_test.cpp executions_test.cpp job_list_test.cpp restore_test.cpp
           live_runs_test.cpp recent_runs_test.cpp openapi_test.cpp output_feed_test.cpp paging_test.cpp router_test.cpp
-          ledger_test.cpp peers_test.cpp scheduler_routes_test.cpp write_options_test.cpp
+          ledger_test.cpp peers_test.cpp scheduler_routes_test.cpp write_options_test.cpp snapshot_test.cpp
   DEPS dkron_api dkron_memory_store Boost::json)

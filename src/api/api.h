@@ -126,7 +126,9 @@ class Api {
   void delete_job(const ExchangePtr& exchange);
   void toggle_job(const ExchangePtr& exchange);
   void answer_stored(const ExchangePtr& exchange, int status, const model::Job& job);
-  void on_snapshot_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work);
+  // `work` returns the task that responds.
+  using SnapshotWork = std::function<Task(const ExchangePtr&)>;
+  void on_snapshot_worker(const ExchangePtr& exchange, SnapshotWork work);
   void send_snapshot(const ExchangePtr& exchange);
   void add_restore_routes();
 

@@ -68,35 +68,39 @@ json::object to_json(const Result<archive::Verified>& verified) {
 }  // namespace
 
 // One at a time: each keeps a worker and a view of a whole state.
-void Api::on_snapshot_worker(const ExchangePtr& exchange, std::function<void(ExchangePtr)> work) {
+void Api::on_snapshot_worker(const ExchangePtr& exchange, SnapshotWork work) {
   if (is_snapshot_under_way_.exchange(true)) {
     exchange->error(
         503, "another snapshot is being written or verified; try again when it has finished");
     return;
   }
-  const std::shared_ptr<void> end(nullptr, [this](void*) { is_snapshot_under_way_ = false; });
-  on_worker(exchange, [end, work = std::move(work)](const ExchangePtr& e) { work(e); });
+  // Also released if the worker refuses the task.
+  const auto turn = std::make_shared<std::shared_ptr<void>>(
+      nullptr, [this](void*) { is_snapshot_under_way_ = false; });
+  on_worker(exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
+    const Task respond = work(e);
+    turn->reset();  // First, because the client may send its next request at once.
+    respond();
+  });
 }
 
 // Without a leader nobody tells this server what was committed; its log knows of more than the
 // store holds.
 void Api::send_snapshot(const ExchangePtr& exchange) {
   on_snapshot_worker(
-      exchange, [this, meta = services_.status.describe_state()](const ExchangePtr& e) {
+      exchange, [this, meta = services_.status.describe_state()](const ExchangePtr& e) -> Task {
         auto state = e->flag("stale")
                          ? recover::read_committed_state(services_.store, services_.data_directory)
                          : services_.store.snapshot();
-        if (!state) return e->error(state.error());
-        auto body = write_archive(**state, meta, services_.data_directory);
-        if (!body) {
-          e->error(body.error());
-          return;
-        }
-        net::Response response;
-        response.headers = {{"Content-Type", "application/gzip"},
-                            {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
-        response.file_body = std::move(*body);
-        e->send(std::move(response));
+        if (!state) return [e, error = state.error()] { e->error(error); };
+        return [e, body = write_archive(**state, meta, services_.data_directory)] {
+          if (!body) return e->error(body.error());
+          net::Response response;
+          response.headers = {{"Content-Type", "application/gzip"},
+                              {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
+          response.file_body = *body;
+          e->send(std::move(response));
+        };
       });
 }
 
@@ -131,12 +135,12 @@ void Api::add_restore_routes() {
 void Api::add_snapshot_routes() {
   add_restore_routes();
   const auto verify = [this](const ExchangePtr& exchange) {
-    on_snapshot_worker(exchange, [this](const ExchangePtr& e) {
+    on_snapshot_worker(exchange, [this](const ExchangePtr& e) -> Task {
       const auto verified = archive::verify_bytes(e->request().body, services_.data_directory);
       const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
                              verified.error().code == ErrorCode::Unsupported;
-      if (!is_answer) return e->error(verified.error());
-      e->json(200, json::serialize(to_json(verified)));
+      if (!is_answer) return [e, error = verified.error()] { e->error(error); };
+      return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
     });
   };
   router_.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,

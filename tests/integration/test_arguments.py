@@ -33,7 +33,7 @@ class Arguments(ClusterTest):
             (("job", "cancel", "--all", "--where", "owner=ops"), "--all cannot be used with --where"),
             (("job", "list", "kept"), 'unexpected argument "kept"'),
             (("job", "get", "kept", "more"), 'unexpected argument "more"'),
-            (("keys", "list", "--format", "yaml"), "--format must be table or json"),
+            (("keys", "list", "--format", "xml"), "--format must be table, json or yaml"),
         ):
             with self.subTest(arguments=arguments):
                 self.assert_refused(run_dkron(*arguments, "--api-addr", server.address), message)
