@@ -53,7 +53,7 @@ struct ClockChange {
   Effect effect = Effect::Skipped;
   std::string local_time;  // The first one that is affected: "2027-03-28T02:30:00".
   std::string zone;
-  bool is_chosen = false;  // The job's dst_policy asks for this effect.
+  bool is_chosen = false;       // The job's dst_policy asks for this effect.
   std::uint32_t count = 1;      // Of the affected times.
   std::uint32_t lost_runs = 0;  // Less than `count` if a run after the gap makes up for one.
   friend bool operator==(const ClockChange&, const ClockChange&) = default;

@@ -75,7 +75,9 @@ class Examples(PageTest):
         self.follow("docs/operations/secrets.md", cluster, {"the key is loaded": wait_for_key})
 
     def test_schedules(self):
-        self.follow("docs/schedules.md", self.one_server("report")[0])
+        cluster, server = self.one_server()
+        server.set_job("report", schedule="0 30 6 * * *")
+        self.follow("docs/schedules.md", cluster)
 
     def test_simulation(self):
         self.follow("docs/simulation.md", self.one_server("report")[0])

@@ -61,9 +61,11 @@ class DailyCommands(ServerTest):
         self.assertIn("no backfill in progress", self.dkron("job", "backfill", "daily", "--cancel", status=1))
         self.assertIn("--from requires --to", self.dkron(*days[:5], status=1))
         self.assertRegex(self.dkron("job", "ledger", "daily"), times[0] + " +- +1 +backfilled +success")
-        self.assertRegex(self.dkron("job", "explain", "daily", "2024-03-01"), r"A backfill launched it.*Result: success")
+        self.assertRegex(self.dkron("job", "explain", "daily", "2024-03-01"),
+                         r"A backfill launched it.*Result: success")
         self.assertRegex(self.dkron("job", "history", "daily"), r" owner\n.*oldest revision")
-        self.assertRegex(self.dkron("job", "next", "daily", "--count=2"), r"\n(daily +\S+T06:30:00\+09:00 .*\n){2}\Z")
+        self.assertRegex(self.dkron("job", "next", "daily", "--count=2"),
+                         r"\n(daily +\S+T06:30:00\+09:00 .*\n){2}\Z")
         self.assertRegex(self.dkron("job", "next"), r"\ndaily +\S+T21:30:00Z")
 
         for command in ("job ls", "job get daily", "job status daily", "job ledger daily", "job history daily",
