@@ -23,8 +23,8 @@ struct ListQuery {
   model::StringMap metadata;
   model::StringMap tags;
   std::set<std::string> ids;
-  std::string owner, executor, parent_job, status, disabled, text;
-  bool needs_definitions = false;
+  std::string owner, executor, parent_job;
+  bool can_match = true;
 };
 
 std::optional<SortField> index_field(std::string_view name) {
@@ -102,6 +102,30 @@ Result<Instant> missed_since(const Exchange& exchange, Instant now) {
   return now - *length;
 }
 
+state::Terms terms_of_query(const ListQuery& query) {
+  using state::TermKind;
+  state::Terms terms;
+  const auto add = [&terms](TermKind kind, std::string_view key, std::string_view value) {
+    terms.push_back(state::make_term(kind, key, value));
+  };
+  for (const auto& [key, value] : query.metadata) add(TermKind::Metadata, key, value);
+  for (const auto& [key, value] : query.tags) add(TermKind::Tag, key, value);
+  if (!query.owner.empty()) add(TermKind::Owner, "", query.owner);
+  if (!query.executor.empty()) add(TermKind::Executor, "", query.executor);
+  if (!query.parent_job.empty()) add(TermKind::Parent, "", query.parent_job);
+  return terms;
+}
+
+// Returns false if `status` or `disabled` has a value that no job can have.
+bool read_state_conditions(const Exchange& exchange, state::JobConditions* conditions) {
+  const std::string_view status = exchange.query("status");
+  const std::string_view disabled = exchange.query("disabled");
+  if (!status.empty()) conditions->status = state::parse_status(status);
+  if (!disabled.empty()) conditions->disabled = disabled == "true";
+  return (conditions->status != state::Status::None || status == "untriggered") &&
+         (conditions->disabled != false || disabled == "false");
+}
+
 Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   ListQuery query;
   const auto since = missed_since(exchange, now);
@@ -119,8 +143,8 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   query.owner = exchange.query("owner");
   query.executor = exchange.query("executor");
   query.parent_job = exchange.query("parent_job");
-  query.status = exchange.query("status");
-  query.disabled = exchange.query("disabled");
+  query.index.conditions.terms = terms_of_query(query);
+  query.can_match = read_state_conditions(exchange, &query.index.conditions);
   query.index.text = exchange.query("q");
   if (!exchange.query("_sort").empty()) query.sort = exchange.query("_sort");
   query.index.descending = exchange.query("_order") == "DESC";
@@ -134,19 +158,9 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   } else if (definition_field(query.sort) == nullptr) {
     return fail(ErrorCode::InvalidArgument, "cannot sort by " + query.sort);
   }
-  query.needs_definitions = !field || !query.metadata.empty() || !query.tags.empty() ||
-                            !query.owner.empty() || !query.executor.empty() ||
-                            !query.parent_job.empty();
-  if (query.status.empty() && query.disabled.empty() && query.ids.empty() && since->is_zero())
-    return query;
-  query.index.filter = [status = query.status, disabled = query.disabled, ids = query.ids,
-                        since = *since](const state::JobSummary& job) {
-    const std::string_view text = state::to_string(job.status);
-    const bool status_ok =
-        status.empty() || (status == "untriggered" ? text.empty() : text == status);
-    const bool disabled_ok = disabled.empty() || disabled == (job.disabled ? "true" : "false");
-    return status_ok && disabled_ok && job.last_missed >= since &&
-           (ids.empty() || ids.count(job.name) != 0);
+  if (query.ids.empty() && since->is_zero()) return query;
+  query.index.filter = [ids = query.ids, since = *since](const state::JobSummary& job) {
+    return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0);
   };
   return query;
 }
@@ -159,7 +173,23 @@ bool matches_definition(const ListQuery& query, const model::Job& job) {
          (query.parent_job.empty() || std::ranges::count(job.all_parents(), query.parent_job) > 0);
 }
 
-// Narrows the index's matches down by what only the definitions tell, sorts and pages.
+// Reads the definitions of the jobs that the index cannot decide, and returns those that match.
+Result<std::vector<state::JobRef>> confirm_undecided(const ListQuery& query,
+                                                     const state::JobIndex& index,
+                                                     const store::Reader& reader) {
+  const std::vector<state::JobRef> undecided = index.undecided(query.index);
+  std::vector<std::string_view> names;
+  names.reserve(undecided.size());
+  for (const state::JobRef& job : undecided) names.emplace_back(job.name);
+  std::vector<state::JobRef> confirmed;
+  auto visited = state::visit_definitions(reader, names, [&](std::size_t i, const model::Job& job) {
+    if (matches_definition(query, job)) confirmed.push_back(undecided[i]);
+  });
+  if (!visited) return fail(visited.error());
+  return confirmed;
+}
+
+// Sorts the matches by a field that only their definitions have, and returns the page.
 Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state::JobIndex& index,
                                              const store::Reader& reader) {
   state::IndexQuery all = query.index;
@@ -176,19 +206,16 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
   for (const std::size_t place : by_name) names.emplace_back(candidates.jobs[place].name);
   std::vector<std::optional<std::string>> matches(candidates.jobs.size());
   auto visited = state::visit_definitions(reader, names, [&](std::size_t i, const model::Job& job) {
-    if (!matches_definition(query, job)) return;
-    matches[by_name[i]] = text == nullptr ? "" : ascii_lower(text(job));
+    matches[by_name[i]] = ascii_lower(text(job));
   });
   if (!visited) return fail(visited.error());
   std::vector<std::pair<std::string, state::JobRef>> rows;
   for (std::size_t i = 0; i < matches.size(); ++i) {
     if (matches[i]) rows.emplace_back(std::move(*matches[i]), std::move(candidates.jobs[i]));
   }
-  if (text != nullptr) {
-    std::stable_sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) {
-      return query.index.descending ? b.first < a.first : a.first < b.first;
-    });
-  }
+  std::stable_sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) {
+    return query.index.descending ? b.first < a.first : a.first < b.first;
+  });
   state::IndexPage page;
   page.total = rows.size();
   for (std::uint64_t i = query.index.start;
@@ -205,8 +232,12 @@ Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobInd
                                    auth::Capability capability) {
   auto query = parse_query(exchange, now);
   if (!query) return fail(query.error());
+  if (!query->can_match) return state::IndexPage();
   state::confine(exchange.grant(), capability, &query->index);
-  if (query->needs_definitions) return list_by_definitions(*query, index, reader);
+  auto confirmed = confirm_undecided(*query, index, reader);
+  if (!confirmed) return fail(confirmed.error());
+  query->index.confirmed = std::move(*confirmed);
+  if (!index_field(query->sort)) return list_by_definitions(*query, index, reader);
   return index.list(query->index);
 }
 

@@ -1,8 +1,8 @@
 // Which jobs a request means: the filters, the order and the page of GET /v1/jobs (spec rest-api
 // 4.1).
 //
-// What the index knows is answered from memory; filters and sort fields that only the definition
-// has walk the store.
+// Filters are answered from the job index. Definitions are read only for jobs that the index cannot
+// decide, and to sort the matches by a field that the index lacks.
 #pragma once
 
 #include "api/exchange.h"

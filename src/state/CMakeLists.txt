@@ -7,6 +7,7 @@ dkron_library(state
           apply_restore.cpp apply_scheduler.cpp apply_transaction.cpp apply_version.cpp
           calendars.cpp changes.cpp check.cpp
           command_table.cpp command_teller.cpp features.cpp job_index.cpp job_versions.cpp
+          filter_sets.cpp job_terms.cpp
           load_index.cpp machine.cpp manifest.cpp name_order.cpp recent_requests.cpp
           restore_step.cpp run_history.cpp scheduler_pause.cpp transaction.cpp views.cpp
   DEPS dkron_auth dkron_model dkron_secrets dkron_store)
@@ -15,7 +16,7 @@ dkron_test(state
           apply_admission_test.cpp apply_calendars_test.cpp apply_cancel_test.cpp apply_deleted_runs_test.cpp
           apply_done_test.cpp apply_family_test.cpp apply_jobs_test.cpp apply_launch_test.cpp
           apply_ledger_test.cpp apply_nodes_test.cpp apply_restore_test.cpp apply_scheduler_test.cpp
-          command_teller_test.cpp determinism_test.cpp
+          command_teller_test.cpp determinism_test.cpp filter_sets_test.cpp
           features_test.cpp job_index_test.cpp job_versions_test.cpp machine_test.cpp
           retention_test.cpp snapshot_files_test.cpp transaction_test.cpp views_test.cpp
   DEPS dkron_state dkron_memory_store)

@@ -74,7 +74,8 @@ void Applier::put_state(const store::JobDefinition& definition, store::JobState*
                         bool definition_changed) {
   state->set_version(index_);
   put(keys::state(state->uid()), *state);
-  changes_.push_back(JobChanged{summarize(definition, *state), definition_changed});
+  changes_.push_back(JobChanged{summarize(definition, *state), definition_changed,
+                                definition_changed ? terms_of(definition) : nullptr});
 }
 
 Result<store::ClusterState> Applier::cluster() {

@@ -13,6 +13,7 @@
 
 #include "model/execution.h"
 #include "model/job.h"
+#include "state/job_terms.h"
 #include "store.pb.h"
 
 namespace dkron::store {
@@ -52,6 +53,7 @@ struct JobSummary {
 struct JobChanged {
   JobSummary summary;
   bool definition_changed = false;
+  std::shared_ptr<const Terms> terms{};  // Null unless the definition changed.
 };
 
 struct JobDeleted {

@@ -1,6 +1,7 @@
 #include "state/job_index.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string_view>
 #include "base/ascii.h"
 
@@ -88,11 +89,24 @@ void sort_page(std::vector<Row>* rows, std::size_t start, std::size_t end, Less 
   std::sort(at(start), at(end), order);
 }
 
-// Ranks move when jobs are created during a scan, so each name is checked again.
-bool is_in_ranges(const IndexQuery& query, const std::string& name) {
-  if (!query.ranges) return true;
-  const auto range = std::ranges::upper_bound(*query.ranges, name, {}, &NameRange::to);
-  return range != query.ranges->end() && range->from <= name;
+// The byte 0xff does not occur in UTF-8, so the default range covers all job names.
+const std::vector<NameRange>& name_ranges_of(const IndexQuery& query) {
+  static const std::vector<NameRange> kAllNames = {{"", "\xff"}};
+  return query.ranges ? *query.ranges : kAllNames;
+}
+
+// Applies the parts of a query that have no set. `text` is the query's text in lower case.
+bool passes_text_and_filter(const IndexQuery& query, const std::string& text,
+                            const JobSummary& job) {
+  if (query.filter && !query.filter(job)) return false;
+  return text.empty() || contains_folded(job.name, text) || contains_folded(job.displayname, text);
+}
+
+// A job that is edited between two scans can be in both lists; the result has it once.
+std::vector<JobRef> merge_by_name(const std::vector<JobRef>& a, const std::vector<JobRef>& b) {
+  std::vector<JobRef> merged;
+  std::ranges::set_union(a, b, std::back_inserter(merged), {}, &JobRef::name, &JobRef::name);
+  return merged;
 }
 
 JobRef make_ref(const JobSummary& job) {
@@ -106,31 +120,35 @@ void JobIndex::apply(const JobChanged& change) {
   const JobSummary& summary = change.summary;
   if (const auto known = jobs_.find(summary.uid); known != jobs_.end()) {
     // The name of a uid never changes, so the order stays right.
-    if (known->second->version <= summary.version) *known->second = summary;
+    if (known->second->version <= summary.version)
+      sets_.update(known->second.get(), summary, change.terms.get());
     return;
   }
   // Uids grow: of two jobs with one name the smaller is the one that was deleted.
   if (const JobSummary* namesake = names_.find(summary.name)) {
     if (namesake->uid > summary.uid) return;
-    const std::uint64_t deleted = namesake->uid;
-    names_.erase(summary.name);
-    jobs_.erase(deleted);
+    erase(jobs_.find(namesake->uid));
   }
-  const auto added = jobs_.emplace(summary.uid, std::make_unique<JobSummary>(summary)).first;
-  names_.insert(added->second.get());
+  IndexedJob* job = jobs_.emplace(summary.uid, std::make_unique<IndexedJob>()).first->second.get();
+  sets_.update(job, summary, change.terms.get());
+  names_.insert(job);
 }
 
 void JobIndex::apply(const JobDeleted& change) {
   std::lock_guard lock(mutex_);
-  const auto found = jobs_.find(change.uid);
-  if (found == jobs_.end()) return;
-  names_.erase(found->second->name);
-  jobs_.erase(found);
+  if (const auto found = jobs_.find(change.uid); found != jobs_.end()) erase(found);
+}
+
+void JobIndex::erase(Jobs::iterator job) {
+  sets_.remove(job->second.get());
+  names_.erase(job->second->name);
+  jobs_.erase(job);
 }
 
 void JobIndex::clear() {
   std::lock_guard lock(mutex_);
   names_ = NameOrder();
+  sets_ = FilterSets();
   jobs_.clear();
 }
 
@@ -156,38 +174,93 @@ bool JobIndex::find(std::uint64_t uid, JobSummary* summary) const {
 }
 
 void JobIndex::visit(const std::function<void(const JobSummary&)>& visit) const {
-  this->visit(0, SIZE_MAX, visit);
+  const IndexQuery all;
+  scan(all, {all.conditions}, visit);
 }
 
-void JobIndex::visit(std::size_t from, std::size_t to,
-                     const std::function<void(const JobSummary&)>& visit) const {
-  for (; from < to; from += kSliceJobs) {
-    std::lock_guard lock(mutex_);
-    if (from >= names_.size()) return;
-    names_.visit(from, std::min(to, from + kSliceJobs), visit);
+// Sets and ranks change while the lock is released, so each slice selects its set again and
+// continues after the last name of the previous slice.
+void JobIndex::scan(const IndexQuery& query, Scan scan, const Visit& visit) const {
+  for (const NameRange& range : name_ranges_of(query)) {
+    scan.from = std::max(scan.from, range.from);
+    while (scan.limit > 0 && scan.from < range.to) {
+      std::lock_guard lock(mutex_);
+      const FilterSets::Selection selection = sets_.select(scan.conditions, names_);
+      const NameOrder* set = selection.smallest;
+      if (set == nullptr || selection.is_exact != (scan.certainty == Certainty::Exact)) return;
+      const std::size_t first = set->rank_of(scan.from);
+      const auto count =
+          std::min<std::uint64_t>({set->rank_of(range.to) - first, kSliceJobs, scan.limit});
+      const JobSummary* last = nullptr;
+      set->visit(first, first + count, [&](const JobSummary& job) {
+        last = &job;
+        if (selection.contains(job)) visit(job);
+      });
+      if (last == nullptr) break;
+      scan.from = last->name + '\0';
+      scan.limit -= count;
+    }
   }
 }
 
-std::vector<std::pair<std::size_t, std::size_t>> JobIndex::ranks_of(const IndexQuery& query) const {
-  std::lock_guard lock(mutex_);
-  if (!query.ranges) return {{0, names_.size()}};
-  std::vector<std::pair<std::size_t, std::size_t>> ranks;
-  for (const NameRange& range : *query.ranges)
-    ranks.emplace_back(names_.rank_of(range.from), names_.rank_of(range.to));
-  return ranks;
+void JobIndex::visit_uids(const std::vector<std::uint64_t>& uids, const Visit& visit) const {
+  for (std::size_t i = 0; i < uids.size();) {
+    std::lock_guard lock(mutex_);
+    for (const std::size_t stop = std::min(uids.size(), i + kSliceJobs); i < stop; ++i) {
+      if (const auto job = jobs_.find(uids[i]); job != jobs_.end()) visit(*job->second);
+    }
+  }
+}
+
+void JobIndex::visit_matches(const IndexQuery& query, const Visit& visit) const {
+  if (query.confirmed.empty()) return scan(query, {query.conditions}, visit);
+  std::vector<JobRef> jobs;
+  scan(query, {query.conditions}, [&](const JobSummary& job) { jobs.push_back(make_ref(job)); });
+  jobs = merge_by_name(jobs, query.confirmed);
+  std::vector<std::uint64_t> uids(jobs.size());
+  std::ranges::transform(jobs, uids.begin(), &JobRef::uid);
+  visit_uids(uids, visit);
+}
+
+std::vector<JobRef> JobIndex::undecided(const IndexQuery& query) const {
+  if (query.conditions.terms.empty()) return {};
+  const std::string text = ascii_lower(query.text);
+  const auto candidates = [&](const JobConditions& conditions) {
+    std::vector<JobRef> jobs;
+    scan(query, {conditions, Certainty::Candidate}, [&](const JobSummary& job) {
+      if (passes_text_and_filter(query, text, job)) jobs.push_back(make_ref(job));
+    });
+    return jobs;
+  };
+  JobConditions overflowing = query.conditions;
+  overflowing.terms = {overflow_term()};
+  return merge_by_name(candidates(query.conditions), candidates(overflowing));
 }
 
 IndexPage JobIndex::list_in_name_order(const IndexQuery& query) const {
   IndexPage page;
-  for (const auto& [from, to] : ranks_of(query)) {
-    const auto rank_at = [&, first = from, count = to - from](std::uint64_t place) {
-      return first + std::min<std::uint64_t>(count, place - std::min(place, page.total));
-    };
-    visit(rank_at(query.start), rank_at(query.end), [&](const JobSummary& job) {
-      if (is_in_ranges(query, job.name)) page.jobs.push_back(make_ref(job));
-    });
-    page.total += to - from;
+  Scan page_scan{query.conditions};
+  {
+    std::lock_guard lock(mutex_);
+    const FilterSets::Selection selection = sets_.select(query.conditions, names_);
+    if (selection.smallest == nullptr || !selection.is_exact) return page;
+    const NameOrder& set = *selection.smallest;
+    std::vector<std::pair<std::size_t, std::size_t>> ranks;
+    for (const NameRange& range : name_ranges_of(query)) {
+      ranks.emplace_back(set.rank_of(range.from), set.rank_of(range.to));
+      page.total += ranks.back().second - ranks.back().first;
+    }
+    const std::uint64_t end = std::min(query.end, page.total);
+    if (query.start >= end) return page;
+    page_scan.limit = end - query.start;
+    std::uint64_t skip = query.descending ? page.total - end : query.start;
+    auto range = ranks.begin();
+    for (; skip >= range->second - range->first; ++range) skip -= range->second - range->first;
+    const std::size_t first = range->first + skip;
+    set.visit(first, first + 1, [&](const JobSummary& job) { page_scan.from = job.name; });
   }
+  scan(query, page_scan, [&](const JobSummary& job) { page.jobs.push_back(make_ref(job)); });
+  if (query.descending) std::ranges::reverse(page.jobs);
   return page;
 }
 
@@ -198,13 +271,10 @@ IndexPage JobIndex::list(const IndexQuery& query) const {
   std::vector<std::string> texts;  // By place; for the one field that is a text, where it is long.
   const bool by_text = query.sort == SortField::Displayname;
   const std::string text = ascii_lower(query.text);
-  if (!query.ranges) rows.reserve(size());
+  if (!query.ranges && query.conditions.size() == 0) rows.reserve(size());
   if (by_text) texts.reserve(rows.capacity());
   const auto add_row = [&](const JobSummary& job) {
-    if (!is_in_ranges(query, job.name) || (query.filter && !query.filter(job))) return;
-    if (!text.empty() && !contains_folded(job.name, text) &&
-        !contains_folded(job.displayname, text))
-      return;
+    if (!passes_text_and_filter(query, text, job)) return;
     const auto place = static_cast<std::uint32_t>(rows.size());
     Row& row = rows.emplace_back();
     row.place = place;
@@ -215,7 +285,7 @@ IndexPage JobIndex::list(const IndexQuery& query) const {
     set_text_key(name, &row);
     texts.push_back(name.size() > kPrefixSize ? std::move(name) : std::string());
   };
-  for (const auto& [from, to] : ranks_of(query)) visit(from, query.ranges ? to : SIZE_MAX, add_row);
+  visit_matches(query, add_row);
   page.total = rows.size();
   if (query.start >= rows.size() || query.start >= query.end) return page;
   const std::size_t end = std::min<std::uint64_t>(query.end, rows.size());
@@ -227,13 +297,9 @@ IndexPage JobIndex::list(const IndexQuery& query) const {
     const int order = texts[a.place].compare(texts[b.place]);
     return order != 0 ? order < 0 : a.place < b.place;
   });
-  for (std::size_t i = query.start; i < end;) {
-    std::lock_guard lock(mutex_);
-    for (const std::size_t stop = std::min(end, i + kSliceJobs); i < stop; ++i) {
-      const auto job = jobs_.find(rows[i].uid);
-      if (job != jobs_.end()) page.jobs.push_back(make_ref(*job->second));
-    }
-  }
+  std::vector<std::uint64_t> uids;
+  for (std::size_t i = query.start; i < end; ++i) uids.push_back(rows[i].uid);
+  visit_uids(uids, [&](const JobSummary& job) { page.jobs.push_back(make_ref(job)); });
   return page;
 }
 

@@ -1,6 +1,8 @@
 // The index against a naive list of summaries.
 #include "state/job_index.h"
 
+#include <gmock/gmock.h>
+
 #include <algorithm>
 #include <map>
 
@@ -231,6 +233,11 @@ TEST(LoadIndex, gives_what_the_changes_would_have_given) {
   loaded.apply(JobChanged{summary(77, "stale"), true});
   ASSERT_TRUE(load_index(bench.store.reader(), &loaded));
   EXPECT_EQ(loaded.size(), 4U);
+  IndexQuery children;
+  children.conditions.terms = {make_term(TermKind::Parent, "", "a")};
+  children.conditions.disabled = false;
+  EXPECT_THAT(names_of(told.list(children)), ::testing::ElementsAre("d"));
+  EXPECT_THAT(names_of(loaded.list(children)), ::testing::ElementsAre("d"));
   for (std::uint64_t uid = 1; uid <= 4; ++uid) {
     JobSummary x, y;
     ASSERT_TRUE(told.find(uid, &x));

@@ -28,12 +28,13 @@ Result<void> scan_messages(const store::Reader& reader, std::string_view prefix,
 
 Result<void> load_index(const store::Reader& reader, JobIndex* index) {
   index->clear();
-  // States are sorted by uid, definitions by name: the summary is filled in two passes.
+  // States are sorted by uid, definitions by name: the summary is filled in two passes. Only
+  // the second pass adds jobs to the filter sets, where adding in name order is cheapest.
   auto states = scan_messages<store::JobState>(reader, "s/", [&](const store::JobState& state) {
     store::JobDefinition named;
     named.set_uid(state.uid());
     named.set_name(state.name());
-    index->apply(JobChanged{summarize(named, state), true});
+    index->apply(JobChanged{summarize(named, state)});
   });
   if (!states) return states;
   return scan_messages<store::JobDefinition>(
@@ -41,7 +42,7 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
         JobSummary summary;
         if (!index->find(definition.uid(), &summary)) return;
         summarize_definition(definition, &summary);
-        index->apply(JobChanged{std::move(summary), true});
+        index->apply(JobChanged{std::move(summary), true, terms_of(definition)});
       });
 }
 

@@ -23,8 +23,10 @@ std::size_t NameOrder::block_of(const std::string& name) const {
 
 void NameOrder::insert(const JobSummary* job) {
   ++size_;
-  if (blocks_.empty()) {
-    blocks_.push_back({job});
+  // Names that arrive in order need no search and fill their blocks completely.
+  if (blocks_.empty() || before(blocks_.back().back(), job->name)) {
+    if (blocks_.empty() || blocks_.back().size() == kBlockLimit) blocks_.emplace_back();
+    blocks_.back().push_back(job);
     return;
   }
   const std::size_t i = block_of(job->name);
@@ -34,6 +36,7 @@ void NameOrder::insert(const JobSummary* job) {
   const auto half = block.begin() + static_cast<std::ptrdiff_t>(block.size() / 2);
   Block upper(half, block.end());
   block.erase(half, block.end());
+  block.shrink_to_fit();
   blocks_.insert(blocks_.begin() + static_cast<std::ptrdiff_t>(i) + 1, std::move(upper));
 }
 
@@ -45,6 +48,7 @@ void NameOrder::erase(const std::string& name) {
   DK_ASSERT(at != block.end() && (*at)->name == name);
   block.erase(at);
   --size_;
+  if (block.size() < block.capacity() / 4) block.shrink_to_fit();
   if (block.empty()) blocks_.erase(blocks_.begin() + static_cast<std::ptrdiff_t>(i));
 }
 
