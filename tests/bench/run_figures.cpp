@@ -37,9 +37,9 @@ double RunFigures::lag_ms(double p) const {
   return lags_ms[static_cast<std::size_t>(p * static_cast<double>(lags_ms.size() - 1))];
 }
 
-RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instant to) {
+RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instant to, int stride) {
   RunFigures runs;
-  for (int i = 0; i < jobs; ++i) {
+  for (int i = 0; i < jobs; i += stride) {
     const std::string path = "/v1/jobs/run-" + std::to_string(i);
     for (const json::value& value : get_list(server, path + "/executions?output_size_limit=1")) {
       const json::object& e = value.as_object();

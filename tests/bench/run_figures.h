@@ -22,8 +22,9 @@ struct RunFigures {
   double lag_ms(double p) const;  // Of the share `p`; 0 without runs.
 };
 
-// Those in [from, to), of the first `jobs`.
-RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instant to);
+// Those in [from, to), of every `stride`-th of the first `jobs`.
+RunFigures read_runs(const ServerProcess& server, int jobs, Instant from, Instant to,
+                     int stride = 1);
 
 // Lets the time pass, and gives the server's resident memory behind each tenth: "40 41 ... MB".
 std::string watch_memory(const ServerProcess& server, double duration_s);

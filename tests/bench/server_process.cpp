@@ -3,9 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -15,34 +13,15 @@
 #include <thread>
 #include <utility>
 
-extern char** environ;
+#include "child_process.h"
 
 namespace dkron::bench {
 namespace {
 
 constexpr int kStartLimitMs = 120'000;
 
-[[noreturn]] void die(const std::string& what) {
-  std::fprintf(stderr, "bench: %s\n", what.c_str());
-  std::exit(1);
-}
-
 double steady_seconds() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
-}
-
-pid_t spawn(const std::vector<std::string>& command, int output_fd, bool is_stderr) {
-  std::vector<char*> argv;
-  for (const std::string& word : command) argv.push_back(const_cast<char*>(word.c_str()));
-  argv.push_back(nullptr);
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, output_fd, is_stderr ? STDERR_FILENO : STDOUT_FILENO);
-  pid_t pid = 0;
-  const int error = ::posix_spawn(&pid, argv[0], &actions, nullptr, argv.data(), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  if (error != 0) die("cannot start " + command[0]);
-  return pid;
 }
 
 }  // namespace
@@ -56,7 +35,7 @@ ServerProcess::ServerProcess(std::string binary, std::vector<std::string> argume
                 "--advertise-addr=127.0.0.1:0",
                 "--rpc-port=0"};
   arguments_.insert(arguments_.end(), arguments.begin(), arguments.end());
-  make_directory();
+  directory_ = make_temporary_directory();
   start();
 }
 
@@ -71,14 +50,8 @@ ServerProcess::ServerProcess(std::string binary, const Place& place,
   if (place.expect > 0) arguments_.push_back("--bootstrap-expect=" + std::to_string(place.expect));
   for (const std::string& ip : place.joins) arguments_.push_back("--retry-join=" + ip + ":8946");
   arguments_.insert(arguments_.end(), arguments.begin(), arguments.end());
-  make_directory();
+  directory_ = make_temporary_directory();
   start();
-}
-
-void ServerProcess::make_directory() {
-  std::string pattern = (std::filesystem::temp_directory_path() / "dkron-bench-XXXXXX").string();
-  if (::mkdtemp(pattern.data()) == nullptr) die("mkdtemp failed");
-  directory_ = pattern;
 }
 
 ServerProcess::~ServerProcess() {
@@ -89,21 +62,21 @@ ServerProcess::~ServerProcess() {
 
 void ServerProcess::start() {
   int pipe[2];
-  if (::pipe2(pipe, O_CLOEXEC) != 0) die("pipe failed");
+  if (::pipe2(pipe, O_CLOEXEC) != 0) fatal("pipe failed");
   std::vector<std::string> command = {binary_, "agent",
                                       "--data-dir=" + (directory_ / "data").string(),
                                       "--http-addr=127.0.0.1:0", "--drain-timeout=5s"};
   command.insert(command.end(), arguments_.begin(), arguments_.end());
-  pid_ = spawn(command, pipe[1], true);
+  pid_ = start_child(command, pipe[1], STDERR_FILENO);
   ::close(pipe[1]);
   log_fd_ = pipe[0];
   std::string log;
   while (log.find(up_mark_) == std::string::npos) {
     pollfd poll{log_fd_, POLLIN, 0};
     char buffer[4096];
-    if (::poll(&poll, 1, kStartLimitMs) <= 0) die("the node does not come up:\n" + log);
+    if (::poll(&poll, 1, kStartLimitMs) <= 0) fatal("the node does not come up:\n" + log);
     const ssize_t n = ::read(log_fd_, buffer, sizeof buffer);
-    if (n <= 0) die("the server ended:\n" + log);
+    if (n <= 0) fatal("the server ended:\n" + log);
     log.append(buffer, static_cast<std::size_t>(n));
   }
   const std::string mark = "address=\"127.0.0.1:";
@@ -123,13 +96,14 @@ void ServerProcess::start() {
 void ServerProcess::stop() {
   if (pid_ == 0) return;
   ::kill(pid_, SIGTERM);
-  ::waitpid(pid_, nullptr, 0);
+  wait_for_child(pid_);
   pid_ = 0;
 }
 
 void ServerProcess::kill() {
+  if (pid_ == 0) return;
   ::kill(pid_, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
+  wait_for_child(pid_);
   pid_ = 0;
 }
 
@@ -171,6 +145,16 @@ double ServerProcess::cpu_seconds() const {
   return static_cast<double>(user + system) / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
+double ServerProcess::written_bytes() const {
+  std::ifstream file("/proc/" + std::to_string(pid_) + "/io");
+  std::string word;
+  double bytes = 0;
+  while (file >> word && word != "write_bytes:") {
+  }
+  file >> bytes;
+  return bytes;
+}
+
 void wait_seconds(double seconds) {
   std::this_thread::sleep_for(std::chrono::duration<double>(seconds));
 }
@@ -178,15 +162,16 @@ void wait_seconds(double seconds) {
 double raw_sync_rate(double seconds) {
   std::string path = (std::filesystem::temp_directory_path() / "dkron-bench-sync-XXXXXX").string();
   const int fd = ::mkstemp(path.data());
-  if (fd < 0) die("mkstemp failed");
+  if (fd < 0) fatal("mkstemp failed");
   ::unlink(path.c_str());
   const std::vector<char> segment(8 * 1024 * 1024, 'x');
-  if (::pwrite(fd, segment.data(), segment.size(), 0) < 0 || ::fsync(fd) != 0) die("cannot write");
+  if (::pwrite(fd, segment.data(), segment.size(), 0) < 0 || ::fsync(fd) != 0)
+    fatal("cannot write");
   const double before = steady_seconds();
   int writes = 0;
   while (steady_seconds() - before < seconds) {
     if (::pwrite(fd, segment.data(), 4096, (writes % 2000) * 4096L) < 0 || ::fdatasync(fd) != 0)
-      die("cannot write");
+      fatal("cannot write");
     ++writes;
   }
   const double rate = writes / (steady_seconds() - before);
@@ -206,8 +191,8 @@ double raw_spawn_rate(int count, int at_once) {
   while (started < count || !children.empty()) {
     while (started < count && static_cast<int>(children.size()) < at_once) {
       int pipe[2];
-      if (::pipe2(pipe, O_CLOEXEC) != 0) die("pipe failed");
-      const pid_t pid = spawn({"/bin/true"}, pipe[1], false);
+      if (::pipe2(pipe, O_CLOEXEC) != 0) fatal("pipe failed");
+      const pid_t pid = start_child({"/bin/true"}, pipe[1], STDOUT_FILENO);
       ::close(pipe[1]);
       children.push_back({static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)), pipe[0], pid});
       ++started;
@@ -217,7 +202,7 @@ double raw_spawn_rate(int count, int at_once) {
     ::poll(polls.data(), polls.size(), 1000);
     for (std::size_t i = children.size(); i-- > 0;) {
       if (polls[i].revents == 0) continue;
-      ::waitpid(children[i].pid, nullptr, 0);
+      wait_for_child(children[i].pid);
       ::close(children[i].pidfd);
       ::close(children[i].output);
       children.erase(children.begin() + static_cast<std::ptrdiff_t>(i));

@@ -1,0 +1,17 @@
+// The measures of `compare`. Each starts its own servers and prints its rows of the table.
+#pragma once
+
+#include "comparison.h"
+
+namespace dkron::bench {
+
+void compare_http(const Comparison& comparison);
+void compare_remote(const Comparison& comparison);
+void compare_fleet(const Comparison& comparison);
+void compare_lag(const Comparison& comparison);
+
+void compare_filter(const Comparison& comparison);
+void compare_follower(const Comparison& comparison);
+void compare_failover(const Comparison& comparison);
+
+}  // namespace dkron::bench

@@ -1,0 +1,29 @@
+// Nginx: the target of http jobs. It is one nginx process on a free loopback port, with its own
+// configuration, and responds to every request with 40 bytes.
+#pragma once
+
+#include <sys/types.h>
+
+#include <boost/json.hpp>
+#include <cstdint>
+#include <filesystem>
+
+namespace dkron::bench {
+
+class Nginx {
+ public:
+  Nginx();  // Waits until it listens. A failure is fatal.
+  ~Nginx();
+  Nginx(const Nginx&) = delete;
+  Nginx& operator=(const Nginx&) = delete;
+
+  // A job that sends it one GET request, without a name or a schedule.
+  boost::json::object job() const;
+
+ private:
+  std::filesystem::path directory_;
+  std::uint16_t port_ = 0;
+  pid_t pid_ = 0;
+};
+
+}  // namespace dkron::bench

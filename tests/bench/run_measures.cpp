@@ -1,0 +1,125 @@
+// The measures of `compare` that concern runs: their rate, their cost and their start lag.
+#include <cstdio>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "child_process.h"
+#include "cluster.h"
+#include "fleet_cluster.h"
+#include "job_load.h"
+#include "measures.h"
+#include "nginx.h"
+#include "polling.h"
+#include "report.h"
+#include "run_figures.h"
+#include "saturation.h"
+
+namespace dkron::bench {
+namespace {
+
+constexpr double kThird = 1.0 / 3;
+constexpr int kRemoteJobs = 1'000;
+constexpr double kFixedRateSeconds = 4;
+constexpr int kLagJobs = 1'000;
+constexpr int kSingleLagSeconds = 6;
+constexpr int kBurstLagSeconds = 3;
+constexpr double kIdleSeconds = 2;
+
+std::vector<double> take_remote_turn(const Build& build, int /*pair*/) {
+  const Nginx nginx;
+  Cluster cluster(build.binary, {1, 0, {"--profile=lan"}});
+  for (int i = 0; i < 2; ++i) cluster.add_agent({"--tag=pool=bench"});
+  boost::json::object job = nginx.job();
+  job["tags"].emplace_object()["pool"] = "bench:1";
+  const ServerProcess& leader = cluster.leader();
+  const std::int64_t start = start_every_second(leader, kRemoteJobs, std::move(job));
+  const RunCost cost = measure_run_cost(leader, start, kFixedRateSeconds);
+  return {cost.cpu_us, cost.rate};
+}
+
+std::vector<double> take_fleet_turn(FleetCluster& fleet) {
+  fleet.measure_job_on_all();  // Opens the connections.
+  const double on_all = median_of(
+      {fleet.measure_job_on_all(), fleet.measure_job_on_all(), fleet.measure_job_on_all()});
+  const RunCost cost = fleet.measure_single_runs(kFixedRateSeconds);
+  return {on_all * 1000, cost.cpu_us, cost.rate};
+}
+
+// In milliseconds. The runs of the first second are a warm-up.
+std::vector<double> measure_start_lags(const ServerProcess& server, const Nginx& nginx, int jobs,
+                                       int duration_s) {
+  const std::int64_t from = start_every_second(server, jobs, nginx.job()) + 1;
+  const std::int64_t to = from + duration_s;
+  // Reading the executions is a load too, so it waits until the last measured runs have finished.
+  wait_until_time(static_cast<double>(to));
+  RunFigures runs = read_runs(server, jobs, Instant::from_unix(from), Instant::from_unix(to));
+  if (runs.lags_ms.empty()) fatal("no run finished during the measurement");
+  if (std::ssize(runs.lags_ms) < std::ptrdiff_t{jobs} * duration_s || runs.failed > 0) {
+    note("start lag: only " + std::to_string(runs.lags_ms.size() - runs.failed) +
+         " runs succeeded; " + describe(runs.outcomes));
+  }
+  return std::move(runs.lags_ms);
+}
+
+std::vector<double> take_lag_turn(const Build& build, int /*pair*/) {
+  const Nginx nginx;
+  ServerProcess server(build.binary);
+  wait_seconds(kIdleSeconds);
+  const double idle_mb = server.resident_mb();
+  const std::vector<double> single = measure_start_lags(server, nginx, 1, kSingleLagSeconds);
+  const std::vector<double> burst = measure_start_lags(server, nginx, kLagJobs, kBurstLagSeconds);
+  server.kill();
+  return {percentile_of(single, 0.5), percentile_of(single, 0.99), percentile_of(burst, 0.5),
+          percentile_of(burst, 0.99), idle_mb};
+}
+
+}  // namespace
+
+void compare_http(const Comparison& comparison) {
+  std::vector<Saturation> loads;
+  loads.reserve(comparison.builds().size());
+  for (const Build& build : comparison.builds()) loads.emplace_back(build.binary);
+  const std::vector<Figure> figures = {
+      {"http: recorded runs per second", Bound::RatioAtLeast, 3},
+      {"http: server CPU per run (us)", Bound::RatioAtMost, kThird},
+      {"http: written to disk per run (bytes)", Bound::RatioAtMost, kThird}};
+  comparison.measure(figures, [&loads](const Build& build, int) {
+    const RunCost cost = loads[build.index].measure();
+    return std::vector{cost.rate, cost.cpu_us, cost.written_bytes};
+  });
+}
+
+void compare_remote(const Comparison& comparison) {
+  comparison.measure({{"remote: leader CPU per run (us)", Bound::RatioAtMost, kThird},
+                      {"remote: recorded runs per second, of 1,000 due"}},
+                     take_remote_turn);
+}
+
+// Joining the agents is slow, so both clusters stay up. The one that waits only gossips.
+void compare_fleet(const Comparison& comparison) {
+  std::vector<std::unique_ptr<FleetCluster>> fleets;
+  for (const Build& build : comparison.builds()) {
+    std::fprintf(stderr, "joining 1,000 agents, %s\n", build.name.c_str());
+    fleets.push_back(std::make_unique<FleetCluster>(build.binary, build.index));
+    fleets.back()->join_agents();
+  }
+  const std::vector<Figure> figures = {
+      {"fleet: a job on 1,000 agents, until recorded (ms)", Bound::RatioAtMost, 0.25},
+      {"fleet: leader CPU per run (us)", Bound::RatioAtMost, kThird},
+      {"fleet: recorded runs per second, of 2,000 due"}};
+  comparison.measure(figures, [&fleets](const Build& build, int) {
+    return take_fleet_turn(*fleets[build.index]);
+  });
+}
+
+void compare_lag(const Comparison& comparison) {
+  comparison.measure({{"lag: 1 run per second, p50 (ms)", Bound::RatioAtMost, 1},
+                      {"lag: 1 run per second, p99 (ms)", Bound::RatioAtMost, 1},
+                      {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, 1},
+                      {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, 1},
+                      {"lag: idle resident memory (MB)", Bound::RatioAtMost, 1}},
+                     take_lag_turn);
+}
+
+}  // namespace dkron::bench
