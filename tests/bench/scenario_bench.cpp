@@ -24,6 +24,7 @@ constexpr double kKillDelaySeconds = 0.2;  // After a scheduled time, so that ru
 constexpr double kSpreadShare = 0.7;
 constexpr int kShortSpreadPeriodSeconds = 10;
 constexpr std::int64_t kDaySeconds = 86'400;
+constexpr std::int64_t kSavingMarginSeconds = 5;
 
 // The scheduled times of a scenario are in [from, to), in Unix seconds.
 struct Window {
@@ -36,7 +37,7 @@ struct Window {
 };
 
 Window plan_window(const BenchOptions& options, int jobs) {
-  const std::int64_t from = second_after_saving(jobs);
+  const std::int64_t from = second_after_saving(jobs) + kSavingMarginSeconds;
   return {from, from + (options.is_long ? 600 : 30)};
 }
 
