@@ -1,5 +1,8 @@
 #include "base/heap.h"
 
+#include <map>
+#include <mutex>
+
 #include <jemalloc/jemalloc.h>
 
 #include <cstdint>
@@ -30,6 +33,19 @@ std::size_t get(const char* name) {
 HeapUse read_heap_use() {
   set("epoch", std::uint64_t{1});  // Brings the figures up to date.
   return {get("stats.allocated"), get("stats.resident")};
+}
+
+void use_heap_arena(HeapArena arena) {
+  static std::mutex mutex;
+  static std::map<HeapArena, unsigned> indexes;  // An arena is never destroyed, so it is reused.
+  const std::lock_guard lock(mutex);
+  if (!indexes.contains(arena)) {
+    unsigned index = 0;
+    std::size_t size = sizeof index;
+    if (&mallctl == nullptr || mallctl("arenas.create", &index, &size, nullptr, 0) != 0) return;
+    indexes.emplace(arena, index);
+  }
+  set("thread.arena", indexes.at(arena));
 }
 
 void start_heap_decay() {

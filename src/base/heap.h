@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 namespace dkron {
 
@@ -15,5 +16,9 @@ HeapUse read_heap_use();
 // From now on a thread gives back to the system what has been free for ten seconds, also while
 // nothing is allocated.
 void start_heap_decay();
+
+// A thread that allocates for every run is about a tenth faster with an arena of its own.
+enum class HeapArena : std::uint8_t { Raft, Http };
+void use_heap_arena(HeapArena arena);
 
 }  // namespace dkron

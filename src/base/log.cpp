@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <climits>
 #include <mutex>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/ascii.h"
 #include "base/clock.h"
+#include "base/log_batch.h"
 #include "base/time_zone.h"
 
 namespace dkron::log {
@@ -22,6 +25,8 @@ struct State {
   Format format = Format::Text;
   std::string node;
   bool colours = false;
+  Instant second;  // Of the last line.
+  std::string second_text;
 };
 
 State& state() {
@@ -74,10 +79,14 @@ void append_value(std::string* out, std::string_view value) {
   }
 }
 
-std::string now_text() {
+// Call it with the state's mutex held.
+const std::string& now_text() {
   static const TimeZone zone = TimeZone::local();
+  State& s = state();
   const Instant now = system_clock().wall().floor_seconds();
-  return format_rfc3339(now, zone.to_civil(now).utc_offset_seconds);
+  if (std::exchange(s.second, now) != now)
+    s.second_text = format_rfc3339(now, zone.to_civil(now).utc_offset_seconds);
+  return s.second_text;
 }
 
 std::string text_line(Level level, std::string_view message,
@@ -138,7 +147,28 @@ void write_whole(std::string_view line) {
   }
 }
 
+struct Batched {
+  int depth = 0;  // Of nested LineBatch objects.
+  std::string lines;
+};
+thread_local Batched batched;
+
+void write_batched() {
+  write_whole(batched.lines);
+  batched.lines.clear();
+}
+
 }  // namespace
+
+LineBatch::LineBatch() {
+  ++batched.depth;
+}
+
+LineBatch::~LineBatch() {
+  if (--batched.depth > 0 || batched.lines.empty()) return;
+  const std::lock_guard lock(state().mutex);
+  write_batched();
+}
 
 Result<Level> parse_level(std::string_view given) {
   const std::string word = ascii_lower(given);
@@ -184,7 +214,11 @@ void write(Level level, std::string_view message, std::initializer_list<Field> f
   const std::string line = s.format == Format::Json ? json_line(level, message, sorted)
                            : s.colours              ? terminal_line(level, message, sorted)
                                                     : text_line(level, message, sorted);
-  write_whole(line);
+  if (batched.depth == 0) return write_whole(line);
+  // A longer write to a pipe could be interleaved with those of other processes.
+  if (batched.lines.size() + line.size() > PIPE_BUF) write_batched();
+  batched.lines += line;
+  if (level >= Level::Warning) write_batched();
 }
 
 void write_lines(std::string_view text) {

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
+#include "base/log_batch.h"
+
 namespace dkron {
 namespace {
 
@@ -42,6 +46,26 @@ TEST(Log, writes_texts_of_many_lines_as_they_are_and_as_messages_in_json) {
   const std::string json = logged_lines(log::Format::Json, "a\nb 2\n");
   EXPECT_NE(json.find("\"msg\":\"a\",\"node\":\"node1\"}\n{\"time\""), std::string::npos) << json;
   EXPECT_NE(json.find("\"msg\":\"b 2\",\"node\":\"node1\"}\n"), std::string::npos) << json;
+}
+
+TEST(Log, a_batch_holds_lines_back_until_its_end_or_a_warning) {
+  log::configure({log::Level::Info, log::Format::Text, ""});
+  const auto lines_since_capture = [] {
+    const std::string text = testing::internal::GetCapturedStderr();
+    return std::ranges::count(text, '\n');
+  };
+  testing::internal::CaptureStderr();
+  {
+    const log::LineBatch batch;
+    log::info("first");
+    EXPECT_EQ(lines_since_capture(), 0);
+    testing::internal::CaptureStderr();
+    log::warning("second");
+    EXPECT_EQ(lines_since_capture(), 2);
+    testing::internal::CaptureStderr();
+    for (int i = 0; i < 500; ++i) log::info("more");
+  }
+  EXPECT_EQ(lines_since_capture(), 500);
 }
 
 TEST(Log, knows_the_levels) {

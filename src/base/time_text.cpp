@@ -1,4 +1,7 @@
 // RFC 3339, read and written as Go's time package does it (error texts included).
+#include <fmt/compile.h>
+
+#include <array>
 #include <cstdint>
 #include <cstdio>
 
@@ -161,23 +164,22 @@ std::string format_rfc3339(Instant t, std::int32_t utc_offset_seconds) {
   std::int64_t year = 0;
   int month = 0, day = 0;
   civil_from_days(days, &year, &month, &day);
-  char buffer[64];
-  int n = std::snprintf(
-      buffer, sizeof buffer, "%04lld-%02d-%02dT%02d:%02d:%02d", static_cast<long long>(year), month,
-      day, static_cast<int>(second_of_day / 3600), static_cast<int>(second_of_day / 60 % 60),
-      static_cast<int>(second_of_day % 60));
-  std::string text(buffer, static_cast<std::size_t>(n));
+  std::array<char, 64> buffer;
+  char* end =
+      fmt::format_to(buffer.data(), FMT_COMPILE("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}"), year, month,
+                     day, second_of_day / 3600, second_of_day / 60 % 60, second_of_day % 60);
   if (t.nanos() != 0) {
-    n = std::snprintf(buffer, sizeof buffer, ".%09d", t.nanos());
-    std::string_view fraction(buffer, static_cast<std::size_t>(n));
-    while (fraction.back() == '0') fraction.remove_suffix(1);
-    text += fraction;
+    end = fmt::format_to(end, FMT_COMPILE(".{:09}"), t.nanos());
+    while (end[-1] == '0') --end;
   }
-  if (utc_offset_seconds == 0) return text + "Z";
+  if (utc_offset_seconds == 0) {
+    *end++ = 'Z';
+    return {buffer.data(), end};
+  }
   const int magnitude = utc_offset_seconds < 0 ? -utc_offset_seconds : utc_offset_seconds;
-  n = std::snprintf(buffer, sizeof buffer, "%c%02d:%02d", utc_offset_seconds < 0 ? '-' : '+',
-                    magnitude / 3600, magnitude / 60 % 60);
-  return text.append(buffer, static_cast<std::size_t>(n));
+  end = fmt::format_to(end, FMT_COMPILE("{}{:02}:{:02}"), utc_offset_seconds < 0 ? '-' : '+',
+                       magnitude / 3600, magnitude / 60 % 60);
+  return {buffer.data(), end};
 }
 
 }  // namespace dkron
