@@ -38,7 +38,7 @@ struct FetchOptions {
   bool uses_proxy = false;  // That of the environment: http_proxy, HTTPS_PROXY, no_proxy and so on.
   int redirect_limit = 10;  // 0 = redirects are not followed but returned.
   bool hides_url = false;   // It is a secret: errors name scheme and host only.
-  const std::atomic<bool>* canceled = nullptr;  // Checked at least once a second.
+  const std::atomic<bool>* canceled = nullptr;  // http_fetch checks it at least once a second.
   // Gets the body of a 2xx answer as it comes, instead of FetchResult; false ends the transfer with
   // Canceled.
   std::function<bool(std::string_view)> on_body;
@@ -51,6 +51,7 @@ struct FetchOptions {
   // Reads past `body_limit_bytes`, so that `on_part` sees everything and a broken end is an error.
   bool reads_to_end = false;
   std::string unix_socket;  // If set, connects to this path instead of the URL's host.
+  std::function<void()> on_begin;  // Called when a Fetcher takes the request from its queue.
 };
 
 struct FetchResult {

@@ -69,7 +69,7 @@ bool initialise_curl() {
 
 class Exchange::Impl {
  public:
-  Impl(const FetchOptions& options, CURL* handle);
+  Impl(const FetchOptions& options, CURL* handle, Resend resend);
 
   CURL* begin();
   CURL* go_on(CURLcode code);
@@ -92,6 +92,7 @@ class Exchange::Impl {
   bool deliver(std::string_view bytes);
   bool is_canceled() const { return options_.canceled != nullptr && options_.canceled->load(); }
   void finish_headers();
+  bool refuses_resend();
 
   tl::unexpected<Error> failed(const Hop& hop, ErrorCode code, std::string_view text) const;
   tl::unexpected<Error> transport_error(const Hop& hop, CURLcode code);
@@ -107,6 +108,7 @@ class Exchange::Impl {
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address) noexcept;
 
   const FetchOptions& options_;
+  const Resend resend_;
   Easy easy_{nullptr, &curl_easy_cleanup};
   List list_{nullptr, &curl_slist_free_all};
   char error_text_[CURL_ERROR_SIZE] = "";
@@ -123,12 +125,13 @@ class Exchange::Impl {
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
   bool is_connected_ = false;
+  bool was_resend_refused_ = false;
   bool has_final_head_ = false;  // The headers of the answer are complete.
   std::string first_peer_;       // "127.0.0.1:80", the first address that was tried.
 };
 
-Exchange::Impl::Impl(const FetchOptions& options, CURL* handle)
-    : options_(options), body_(options.body_limit_bytes, options.keep_tail) {
+Exchange::Impl::Impl(const FetchOptions& options, CURL* handle, Resend resend)
+    : options_(options), resend_(resend), body_(options.body_limit_bytes, options.keep_tail) {
   if (handle != nullptr) easy_ = Easy(handle, &curl_easy_reset);
 }
 
@@ -172,6 +175,7 @@ CURL* Exchange::Impl::next_transfer() {
 CURL* Exchange::Impl::go_on(CURLcode code) {
   if (is_refused_) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
   if (body_error_) return end(fail(*body_error_));
+  if (was_resend_refused_) code = CURLE_GOT_NOTHING;
   if (code == CURLE_OK && gzip_ && !gzip_->is_complete()) code = CURLE_PARTIAL_FILE;
   if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && has_enough_)) {
     return end(transport_error(hop_, code));
@@ -219,7 +223,7 @@ Result<void> Exchange::Impl::check(const Hop& hop) const {
 
 void Exchange::Impl::set_up(const Hop& hop) {
   CURL* curl = easy_.get();
-  curl_easy_reset(curl);  // Keeps the connection.
+  if (redirects_ > 0) curl_easy_reset(curl);  // Keeps the connection.
   curl_easy_setopt(curl, CURLOPT_URL, with_escaped_target(hop.url).c_str());
   if (!options_.unix_socket.empty())
     curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, options_.unix_socket.c_str());
@@ -386,8 +390,15 @@ int Exchange::Impl::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t,
   return static_cast<Impl*>(self)->is_canceled() ? 1 : 0;
 }
 
+// libcurl has no option against resending, but it must get a second connection for it.
+bool Exchange::Impl::refuses_resend() {
+  was_resend_refused_ = is_connected_ && resend_ == Resend::Never;
+  return was_resend_refused_;
+}
+
 int Exchange::Impl::on_connected(void* self, char*, char*, int, int) noexcept {
   auto& exchange = *static_cast<Impl*>(self);
+  if (exchange.refuses_resend()) return CURL_PREREQFUNC_ABORT;
   exchange.is_connected_ = true;
   if (exchange.options_.on_connected) exchange.options_.on_connected();
   return CURL_PREREQFUNC_OK;
@@ -396,6 +407,7 @@ int Exchange::Impl::on_connected(void* self, char*, char*, int, int) noexcept {
 curl_socket_t Exchange::Impl::open_socket(void* self, curlsocktype,
                                           curl_sockaddr* address) noexcept {
   auto& exchange = *static_cast<Impl*>(self);
+  if (exchange.refuses_resend()) return CURL_SOCKET_BAD;
   if (exchange.first_peer_.empty()) exchange.first_peer_ = show_peer(&address->addr);
   return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
@@ -507,8 +519,8 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
   }
 }
 
-Exchange::Exchange(const FetchOptions& options, void* handle)
-    : impl_(std::make_unique<Impl>(options, handle)) {}
+Exchange::Exchange(const FetchOptions& options, void* handle, Resend resend)
+    : impl_(std::make_unique<Impl>(options, handle, resend)) {}
 Exchange::~Exchange() = default;
 
 void* Exchange::begin() {

@@ -5,6 +5,7 @@
 // at a time.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 
 #include "net/http_client.h"
@@ -16,9 +17,14 @@ bool initialise_curl();
 
 class Exchange {
  public:
+  // What to do when a connection that was used before closes without a response. The server may
+  // have processed the request.
+  enum class Resend : std::uint8_t { OnNewConnection, Never };
+
   // The options outlive it. So does `handle` (a CURL*), which keeps connections for later
   // exchanges.
-  explicit Exchange(const FetchOptions& options, void* handle = nullptr);
+  explicit Exchange(const FetchOptions& options, void* handle = nullptr,
+                    Resend resend = Resend::OnNewConnection);
   ~Exchange();
 
   // Both give the transfer (a CURL*) that is to be performed next; null when there is none, because

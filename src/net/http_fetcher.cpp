@@ -11,14 +11,18 @@
 #include <array>
 #include <climits>
 #include <deque>
+#include <iterator>
 #include <mutex>
 #include <thread>
 #include <unordered_map>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/heap.h"
 #include "net/http_exchange.h"
+#include "net/http_pool.h"
 
 namespace dkron::net {
 namespace {
@@ -28,6 +32,11 @@ constexpr long kAddressCacheSeconds = 5;
 // Reading the system's certificates takes 20 ms, in which the thread does nothing else. curl keeps
 // them for this long, but only those of a file and not of a directory.
 constexpr long kSystemTrustSeconds = 60;
+// libcurl allocates it for each request, and its default is too large for malloc's thread cache.
+constexpr long kUploadBufferBytes = 16L * 1024;
+// Requests that are started between two polls. Those that finish meanwhile free their connections
+// for the rest of a burst.
+constexpr std::size_t kBeginsPerPoll = 32;
 
 // Whether what the system trusts is in a file.
 bool has_trust_file() {
@@ -48,12 +57,17 @@ struct Order {
 };
 
 struct Transfer {
-  explicit Transfer(Order order)
-      : id(order.id), options(std::move(order.options)), done(std::move(order.done)) {}
+  Transfer(Order order, std::unique_ptr<ConnectionPool::Connection> pooled)
+      : id(order.id),
+        options(std::move(order.options)),
+        done(std::move(order.done)),
+        connection(std::move(pooled)) {}
   std::uint64_t id;
   FetchOptions options;
   Fetcher::Done done;
-  Exchange exchange{options};
+  std::unique_ptr<ConnectionPool::Connection> connection;  // Null: none is kept.
+  Exchange exchange{options, connection == nullptr ? nullptr : connection->handle(),
+                    Exchange::Resend::Never};
   CURL* easy = nullptr;  // Under way.
 };
 
@@ -100,6 +114,7 @@ class MultiFetcher final : public Fetcher {
   void cancel_open(std::uint64_t id);
   // Performs what the exchange wants next, or hands out its result.
   void go_on(Transfer* transfer, CURL* easy);
+  void finish(Transfer* transfer);
   void wait();
   void collect_ended();
   int wait_ms() const;
@@ -119,12 +134,15 @@ class MultiFetcher final : public Fetcher {
   // Of the thread.
   CURLM* multi_ = nullptr;
   bool has_trust_file_ = false;
+  std::deque<Order> taken_;  // From orders_, and not yet processed.
+  ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
   Duration timer_at_ = Duration::max();  // When curl wants to be called.
 };
 
 void MultiFetcher::run() {
   ::pthread_setname_np(::pthread_self(), "http");
+  use_heap_arena(HeapArena::Http);
   DK_ASSERT(initialise_curl());
   multi_ = curl_multi_init();
   DK_ASSERT(multi_ != nullptr);
@@ -136,21 +154,26 @@ void MultiFetcher::run() {
   while (take_orders()) {
     wait();
     collect_ended();
+    pool_.close_expired(system_clock().steady());
   }
   for (const auto& [id, transfer] : open_) curl_multi_remove_handle(multi_, transfer->easy);
   open_.clear();
+  taken_.clear();
+  pool_.shrink_to(0);
   curl_multi_cleanup(multi_);
 }
 
 // False when the end has come.
 bool MultiFetcher::take_orders() {
-  std::deque<Order> orders;
   {
     std::lock_guard lock(mutex_);
-    orders.swap(orders_);
     if (is_stopping_) return false;
+    std::ranges::move(orders_, std::back_inserter(taken_));
+    orders_.clear();
   }
-  for (Order& order : orders) {
+  for (std::size_t count = 0; count < kBeginsPerPoll && !taken_.empty(); ++count) {
+    Order order = std::move(taken_.front());
+    taken_.pop_front();
     if (order.done) {
       begin(std::move(order));
     } else {
@@ -167,9 +190,13 @@ void MultiFetcher::begin(Order order) {
                         std::to_string(open_limit_) + ")"));
     return;
   }
+  if (order.options.on_begin) order.options.on_begin();
   const std::uint64_t id = order.id;
-  auto [entry, is_new] = open_.emplace(id, std::make_unique<Transfer>(std::move(order)));
+  auto connection = pool_.take(order.options, system_clock().steady());
+  auto [entry, is_new] =
+      open_.emplace(id, std::make_unique<Transfer>(std::move(order), std::move(connection)));
   DK_ASSERT(is_new);
+  pool_.shrink_to(open_limit_ - open_.size());
   Transfer* transfer = entry->second.get();
   go_on(transfer, transfer->exchange.begin());
 }
@@ -183,15 +210,17 @@ void MultiFetcher::cancel_open(std::uint64_t id) {
 }
 
 void MultiFetcher::go_on(Transfer* transfer, CURL* easy) {
-  transfer->easy = easy;
-  if (easy == nullptr) {
-    const auto over = open_.extract(transfer->id);
-    transfer->done(transfer->exchange.take_result());
-    return;
-  }
+  const bool is_redirect = std::exchange(transfer->easy, easy) != nullptr;
+  if (easy == nullptr) return finish(transfer);
   curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
-  curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
-  curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+  // The pool does not know how long a connection to a redirect's target has been idle.
+  if (is_redirect || transfer->connection == nullptr) {
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    if (transfer->connection != nullptr) transfer->connection->disconnect();
+  }
+  curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 1L);  // cancel() does not need to be polled.
+  curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, kUploadBufferBytes);
   curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
   curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, kAddressCacheSeconds);
   const bool trusts_system = transfer->options.ca_file.empty() && has_trust_file_;
@@ -199,6 +228,18 @@ void MultiFetcher::go_on(Transfer* transfer, CURL* easy) {
   if (trusts_system) curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);
   const CURLMcode added = curl_multi_add_handle(multi_, easy);
   DK_ASSERT(added == CURLM_OK);
+}
+
+void MultiFetcher::finish(Transfer* transfer) {
+  auto over = open_.extract(transfer->id);
+  Result<FetchResult> result = transfer->exchange.take_result();
+  const Done done = std::move(transfer->done);
+  // The exchange uses the handle until it is destroyed.
+  auto connection = std::move(transfer->connection);
+  const bool is_reusable = connection != nullptr && result.has_value();
+  over = {};
+  if (is_reusable) pool_.give_back(std::move(connection), result->headers, system_clock().steady());
+  done(std::move(result));
 }
 
 void MultiFetcher::wait() {
@@ -225,8 +266,10 @@ void MultiFetcher::wait() {
 }
 
 int MultiFetcher::wait_ms() const {
-  if (timer_at_ == Duration::max()) return -1;
-  const Duration left = timer_at_ - system_clock().steady();
+  if (!taken_.empty()) return 0;
+  const Duration until = std::min(timer_at_, pool_.next_expiry());
+  if (until == Duration::max()) return -1;
+  const Duration left = until - system_clock().steady();
   if (left <= Duration(0)) return 0;
   const std::int64_t left_ms = std::chrono::duration_cast<milliseconds>(left).count() + 1;
   return static_cast<int>(std::min<std::int64_t>(left_ms, INT_MAX));
@@ -240,8 +283,9 @@ void MultiFetcher::collect_ended() {
     const CURLcode code = message->data.result;  // The message goes with the handle.
     char* owner = nullptr;
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
-    curl_multi_remove_handle(multi_, easy);
     auto* transfer = reinterpret_cast<Transfer*>(owner);
+    if (transfer->connection != nullptr) transfer->connection->note_socket();
+    curl_multi_remove_handle(multi_, easy);
     go_on(transfer, transfer->exchange.go_on(code));
   }
 }
@@ -250,9 +294,8 @@ void MultiFetcher::watch(int fd, std::uint32_t events) {
   epoll_event event{};
   event.events = events;
   event.data.fd = fd;
-  // A number that was closed and given out again is unknown to epoll.
-  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, fd, &event) == 0) return;
-  ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event);
+  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0) return;
+  ::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, fd, &event);
 }
 
 int MultiFetcher::on_socket(CURL*, curl_socket_t fd, int what, void* self, void*) noexcept {

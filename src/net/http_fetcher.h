@@ -2,10 +2,8 @@
 //
 // The one of make_fetcher() has a single thread (`http`) with libcurl's multi interface, so a
 // request that waits for its server costs a connection and no thread. Exchanges share looked up
-// addresses for some seconds, the system's certificates for a minute, and nothing else: each
-// connection is made anew and closed behind its answer, so neither a session with other TLS
-// settings nor one that the server is about to close can get in the way, and no request is ever
-// sent twice. Methods are thread-safe.
+// addresses for some seconds, the system's certificates for a minute, and connections as
+// net/http_pool.h says. No request is ever sent twice. Methods are thread-safe.
 #pragma once
 
 #include <cstddef>

@@ -102,9 +102,9 @@ class TlsServer {
     char request[4096];
     if (SSL_read(session.get(), request, sizeof request) <= 0) return;
     const bool closes_plainly = std::string_view(request, 10) == "GET /close";
-    const std::string_view answer = closes_plainly
-                                        ? "HTTP/1.0 200 OK\r\n\r\nhello"
-                                        : "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
+    const std::string_view answer =
+        closes_plainly ? "HTTP/1.0 200 OK\r\n\r\nhello"
+                       : "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 5\r\n\r\nhello";
     SSL_write(session.get(), answer.data(), static_cast<int>(answer.size()));
     if (!closes_plainly) SSL_shutdown(session.get());
   }

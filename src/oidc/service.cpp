@@ -11,6 +11,8 @@ struct Service::Parts : std::enable_shared_from_this<Parts> {
   // Callbacks stay on the main loop's thread. A response that arrives after the end is dropped.
   void fetch(TaskLoop& loop, net::FetchOptions request, OnFetched done) {
     if (fetcher == nullptr) fetcher = net::make_fetcher();
+    // A reused connection can fail a sign-in, and would save little.
+    request.headers.emplace_back("Connection", "close");
     const std::uint64_t id = ++last_id;
     waiting.emplace(id, std::move(done));
     fetcher->fetch(id, std::move(request),
