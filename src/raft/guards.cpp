@@ -105,14 +105,13 @@ void Guards::install(struct raft& raft, struct raft_io& io) {
                struct raft_entry** entries, std::size_t* n_entries) noexcept {
     return of(o).load(o, term, voted_for, snapshot, start_index, entries, n_entries);
   };
-  io.start = [](struct raft_io* o, unsigned msecs, raft_io_tick_cb tick,
+  io.start = [](struct raft_io* o, unsigned msecs, raft_io_tick_cb on_tick,
                 raft_io_recv_cb on_receive) noexcept {
-    of(o).tick_ = tick;
+    of(o).tick_ = on_tick;
     of(o).receive_ = on_receive;
     const auto guarded_tick = [](struct raft_io* i) noexcept {
-      of(i).before_tick(i);
-      of(i).tick_(i);
-      after_event(i);
+      ElectionShortcuts::probe_connections(i, of(i).original_.send);
+      of(i).tick(i);
     };
     const auto filter = [](struct raft_io* i, struct raft_message* message) noexcept {
       Meter* meter = of(i).hooks_.meter;
@@ -195,10 +194,14 @@ bool Guards::is_sole_voter(const struct raft_snapshot* snapshot, const struct ra
 void Guards::send_heartbeats(struct raft_io* io) {
   auto& raft = *static_cast<struct raft*>(io->data);
   const unsigned timeout = std::exchange(raft.heartbeat_timeout, 0);
+  tick(io);
+  raft.heartbeat_timeout = timeout;
+}
+
+void Guards::tick(struct raft_io* io) {
   before_tick(io);
   tick_(io);
   after_event(io);
-  raft.heartbeat_timeout = timeout;
 }
 
 void Guards::before_tick(struct raft_io* io) {
@@ -256,7 +259,8 @@ bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
   hooks_.on_message(message->server_id);
   learn_term(io, *message);
   if (message->type == RAFT_REQUEST_VOTE_RESULT) {
-    return static_cast<struct raft*>(io->data)->state == RAFT_CANDIDATE;
+    return static_cast<struct raft*>(io->data)->state == RAFT_CANDIDATE &&
+           !shortcuts_.ignores(io, message->request_vote_result);
   }
   if (message->type != RAFT_INSTALL_SNAPSHOT) return true;
   if (!is_snapshotting_ && hooks_.may_install(*message)) return true;
@@ -271,8 +275,12 @@ bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
 void Guards::receive(struct raft_io* io, struct raft_message* message) {
   if (message->type == RAFT_REQUEST_VOTE) {
     auto& raft = *static_cast<struct raft*>(io->data);
-    const VotesForNow votes(raft, io->time(io) - led_at_ms_ < raft.election_timeout);
-    return receive_(io, message);
+    {
+      const VotesForNow votes(raft, io->time(io) - led_at_ms_ < raft.election_timeout);
+      receive_(io, message);
+    }
+    if (shortcuts_.after_vote_request(io, *message)) tick(io);
+    return;
   }
   if (message->type == RAFT_APPEND_ENTRIES) return receive_entries(io, message);
   receive_(io, message);
@@ -363,6 +371,7 @@ int Guards::send(struct raft_io* io, struct raft_io_send* request,
                  const struct raft_message* message, raft_io_send_cb cb) {
   if (hooks_.meter != nullptr)
     hooks_.meter->on_send(*static_cast<const struct raft*>(io->data), *message);
+  shortcuts_.on_send(*message);
   if (message->type != RAFT_INSTALL_SNAPSHOT) {
     return original_.send(io, request, message, cb);
   }

@@ -52,6 +52,7 @@
 #include <unordered_map>
 
 #include "base/error.h"
+#include "raft/election_shortcuts.h"
 #include "raft/libraft.h"
 
 namespace dkron::raft {
@@ -115,6 +116,7 @@ class Guards {
            raft_index* start_index, struct raft_entry** entries, std::size_t* n_entries);
   bool is_sole_voter(const struct raft_snapshot* snapshot, const struct raft_entry* entries,
                      std::size_t n_entries) const;
+  void tick(struct raft_io* io);
   void before_tick(struct raft_io* io);
   void begin_own_term(struct raft_io* io, struct raft& raft);
   void widen_contact(struct raft& raft, raft_time now_ms);
@@ -143,6 +145,7 @@ class Guards {
   raft_time leads_since_ms_ = 0;
   bool is_snapshotting_ = false;
   std::optional<Error> tripped_;
+  ElectionShortcuts shortcuts_;
   std::unordered_map<raft_id, Peer> peers_;
   std::uint64_t dropped_installs_ = 0;
   std::uint64_t braked_installs_ = 0;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/heap.h"
 #include "base/log.h"
 
 namespace dkron::raft {
@@ -50,6 +51,7 @@ Result<std::unique_ptr<RaftThread>> RaftThread::start(CoreSetup setup, StateMach
 
 void RaftThread::run(CoreSetup setup, StateMachine& machine) {
   pthread_setname_np(pthread_self(), "raft");
+  use_heap_arena(HeapArena::Raft);
   const int made = uv_loop_init(&loop_);
   Result<void> started;
   if (made != 0) {
