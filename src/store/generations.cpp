@@ -292,6 +292,11 @@ std::string in_generation(std::uint32_t generation, std::string_view key) {
   return kMark + generation_value(generation) + std::string(key);
 }
 
+std::string_view without_generation(std::string_view stored_key) {
+  if (!is_address(stored_key)) return stored_key;
+  return stored_key.substr(std::min(kPrefixBytes, stored_key.size()));
+}
+
 std::string_view key_of_address(std::string_view address) {
   DK_ASSERT(is_address(address) && address.size() >= kPrefixBytes);
   return address.substr(kPrefixBytes);

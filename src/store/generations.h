@@ -32,6 +32,8 @@ Result<std::uint32_t> read_generation(const Reader& reader);
 std::string in_generation(std::uint32_t generation, std::string_view key);
 // What in_generation() was given as `key`.
 std::string_view key_of_address(std::string_view address);
+// The plain key of a stored row, whichever generation it belongs to.
+std::string_view without_generation(std::string_view stored_key);
 
 Result<std::unique_ptr<Store>> with_generations(std::unique_ptr<Store> store);
 

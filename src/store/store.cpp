@@ -24,6 +24,7 @@
 #include "store/offline.h"
 #include "store/overlay.h"
 #include "store/rocks_reads.h"
+#include "store/row_cache.h"
 
 namespace dkron::store {
 namespace {
@@ -184,7 +185,7 @@ class WriterReader final : public Reader {
 };
 
 struct DatabaseBatch {
-  explicit DatabaseBatch(rocksdb::DB* db) : reader(db), changes(reader) {}
+  explicit DatabaseBatch(rocksdb::DB* db) : reader(db), cache(reader), changes(cache) {}
 
   rocksdb::WriteBatch to_write_batch() const {
     rocksdb::WriteBatch batch;
@@ -199,6 +200,7 @@ struct DatabaseBatch {
   }
 
   WriterReader reader;
+  RowCache cache;
   Overlay changes;
 };
 
@@ -278,9 +280,10 @@ class RocksStore final : public Store {
 
   Result<void> commit() override {
     rocksdb::WriteBatch batch = batch_->to_write_batch();
-    batch_->changes.clear();
     auto status = write(&batch);
     if (status.IsNoSpace()) status = write_when_there_is_space(&batch, status);
+    if (status.ok()) batch_->cache.apply(batch_->changes.changes());
+    batch_->changes.clear();
     if (!status.ok()) return failure(status);
     return {};
   }
