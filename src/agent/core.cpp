@@ -55,22 +55,17 @@ void Core::stop_workers() {
 // ---- Start
 
 // A run's result counts as delivered when somebody has committed it.
-Core::Deliver Core::timed_delivery(Deliver deliver) {
-  return [this, deliver = std::move(deliver)](rpc::RunResult result, auto done) {
-    const model::Execution& run = result.execution;
-    const Duration length = run.finished_at - run.started_at;
-    const bool has_begun = !run.started_at.is_zero();
-    deliver(std::move(result),
-            telemetry::timed(timings_.deliver,
-                             [this, length, has_begun, done = std::move(done)](auto answer) {
-                               if (answer && has_begun) timings_.own_run.observe(length);
-                               done(std::move(answer));
-                             }));
-  };
+rpc::OnDone Core::observe_delivery(const model::Execution& run, rpc::OnDone done) {
+  const Duration length = run.finished_at - run.started_at;
+  const bool has_begun = !run.started_at.is_zero();
+  return telemetry::timed(timings_.deliver, [this, length, has_begun,
+                                             done = std::move(done)](const Result<void>& answer) {
+    if (answer && has_begun) timings_.own_run.observe(length);
+    done(answer);
+  });
 }
 
 Result<void> Core::open_local(RunHooks hooks) {
-  hooks.deliver = timed_delivery(std::move(hooks.deliver));
   auto lock = make_directories(config().data_dir).and_then([this] {
     return lock_file(config().data_dir / "LOCK", 2 * process::Reaper::kGuardLimit);
   });
@@ -105,7 +100,8 @@ Result<void> Core::open_local(RunHooks hooks) {
        traces_ != nullptr,
        [this](const model::Execution& e) { job_instruments_.on_over(e); },
        [this](std::uint64_t epoch) { return peers_.has_epoch(epoch); },
-       config().server ? node::OwnRuns::kDeliveriesOfServer : node::OwnRuns::kDeliveriesOfAgent});
+       config().server ? node::OwnRuns::kDeliveriesOfServer : node::OwnRuns::kDeliveriesOfAgent,
+       std::bind_front(&Core::observe_delivery, this)});
   if (!own) return fail(own.error());
   own_runs_ = std::move(*own);
   return {};

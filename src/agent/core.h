@@ -120,7 +120,7 @@ class Core {
   void stop_network();
 
  private:
-  Deliver timed_delivery(Deliver deliver);
+  rpc::OnDone observe_delivery(const model::Execution& run, rpc::OnDone done);
   Result<void> open_executors();
   Result<void> open_traces();
   Result<void> open_tls();

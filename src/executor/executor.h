@@ -2,9 +2,10 @@
 //
 // An Executor lives on the main loop's thread and never blocks it. start() begins one run and
 // returns a handle; the handle's owner keeps it until `finished` was called. Output goes to the
-// run's spool file, never through memory, so that it survives this process. The executor creates
-// that file right before the work begins and not earlier, since after a crash a missing file says
-// that nothing was done; everybody else only appends.
+// run's spool file, so that it survives this process. The executor creates that file right before
+// the work begins and not earlier, since after a crash a missing file says that nothing was done;
+// everybody else only appends. An executor with Capabilities::returns_output is exempt: the journal
+// records its start, and holds a short output.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,8 @@ namespace dkron::executor {
 
 // The last bytes of a run's output are kept (spec executors 0).
 inline constexpr std::size_t kOutputLimitBytes = 256'000;
+// The longest RunResult::output.
+inline constexpr std::size_t kReturnedOutputLimitBytes = 4096;
 
 using Config = std::map<std::string, std::string>;
 
@@ -70,6 +73,7 @@ struct RunResult {
   std::optional<Instant> finished_at{};     // When that was not right now.
   std::optional<std::int32_t> exit_code{};  // See model::Execution.
   bool timed_out = false;
+  std::optional<std::string> output{};  // The whole output of a run that has no spool file.
 };
 
 // Of a run that is lost because its node was away when it ended.

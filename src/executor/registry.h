@@ -44,6 +44,8 @@ std::string_view to_string(Setting::Use use);
 struct Capabilities {
   // A run's environment variables reach the work, so they can carry the trace context.
   bool passes_environment = false;
+  // A short output is returned in RunResult::output, and the spool file is created only on demand.
+  bool returns_output = false;
 };
 
 struct Descriptor {

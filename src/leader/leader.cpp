@@ -40,10 +40,9 @@ RemoteRuns::Services Leader::remote_services() {
           .on_began = std::bind_front(&Leader::on_run_began, this),
           .on_started = std::bind_front(&Leader::on_run_started, this),
           .on_result =
-              [this](std::uint64_t uid, model::Execution execution, Task responded) {
-                services_.deliver_result(
-                    {std::move(execution), uid},
-                    [responded = std::move(responded)](const auto&) { responded(); });
+              [this](std::uint64_t uid, model::Execution execution, rpc::OnDone done) {
+                services_.deliver_result({std::move(execution), uid},
+                                         rpc::ignore_response(std::move(done)));
               },
           .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
           .offers = services_.dispatch_retries,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/assert.h"
 #include "base/log.h"
 #include "runner/admission.h"
 #include "secrets/vault.h"
@@ -52,10 +53,20 @@ struct RemoteRuns::Attempt {
   bool is_stopping = false;  // And is being told.
   bool has_ended = false;    // Its end is `last`, and is proposed until it is committed.
   bool is_proposed = false;  // And on its way.
+
+  // Overwrites the identity fields, so that a node cannot report on another run.
+  void set_identity(model::Execution* execution) const {
+    execution->job_name = last.job_name;
+    execution->node_name = opened.node;
+    execution->group = opened.group;
+    execution->attempt = opened.attempt;
+    execution->scheduled_at = opened.scheduled_at;
+  }
 };
 
 RemoteRuns::RemoteRuns(Services services)
     : services_(std::move(services)),
+      orphans_(services_.peers, services_.client),
       turn_timer_(services_.loop.make_timer()),
       announce_timer_(services_.loop.make_timer()),
       look_timer_(services_.loop.make_timer()) {}
@@ -133,6 +144,7 @@ void RemoteRuns::order(Attempt& attempt) {
                   identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,
                   attempt.opened.inputs,   needed.version};
   request.launch->target_number = attempt.opened.target_number;
+  request.uses_dispatch_stream = peer->max_version >= state::kDispatchStreamVersion;
   if (services_.vault != nullptr)
     request.launch->secrets = services_.vault->open(request.job.secrets);
   const node::RunKey key = key_of(attempt.opened);
@@ -141,12 +153,15 @@ void RemoteRuns::order(Attempt& attempt) {
     auto& silent_since = waiting_.at(node).silent_since;
     if (!silent_since) silent_since = services_.clock.steady();
   }
-  attempt.stream = services_.client.run(
-      peer->rpc_address, std::move(request),
-      {[this, node, key](model::Execution execution) {
-         on_message(node, key, std::move(execution));
-       },
-       [this, node, key](const Result<void>& end) { on_end(node, key, end); }});
+  attempt.stream =
+      services_.client.run(peer->rpc_address, std::move(request),
+                           {[this, node, key](model::Execution execution) {
+                              on_message(node, key, std::move(execution));
+                            },
+                            [this, node, key](const Result<void>& end) { on_end(node, key, end); },
+                            [this, node, key](model::Execution result, rpc::OnDone done) {
+                              on_result(node, key, std::move(result), std::move(done));
+                            }});
 }
 
 // It starts whatever it is given, however often, and knows no inputs.
@@ -182,12 +197,7 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
   }
   attempt->tries = 0;
   attempt->may_run = true;
-  // The stream says whose run this is, whatever the message says.
-  execution.job_name = attempt->last.job_name;
-  execution.node_name = node;
-  execution.group = key.group;
-  execution.attempt = key.attempt;
-  execution.scheduled_at = attempt->last.scheduled_at;
+  attempt->set_identity(&execution);
   const bool is_news = attempt->last.started_at.is_zero() && !execution.started_at.is_zero();
   // Dkron 4 sends only what is new, and nobody can ask it for the rest.
   const cluster::Peer* peer = services_.peers.find(node);
@@ -204,6 +214,15 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
   if (to_announce_.empty())
     announce_timer_->start(kAnnounceAfter, [this] { announce_long_runs(); });
   to_announce_.push_back({services_.clock.steady() + kAnnounceAfter, node, key});
+}
+
+void RemoteRuns::on_result(const std::string& node, const node::RunKey& key,
+                           model::Execution result, rpc::OnDone done) {
+  Attempt* attempt = find(node, key);
+  DK_ASSERT(attempt != nullptr);  // It owns the stream.
+  attempt->may_run = true;
+  attempt->set_identity(&result);
+  services_.on_result(key.uid, std::move(result), std::move(done));
 }
 
 void RemoteRuns::announce_long_runs() {
@@ -353,8 +372,8 @@ void RemoteRuns::look() {
     const cluster::Peer* peer = services_.peers.find(name);
     for (auto& [key, attempt] : attempts) look(peer, *attempt);
   }
-  stop_orphans();
-  if (size_ > 0 || !to_stop_.empty()) look_timer_->start(kLookEvery, [this] { look(); });
+  orphans_.stop_all();
+  if (size_ > 0 || !orphans_.empty()) look_timer_->start(kLookEvery, [this] { look(); });
 }
 
 void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
@@ -371,7 +390,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {
     // Nobody waits for a node to come back only to hear that it is to end something.
-    add_orphan(attempt.opened, attempt.stop_because);
+    orphans_.add(attempt.opened, attempt.stop_because);
     return give_up(attempt, attempt.stop_because + "; node " + attempt.opened.node + " is down");
   }
   if (!is_gone && !attempt.stop_because.empty() && !peer->has_journal()) {
@@ -427,10 +446,11 @@ void RemoteRuns::report(Attempt& attempt, model::Execution execution) {
 // One at a time: a disk that is slow to take the first would get ever more of them.
 void RemoteRuns::propose_end(Attempt& attempt) {
   if (std::exchange(attempt.is_proposed, true)) return;
-  services_.on_result(attempt.opened.job->uid, attempt.last,
-                      [this, node = attempt.opened.node, key = key_of(attempt.opened)] {
-                        if (Attempt* proposed = find(node, key)) proposed->is_proposed = false;
-                      });
+  services_.on_result(
+      attempt.opened.job->uid, attempt.last,
+      [this, node = attempt.opened.node, key = key_of(attempt.opened)](const auto&) {
+        if (Attempt* proposed = find(node, key)) proposed->is_proposed = false;
+      });
 }
 
 // ---- News
@@ -442,7 +462,7 @@ void RemoteRuns::on_peer_change(const std::string& name) {
     }
     return;
   }
-  stop_orphans_of(name);
+  orphans_.stop_on(name);
   const auto found = nodes_.find(name);
   if (found == nodes_.end()) return;
   for (auto& [key, attempt] : found->second) {
@@ -459,56 +479,13 @@ void RemoteRuns::on_peer_change(const std::string& name) {
   order_next();
 }
 
-void RemoteRuns::add_orphan(const state::AttemptOpened& opened, std::string why) {
-  auto& orphans = to_stop_[opened.node];
-  if (orphans.size() < kOrphansOfNode)
-    orphans.try_emplace(key_of(opened), Orphan{std::move(why), opened.journal});
-}
-
-// Again and again until the node has answered, or is forgotten.
-void RemoteRuns::stop_orphans() {
-  std::erase_if(to_stop_, [this](const auto& entry) {
-    const cluster::Peer* peer = services_.peers.find(entry.first);
-    const bool can_stop = peer != nullptr && (!peer->is_alive() || peer->has_journal());
-    return entry.second.empty() || !can_stop;
-  });
-  for (const auto& [node, orphans] : to_stop_) stop_orphans_of(node);
-}
-
-void RemoteRuns::stop_orphans_of(const std::string& node) {
-  const auto orphans = to_stop_.find(node);
-  if (orphans == to_stop_.end() || !services_.peers.is_alive(node)) return;
-  const cluster::Peer& peer = *services_.peers.find(node);
-  if (!peer.has_journal() || peer.rpc_address.empty()) return;
-  std::size_t calls = 0;
-  for (auto& [key, orphan] : orphans->second) {
-    if (++calls > kOrphansAtOnce) return;
-    if (std::exchange(orphan.is_being_told, true)) continue;
-    services_.client.stop_run(peer.rpc_address, {node, key, orphan.why, orphan.journal},
-                              [this, node, key = key](const Result<bool>& answer) {
-                                on_orphan_told(node, key, answer.has_value());
-                              });
-  }
-}
-
-void RemoteRuns::on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard) {
-  const auto orphans = to_stop_.find(node);
-  if (orphans == to_stop_.end()) return;
-  const auto orphan = orphans->second.find(key);
-  if (orphan == orphans->second.end()) return;
-  orphan->second.is_being_told = false;
-  if (!has_heard) return;
-  orphans->second.erase(orphan);
-  stop_orphans_of(node);
-}
-
 void RemoteRuns::on_change(const state::AttemptFinished& change) {
   const model::Execution& execution = change.execution;
   const node::RunKey key{change.uid, execution.group, execution.attempt};
   // When its node comes back it may still be running there, beside the retry.
   const Attempt* attempt = find(execution.node_name, key);
   if (execution.lost && change.has_retry && attempt != nullptr)
-    add_orphan(attempt->opened, "the attempt was recorded as lost and is being retried");
+    orphans_.add(attempt->opened, "the attempt was recorded as lost and is being retried");
   erase(execution.node_name, key);
 }
 
@@ -541,7 +518,7 @@ void RemoteRuns::stop() {
   size_ = 0;
   waiting_.clear();
   summed_at_.reset();
-  to_stop_.clear();
+  orphans_.clear();
   look_timer_->cancel();
   to_order_.clear();
   ordered_ = 0;

@@ -1,13 +1,14 @@
 // RemoteRuns: the attempts that other nodes execute, as the leader follows them to their end.
 //
-// An attempt stands here from its opening until its end is committed. While its node is alive there
-// is one AgentRun stream to it, opened again when it breaks: a node with a run journal answers a
-// second order with what it has. The result comes from the node by itself (take_result of the
-// cluster's service); a node of the original sends it with the stream's last message. What cannot
-// end that way ends as lost: the node was gone, or could not be reached, for `lost_after`. A result
-// that comes still later replaces it. What a node that is gone never got moves to another one. The
-// leader only; everything here is rebuilt from the replicated state. An order that its living node
-// does not begin in that time (its disk hangs) is taken back. Main loop's thread.
+// An attempt is tracked from its opening until its result is committed. While its node is alive it
+// has one stream (an AgentRun call, or a share of the node's dispatch stream), which is reopened
+// when it breaks: a node with a run journal responds to a second dispatch with what it has. The
+// result arrives over the dispatch stream or through ExecutionDone; a Dkron 4 agent sends it in the
+// stream's last message. An attempt is recorded as lost if its node is down or unreachable for
+// `lost_after`, and a later result replaces that record. An attempt that a failed node never
+// received moves to another node. One that a live node does not start in that time, for example
+// because its disk hangs, is canceled. The leader only; everything here is rebuilt from the
+// replicated state. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,7 @@
 #include "base/task_loop.h"
 #include "cluster/peer_table.h"
 #include "config/config.h"
+#include "leader/orphaned_runs.h"
 #include "node/node_runs.h"
 #include "raft/node.h"
 #include "rpc/client.h"
@@ -40,7 +42,7 @@ class RemoteRuns {
   static constexpr Duration kLookEvery = seconds(1);
   // Orders that are sent in one turn of the loop; a job may run on a thousand nodes, and the first
   // order to a node opens a connection.
-  static constexpr std::size_t kOrdersPerTurn = 16;
+  static constexpr std::size_t kOrdersPerTurn = 64;
   // Between two attempts to open a stream, whatever is configured.
   static constexpr Duration kShortestPause = milliseconds(10);
   // Of what a run has written so far; shown by `/v1/busy`, and the last that is known of a lost
@@ -50,10 +52,6 @@ class RemoteRuns {
   static constexpr Duration kAnnounceAfter = milliseconds(200);
   // A node that was sent orders and has begun none for so long is unresponsive.
   static constexpr Duration kUnresponsiveAfter = seconds(10);
-  // Runs that count as over and may go on at one node: those that it is told of, and in how many
-  // calls at a time. Of further ones it learns when it asks (run_check.h).
-  static constexpr std::size_t kOrphansOfNode = 1'024;
-  static constexpr std::size_t kOrphansAtOnce = 16;
 
   struct Services {
     TaskLoop& loop;
@@ -65,10 +63,8 @@ class RemoteRuns {
     std::function<void(std::uint64_t uid, const model::Execution&)> on_began;
     // A run that lasts longer than kAnnounceAfter has begun.
     std::function<void(std::uint64_t uid, const model::Execution&)> on_started;
-    // An end that no node delivers: proposed by the leader. Called again when it was `answered` and
-    // is not committed.
-    std::function<void(std::uint64_t uid, model::Execution, std::function<void()> answered)>
-        on_result;
+    // Commits a result that arrived on a stream, or one that the leader made up for a lost run.
+    std::function<void(std::uint64_t uid, model::Execution, rpc::OnDone)> on_result;
     // Its node is gone and never got it: for another one. `stays` is called when it is certain
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
@@ -116,16 +112,14 @@ class RemoteRuns {
   void order(Attempt& attempt);
   bool may_order_original(Attempt& attempt);
   void on_message(const std::string& node, const node::RunKey& key, model::Execution execution);
+  void on_result(const std::string& node, const node::RunKey& key, model::Execution result,
+                 rpc::OnDone done);
   void on_end(const std::string& node, const node::RunKey& key, const Result<void>& end);
   void order_later(Attempt& attempt);
   bool may_offer_again(const Attempt& attempt) const;
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);
-  void add_orphan(const state::AttemptOpened& opened, std::string why);
-  void stop_orphans();
-  void stop_orphans_of(const std::string& node);
-  void on_orphan_told(const std::string& node, const node::RunKey& key, bool has_heard);
   void tell_to_stop(Attempt& attempt);
   void on_stopped(Attempt& attempt, const Result<bool>& never_begins);
   void announce_long_runs();
@@ -149,13 +143,7 @@ class RemoteRuns {
   // Their sum over the nodes that are alive; it holds for this revision of the peers only.
   mutable std::size_t waiting_sum_ = 0;
   mutable std::optional<std::uint64_t> summed_at_;
-  // Ended here though its node was gone and may run it yet: to be ended there, too.
-  struct Orphan {
-    std::string why;
-    std::uint64_t journal = 0;
-    bool is_being_told = false;
-  };
-  std::map<std::string, std::map<node::RunKey, Orphan>> to_stop_;  // By the node's name.
+  OrphanedRuns orphans_;
   std::deque<std::pair<std::string, node::RunKey>> to_order_;
   std::size_t ordered_ = 0;  // In this turn.
   std::unique_ptr<Timer> turn_timer_;

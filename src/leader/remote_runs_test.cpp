@@ -14,7 +14,7 @@ class RemoteRunsTest : public testing::Test {
   struct Report {
     std::uint64_t uid = 0;
     model::Execution execution;
-    std::function<void()> answered{};
+    rpc::OnDone answered{};
   };
   RemoteRunsTest() {
     peers_.apply(member("n1"));
@@ -120,6 +120,22 @@ TEST_F(RemoteRunsTest, does_not_dispatch_a_run_to_a_node_that_is_too_old_for_it)
   EXPECT_EQ(last_run().request.launch->required_version, 2U);
 }
 
+TEST_F(RemoteRunsTest, uses_the_dispatch_stream_from_version_8_and_binds_results_to_their_run) {
+  peers_.apply(member("n1", {{"dkron_cv", "7"}}));
+  runs_.dispatch(first_order(100));
+  EXPECT_FALSE(last_run().request.uses_dispatch_stream);
+  peers_.apply(member("n1", {{"dkron_cv", "8"}}));
+  runs_.dispatch(first_order(101));
+  EXPECT_TRUE(last_run().request.uses_dispatch_stream);
+  model::Execution forged = told(clock_.wall(), true);
+  forged.node_name = "n2";
+  forged.group = 100;
+  last_run().handlers.on_result(forged, [](const auto&) {});
+  ASSERT_EQ(results_.size(), 1U);
+  EXPECT_EQ(results_[0].execution.node_name, "n1");
+  EXPECT_EQ(results_[0].execution.group, 101);
+}
+
 TEST_F(RemoteRunsTest, orders_many_runs_in_several_turns_of_the_loop) {
   constexpr std::size_t kRuns = 3 * RemoteRuns::kOrdersPerTurn;
   for (std::size_t i = 0; i < kRuns; ++i) runs_.dispatch(attempt(100 + std::int64_t(i)));
@@ -201,12 +217,12 @@ TEST_F(RemoteRunsTest, proposes_an_end_again_when_the_last_time_was_in_vain) {
   last_run().handlers.on_end(fail(ErrorCode::Internal, "no executor"));
   for (int i = 0; i < 10; ++i) loop_.pass(seconds(1));
   ASSERT_EQ(results_.size(), 1U);  // It may be on its way for long.
-  results_[0].answered();
+  results_[0].answered({});
   loop_.pass(seconds(1));
   ASSERT_EQ(results_.size(), 2U);
   EXPECT_EQ(results_[1].execution.output, "no executor");
   commit();
-  results_[1].answered();
+  results_[1].answered({});
   loop_.pass(seconds(5));
   EXPECT_EQ(results_.size(), 2U);
 }
@@ -493,19 +509,19 @@ TEST_F(RemoteRunsTest, a_node_that_comes_back_is_asked_in_several_turns_of_the_l
 }
 
 TEST_F(RemoteRunsTest, a_node_is_told_of_a_bounded_number_of_orphans_and_of_few_at_a_time) {
-  const auto lost = static_cast<std::int64_t>(RemoteRuns::kOrphansOfNode) + 100;
+  const auto lost = static_cast<std::int64_t>(OrphanedRuns::kRunsPerNode) + 100;
   for (std::int64_t group = 1; group <= lost; ++group) runs_.dispatch(attempt(group));
   results_.emplace_back().execution.lost = true;
   for (std::int64_t group = 1; group <= lost; ++group) commit(group, true);
   for (int i = 0; i < 3; ++i) loop_.pass(seconds(1));
-  ASSERT_EQ(client_.stops.size(), RemoteRuns::kOrphansAtOnce);
+  ASSERT_EQ(client_.stops.size(), OrphanedRuns::kCallsPerNode);
   for (const auto& stop : std::exchange(client_.stops, {}))
     stop.second(fail(ErrorCode::Unavailable, "not reached"));
   EXPECT_TRUE(client_.stops.empty());
   loop_.pass(seconds(1));
   for (std::size_t i = 0; i < client_.stops.size(); ++i) client_.stops[i].second(true);
   loop_.pass(seconds(1));
-  EXPECT_EQ(client_.stops.size(), RemoteRuns::kOrphansOfNode);
+  EXPECT_EQ(client_.stops.size(), OrphanedRuns::kRunsPerNode);
 }
 
 TEST_F(RemoteRunsTest, a_refusal_of_the_node_is_the_run_s_failure) {

@@ -22,6 +22,7 @@ class Directory final : public Disk {
  public:
   Directory(const Path& path, KeptOutputs::Limits kept_outputs)
       : path_(path),
+        spool_prefix_(path / kSpoolDirectory / ""),
         keeper_(KeptOutputs(path / kKeptDirectory, kept_outputs), path / kSpareDirectory) {}
 
   Result<std::unique_ptr<Journal>> open_journal(Post post, const Journal::Keep& keep,
@@ -33,9 +34,7 @@ class Directory final : public Disk {
     return id && !id->empty() ? checksum64(*id) : 0;
   }
 
-  Path spool_path(const RunKey& key) const override {
-    return path_ / kSpoolDirectory / file_name(key);
-  }
+  Path spool_path(const RunKey& key) const override { return spool_prefix_ + file_name(key); }
   Path kept_path(const RunKey& key) const override {
     return path_ / kKeptDirectory / file_name(key);
   }
@@ -78,6 +77,7 @@ class Directory final : public Disk {
 
  private:
   const Path path_;
+  const std::string spool_prefix_;
   SpoolKeeper keeper_;
 };
 

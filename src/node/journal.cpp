@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "base/checksum.h"
+#include "base/clock.h"
 #include "base/format_version.h"
 #include "base/log.h"
 #include "node/journal_format.h"
@@ -27,6 +28,11 @@ constexpr std::size_t kFileLimitBytes = std::size_t{1024} * 1024 * 1024;
 // How much is hashed to find an intact record behind a damaged one; beyond it the file counts as
 // corrupt.
 constexpr std::size_t kSearchLimitBytes = std::size_t{64} * 1024 * 1024;
+// More records than this in one window make the journal busy: it then pauses before each write, so
+// that more of them share a write, a sync and a wakeup of its thread.
+constexpr std::size_t kBusyRecords = 64;
+constexpr Duration kBusyWindow = milliseconds(20);
+constexpr Duration kBusyPause = milliseconds(2);
 
 template <class Number>
 void append_little_endian(std::string* out, Number value) {
@@ -90,6 +96,7 @@ struct Item {
 
 void append_frame(std::string* out, const journal::Record& record) {
   const std::string payload = record.SerializeAsString();
+  if (out->empty()) out->reserve(kFrameHead + payload.size());
   append_little_endian(out, static_cast<std::uint32_t>(payload.size()));
   append_little_endian(out, checksum64(payload));
   *out += payload;
@@ -139,11 +146,14 @@ struct FileJournal final : Journal {
   std::atomic<bool> is_rewrite_queued{false};
   bool is_stalled = false;
   std::vector<Item> items;  // To be written, in order. Of the thread.
+  Duration window_end{0};   // Of the thread.
+  std::size_t window_records = 0;
 
   std::mutex mutex;
   std::condition_variable wake;
   std::vector<Item> queue;
   bool stopping = false;
+  bool is_waiting_for_items = false;
   std::thread thread;
 
   void run();
@@ -163,6 +173,7 @@ void FileJournal::put(Item item) {
   {
     std::lock_guard lock(mutex);
     queue.push_back(std::move(item));
+    if (!std::exchange(is_waiting_for_items, false)) return;
   }
   wake.notify_one();
 }
@@ -191,8 +202,15 @@ bool FileJournal::take_items() {
   if (is_stalled) {
     wake.wait_for(lock, kRetryPause, [this] { return stopping; });
   } else {
+    if (window_records > kBusyRecords) wake.wait_for(lock, kBusyPause, [this] { return stopping; });
+    is_waiting_for_items = queue.empty();
     wake.wait(lock, [this] { return stopping || !queue.empty(); });
   }
+  if (const Duration now = system_clock().steady(); now >= window_end) {
+    window_end = now + kBusyWindow;
+    window_records = 0;
+  }
+  window_records += queue.size();
   std::move(queue.begin(), queue.end(), std::back_inserter(items));
   queue.clear();
   return stopping;

@@ -71,10 +71,14 @@ NodeRuns::Known NodeRuns::start(RunOrder order) {
   }
   ++waiting_;
   watch_time(key, &run);
-  journal_->append(describe_start(run), true, [self = self_, key](const Result<void>& written) {
-    if (*self != nullptr && written) (*self)->on_journalled(key);
-  });
+  journal_->append(describe_start(run), true, when_written(&NodeRuns::on_journalled, key));
   return Known::New;
+}
+
+Journal::Written NodeRuns::when_written(void (NodeRuns::*step)(const RunKey&), const RunKey& key) {
+  return [self = self_, step, key](const Result<void>& written) {
+    if (*self != nullptr && written) ((*self)->*step)(key);
+  };
 }
 
 void NodeRuns::watch_time(const RunKey& key, Run* run) {
@@ -107,8 +111,11 @@ void NodeRuns::on_journalled(const RunKey& key) {
 }
 
 NodeRuns::Lane& NodeRuns::lane_of(const Run& run) {
-  const std::string& executor = run.order.executor;
-  return lanes_[env_.executors.find(executor) != nullptr ? executor : std::string()];
+  const executor::Descriptor* descriptor = env_.executors.find(run.order.executor);
+  if (descriptor == nullptr) return lanes_[std::string()];
+  Lane& lane = lanes_[descriptor->name];
+  lane.returns_output = descriptor->capabilities.returns_output;
+  return lane;
 }
 
 void NodeRuns::launch_next() {
@@ -118,10 +125,23 @@ void NodeRuns::launch_next() {
 }
 
 void NodeRuns::launch_next(Lane& lane) {
-  while (lane.starting < kStartsAtOnce && !lane.waiting.empty()) {
+  const std::size_t limit = lane.returns_output ? kQuickStartsAtOnce : kStartsAtOnce;
+  while (lane.starting < limit && !lane.waiting.empty()) {
     const RunKey key = lane.waiting.front();
     lane.waiting.pop_front();
-    launch(key);
+    const auto found = runs_.find(key);
+    if (found == runs_.end() || found->second.phase != Phase::Journaling) continue;
+    Run& run = found->second;
+    run.is_in_lane = true;
+    ++lane.starting;
+    if (!lane.returns_output) {
+      launch(key);
+      continue;
+    }
+    // Only now, because a crash after this record loses the run.
+    run.is_start_recorded = true;
+    journal_->append(process_record(key, {}, boot_, run.started_at), false,
+                     when_written(&NodeRuns::launch, key));
   }
 }
 
@@ -130,8 +150,6 @@ void NodeRuns::launch(const RunKey& key) {
   if (found == runs_.end() || found->second.phase != Phase::Journaling) return;
   Run& run = found->second;
   run.phase = Phase::Starting;
-  run.is_in_lane = true;
-  ++lane_of(run).starting;
   run.started_at = next_start();
   if (run.order.executor.empty()) {
     finish(key, {false, "grpc_agent: No executor defined, nothing to do", {}});
@@ -149,7 +167,7 @@ void NodeRuns::launch(const RunKey& key) {
   executor::Events events;
   events.started = [this, key](const executor::Handle& work) { on_began(key, work); };
   events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
-  run.spare = env_.disk->take_spare();
+  if (!lane_of(run).returns_output) run.spare = env_.disk->take_spare();
   run.handle = executor->start(context_of(run), std::move(events));
   if (to_announce_.empty()) {
     announce_timer_->start(kAnnounceAfter, [this] { announce_long_runs(); });
@@ -270,23 +288,20 @@ void NodeRuns::collect_next() {
 }
 
 bool NodeRuns::post_collection(const RunKey& key, const Run& run) {
+  const auto make_completion = [self = self_, key](std::optional<Disk::Collected> collected) {
+    return [self, key, collected = std::move(collected)]() mutable {
+      if (*self == nullptr) return;
+      collected ? (*self)->on_collected(key, std::move(*collected)) : (*self)->await_output(key);
+    };
+  };
+  if (run.result.output) {
+    env_.loop.post(make_completion(Disk::Collected{collect_output({}, run.result)}));
+    return true;
+  }
   const bool may_wait = env_.clock.steady() - run.ended_at < kOutputGrace;
-  return env_.workers.try_post([self = self_, key, may_wait, execution = describe(key, run),
-                                disk = env_.disk, result = run.result,
-                                post = env_.loop.poster()]() mutable {
-    auto collected = disk->collect(key, std::move(result), may_wait);
-    if (!collected) {
-      post([self, key] {
-        if (*self != nullptr) (*self)->await_output(key);
-      });
-      return;
-    }
-    execution.output = std::move(collected->output.text);
-    execution.output_bytes = collected->output.total_bytes;
-    execution.output_truncated = collected->output.truncated;
-    post([self, key, is_closed = collected->is_closed, execution = std::move(execution)]() mutable {
-      if (*self != nullptr) (*self)->on_collected(key, std::move(execution), is_closed);
-    });
+  return env_.workers.try_post([make_completion, key, may_wait, disk = env_.disk,
+                                result = run.result, post = env_.loop.poster()]() mutable {
+    post(make_completion(disk->collect(key, std::move(result), may_wait)));
   });
 }
 
@@ -307,11 +322,16 @@ void NodeRuns::await_output(const RunKey& key) {
   collect_next();
 }
 
-void NodeRuns::on_collected(const RunKey& key, model::Execution execution, bool is_closed) {
+void NodeRuns::on_collected(const RunKey& key, Disk::Collected collected) {
   const auto found = runs_.find(key);
   if (found == runs_.end()) return;
-  found->second.is_closed = is_closed;
-  found->second.is_cut = execution.output_truncated;
+  Run& run = found->second;
+  run.is_closed = collected.is_closed;
+  run.is_cut = collected.output.truncated;
+  model::Execution execution = describe(key, run);
+  execution.output = std::move(collected.output.text);
+  execution.output_bytes = collected.output.total_bytes;
+  execution.output_truncated = collected.output.truncated;
   callbacks_.on_finished(key, std::move(execution));
 }
 
@@ -320,6 +340,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   if (found == runs_.end() || found->second.phase != Phase::Finished) return;
   if (found->second.delivered) --collecting_;
   Run& run = found->second;
+  const bool has_file = !run.result.output;
   Disk::Remains remains{std::move(run.spare), run.is_closed, run.is_taken_up};
   if (run.is_cut) remains.note = note_of(run.result);
   EndedRun ended{checksum64(run.order.job_name),
@@ -334,7 +355,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
   remember_end(key, std::move(ended));
-  env_.disk->remove(key, std::move(remains));
+  if (has_file) env_.disk->remove(key, std::move(remains));
   compact_journal();
   collect_next();
 }
@@ -343,7 +364,8 @@ void NodeRuns::redeliver() {
   if (!resumed_) return;
   to_collect_.clear();
   collecting_ = 0;
-  for (auto& [key, run] : runs_) {
+  for (const RunKey& key : sorted_keys()) {
+    Run& run = runs_.at(key);
     if (run.phase != Phase::Finished && run.phase != Phase::Collecting) continue;
     run.delivered = false;
     to_collect_.push_back(key);
@@ -383,12 +405,21 @@ void NodeRuns::remember_end(const RunKey& key, EndedRun run) {
   ended_order_.pop_front();
 }
 
+std::vector<RunKey> NodeRuns::sorted_keys() const {
+  std::vector<RunKey> keys;
+  keys.reserve(runs_.size());
+  for (const auto& [key, run] : runs_) keys.push_back(key);
+  std::ranges::sort(keys);
+  return keys;
+}
+
 void NodeRuns::compact_journal() {
   if (!journal_->is_bloated()) return;
   std::vector<journal::Record> open;
   for (const auto& [key, run] : runs_) {
     open.push_back(describe_start(run));
-    if (!run.work.is_empty()) open.push_back(process_record(key, run.work, boot_, run.started_at));
+    if (!run.work.is_empty() || run.is_start_recorded)
+      open.push_back(process_record(key, run.work, boot_, run.started_at));
     if (run.phase != Phase::Collecting && run.phase != Phase::Finished) continue;
     open.push_back(
         finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by));
@@ -459,7 +490,8 @@ bool NodeRuns::is_seen(const Run& run) {
 
 std::vector<model::Execution> NodeRuns::running() const {
   std::vector<model::Execution> running;
-  for (const auto& [key, run] : runs_) {
+  for (const RunKey& key : sorted_keys()) {
+    const Run& run = runs_.at(key);
     if (!is_seen(run)) continue;
     running.push_back(describe(key, run));
     running.back().finished_at = {};
@@ -469,7 +501,8 @@ std::vector<model::Execution> NodeRuns::running() const {
 
 std::vector<RunProcess> NodeRuns::processes() const {
   std::vector<RunProcess> processes;
-  for (const auto& [key, run] : runs_) {
+  for (const RunKey& key : sorted_keys()) {
+    const Run& run = runs_.at(key);
     if (run.phase == Phase::Running && run.work.process.pid != 0)
       processes.push_back({run.order.job_name, run.work.process.pid, run.started_at});
   }
@@ -478,7 +511,8 @@ std::vector<RunProcess> NodeRuns::processes() const {
 
 std::vector<RunKey> NodeRuns::under_way() const {
   std::vector<RunKey> keys;
-  for (const auto& [key, run] : runs_) {
+  for (const RunKey& key : sorted_keys()) {
+    const Run& run = runs_.at(key);
     if (is_under_way(run)) keys.push_back(key);
   }
   return keys;
@@ -493,6 +527,7 @@ std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
     if (!run.finished_at.is_zero() && Instant::from_unix_nanos(key.group) > since)
       known.push_back({key, run.job, run.scheduled_at});
   }
+  std::ranges::sort(known, {}, &model::KnownRun::key);
   return known;
 }
 
@@ -500,6 +535,12 @@ std::optional<model::Execution> NodeRuns::find_running(const RunKey& key) const 
   const auto found = runs_.find(key);
   if (found == runs_.end() || !is_under_way(found->second)) return std::nullopt;
   return describe(key, found->second);
+}
+
+const std::string* NodeRuns::find_returned_output(const RunKey& key) const {
+  const auto found = runs_.find(key);
+  if (found == runs_.end() || !found->second.result.output) return nullptr;
+  return &*found->second.result.output;
 }
 
 model::Execution NodeRuns::describe(const RunKey& key, const Run& run) const {

@@ -13,6 +13,10 @@
 //   journal "finished" -> output closed -> on_finished -> acknowledge() -> journal "ended", spool
 //   removed
 //
+// A run whose executor returns its output may never have a spool file. Its "process" record is
+// written before the executor gets it and takes the file's place as the sign of a start, and its
+// "finished" record holds the output.
+//
 // The end of a run is that of its process. What others still write for it (a helper behind a pipe
 // such as `exec > >(tee log)`, a background process) belongs to its output: the result waits until
 // nobody has the spool file open for writing any more, at most kOutputGrace.
@@ -28,6 +32,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -38,6 +43,7 @@
 #include "model/execution.h"
 #include "model/known_run.h"
 #include "node/disk.h"
+#include "node/run_key_hash.h"
 
 namespace dkron::node {
 
@@ -104,6 +110,9 @@ class NodeRuns {
   // that is recorded (and stands in the run's id and environment) is that of the process, not of a
   // queue in front of it. One that takes longer than kAnnounceAfter counts no more: it may hang.
   static constexpr std::size_t kStartsAtOnce = 16;
+  // The same for an executor that returns its output. Its starts take microseconds, but each
+  // waits for a write to the journal.
+  static constexpr std::size_t kQuickStartsAtOnce = 128;
   // A run that lasts longer is announced as started.
   static constexpr Duration kAnnounceAfter = milliseconds(200);
   // How long the output of a run whose process has ended may go on. What holds it longer is a
@@ -186,6 +195,8 @@ class NodeRuns {
   Path spool_path(const RunKey& key) const { return env_.disk->spool_path(key); }
   // What an ended run has written, for some time, when it is more than was recorded.
   Path kept_path(const RunKey& key) const { return env_.disk->kept_path(key); }
+  // Null unless the run has finished without a spool file.
+  const std::string* find_returned_output(const RunKey& key) const;
   bool is_known(const RunKey& key) const { return runs_.count(key) != 0; }
 
  private:
@@ -197,6 +208,7 @@ class NodeRuns {
     Instant finished_at;
     bool delivered = false;
     bool is_in_lane = false;  // Counted in Lane::starting.
+    bool is_start_recorded = false;  // Its "process" record precedes the start.
     // Taken up: that there is no spool file proves that it never began.
     bool file_tells_start = false;
     std::unique_ptr<executor::Run> handle;
@@ -221,6 +233,7 @@ class NodeRuns {
   // Forgets runs that never began; finds the processes of those whose start was not written down.
   void settle_uncertain_starts();
   void watch_time(const RunKey& key, Run* run);
+  Journal::Written when_written(void (NodeRuns::*step)(const RunKey&), const RunKey& key);
   void on_journalled(const RunKey& key);
   struct Lane;
   Lane& lane_of(const Run& run);
@@ -240,8 +253,9 @@ class NodeRuns {
   void collect_next();
   bool post_collection(const RunKey& key, const Run& run);
   void await_output(const RunKey& key);
-  void on_collected(const RunKey& key, model::Execution execution, bool is_closed);
+  void on_collected(const RunKey& key, Disk::Collected collected);
   void remember_end(const RunKey& key, EndedRun run);
+  std::vector<RunKey> sorted_keys() const;
   void compact_journal();
   void announce_long_runs();
   static bool is_under_way(const Run& run);
@@ -258,7 +272,7 @@ class NodeRuns {
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<Timer> announce_timer_;
   std::unique_ptr<Timer> collect_timer_;
-  std::map<RunKey, Run> runs_;
+  std::unordered_map<RunKey, Run, RunKeyHash> runs_;
   // Forgotten at this start because they provably never began. The leader may think otherwise: a
   // slow start is announced too.
   std::set<RunKey> never_began_;
@@ -270,12 +284,13 @@ class NodeRuns {
   struct Lane {
     std::deque<RunKey> waiting;  // Journalled.
     std::size_t starting = 0;    // See kStartsAtOnce.
+    bool returns_output = false;
   };
   std::map<std::string, Lane> lanes_;  // By executor; "" for runs that name none of ours.
   bool is_launching_ = false;
   std::deque<std::pair<Duration, RunKey>> to_announce_;
   Instant last_started_at_;
-  std::map<RunKey, EndedRun> ended_;
+  std::unordered_map<RunKey, EndedRun, RunKeyHash> ended_;
   std::deque<RunKey> ended_order_;
   bool resumed_ = false;
 };

@@ -69,7 +69,13 @@ CollectedOutput collect_output(const Path& spool, const executor::RunResult& res
   std::string tail = result.trailer.empty() ? "" : "\n" + result.trailer;
   if (tail.size() > executor::kOutputLimitBytes - head.size()) tail.clear();
   const std::size_t room = executor::kOutputLimitBytes - head.size() - tail.size();
-  const std::string body = read_tail(spool, room, &collected.total_bytes);
+  std::string body;
+  if (result.output) {
+    collected.total_bytes = result.output->size();
+    body = result.output->substr(result.output->size() - std::min(room, result.output->size()));
+  } else {
+    body = read_tail(spool, room, &collected.total_bytes);
+  }
   collected.truncated = collected.total_bytes > body.size();
   collected.text = std::move(head);
   collected.text += body;

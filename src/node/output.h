@@ -36,6 +36,7 @@ std::string note_of(const executor::RunResult& result);
 std::string read_tail(const Path& path, std::size_t limit_bytes, std::uint64_t* total_bytes);
 // What stands from `*offset` on, which grows when the spool keeper took the head away.
 std::string read_part(const Path& path, std::size_t limit_bytes, std::uint64_t* offset);
+// Does not touch `spool` if the result holds the output.
 CollectedOutput collect_output(const Path& spool, const executor::RunResult& result);
 
 }  // namespace dkron::node

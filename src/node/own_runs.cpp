@@ -145,6 +145,11 @@ Result<void> OwnRuns::check_name(const std::string& meant) const {
 
 void OwnRuns::read_output(const node::RunKey& key, std::uint64_t offset, std::uint64_t newest_bytes,
                           rpc::NodeService::OnOutput done) {
+  if (const std::string* output = runs_->find_returned_output(key)) {
+    const std::uint64_t size = output->size();
+    if (newest_bytes != 0 && size > newest_bytes) offset = std::max(offset, size - newest_bytes);
+    return done(model::OutputPart{offset, output->substr(std::min(offset, size)), true});
+  }
   const bool is_known = runs_->is_known(key);
   const auto shared = std::make_shared<rpc::NodeService::OnOutput>(std::move(done));
   const bool is_taken = options_.environment.workers.try_post(
@@ -259,16 +264,20 @@ void OwnRuns::deliver_next() {
     to_deliver_.pop_front();
     ++delivering_;
     const node::RunKey key = delivery.key;
+    rpc::OnDone done = [this, key](const Result<void>& answer) {
+      --delivering_;
+      on_delivered(key, answer);
+      deliver_next();
+    };
+    if (options_.observe_delivery)
+      done = options_.observe_delivery(delivery.execution, std::move(done));
+    if (streams_->try_deliver(key, delivery.execution, done)) continue;
     options_.deliver({std::move(delivery.execution), is_foreign(key) ? 0 : key.uid},
-                     [this, key](const Result<rpc::RunResultAnswer>& answer) {
-                       --delivering_;
-                       on_delivered(key, answer);
-                       deliver_next();
-                     });
+                     rpc::ignore_response(std::move(done)));
   }
 }
 
-void OwnRuns::on_delivered(const node::RunKey& key, const Result<rpc::RunResultAnswer>& answer) {
+void OwnRuns::on_delivered(const node::RunKey& key, const Result<void>& answer) {
   on_the_way_.erase(key);
   if (!answer && answer.error().code != ErrorCode::NotFound) {
     log::debug("agent: Could not deliver a result; retrying", {{"error", answer.error()}});

@@ -1,7 +1,7 @@
 // OwnRuns: the runs of this node: taken from the leader, wherever it is, and brought back as
 // results.
 //
-// Owns this node's NodeRuns. Orders come from the leader on this node or over an AgentRun stream;
+// Owns this node's NodeRuns. Orders come from the leader on this node or over a RunStream;
 // the same order may come often, by different leaders, and starts one process. A result stays with
 // the node until it is committed (or refused, since its job is gone); until then it is delivered
 // again. A leader of the original gets it with the stream's last message instead. Main loop's
@@ -14,8 +14,8 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -53,6 +53,8 @@ class OwnRuns {
     // Whether a server from this recovery epoch on is there; null: as if one were.
     std::function<bool(std::uint64_t epoch)> is_epoch_alive{};
     std::size_t deliveries_at_once = kDeliveriesOfAgent;
+    // Wraps the callback of each delivery, for metrics; may be null.
+    std::function<rpc::OnDone(const model::Execution&, rpc::OnDone)> observe_delivery{};
   };
   static Result<std::unique_ptr<OwnRuns>> open(Options options);
 
@@ -82,7 +84,7 @@ class OwnRuns {
   void on_started(const node::RunKey& key, Instant started_at);
   void on_finished(const node::RunKey& key, model::Execution execution);
   void deliver_next();
-  void on_delivered(const node::RunKey& key, const Result<rpc::RunResultAnswer>& answer);
+  void on_delivered(const node::RunKey& key, const Result<void>& answer);
   void deliver_again_later();
 
   Options options_;
@@ -93,12 +95,13 @@ class OwnRuns {
     model::Execution execution;
   };
   std::deque<Delivery> to_deliver_;
-  std::set<node::RunKey> told_;  // Of whose start the log tells, and not yet of their end.
+  // Runs whose start was logged, and whose end was not yet.
+  std::unordered_set<node::RunKey, RunKeyHash> told_;
   // Of the leader that orders runs. Those from before it are not obeyed while it is there.
   std::uint64_t recovery_epoch_ = 0;
   // Of runs that a leader ordered though they were over: its job's name.
   std::map<node::RunKey, std::string> untaken_ends_;
-  std::set<node::RunKey> on_the_way_;  // In to_deliver_, or being delivered.
+  std::unordered_set<node::RunKey, RunKeyHash> on_the_way_;  // In to_deliver_, or being delivered.
   std::size_t delivering_ = 0;
   std::unique_ptr<Timer> again_timer_;
   Duration again_pause_ = kAgain;

@@ -93,6 +93,7 @@ journal::Record finished_record(const RunKey& key, Instant started_at, Instant f
   if (result.exit_code) finished->set_exit_code(*result.exit_code);
   finished->set_timed_out(result.timed_out);
   finished->set_canceled_by(canceled_by);
+  if (result.output) finished->set_output(*result.output);
   return record;
 }
 

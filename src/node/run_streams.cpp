@@ -24,6 +24,12 @@ void RunStreams::send(const node::RunKey& key, const model::Execution& execution
   if (found != streams_.end()) found->second.stream->send(execution);
 }
 
+bool RunStreams::try_deliver(const node::RunKey& key, const model::Execution& result,
+                             const rpc::OnDone& done) {
+  const auto found = streams_.find(key);
+  return found != streams_.end() && found->second.stream->try_deliver(result, done);
+}
+
 void RunStreams::finish(const node::RunKey& key) {
   const auto found = streams_.find(key);
   if (found == streams_.end()) return;

@@ -38,6 +38,9 @@ class RunStreams {
   // Somebody listens.
   bool is_open(const node::RunKey& key) const;
   void send(const node::RunKey& key, const model::Execution& execution);
+  // See rpc::RunStream::try_deliver().
+  bool try_deliver(const node::RunKey& key, const model::Execution& result,
+                   const rpc::OnDone& done);
   void finish(const node::RunKey& key);
 
  private:

@@ -79,6 +79,7 @@ void NodeRuns::take_up(const journal::Record& record) {
                     record.finished().trailer(), record.finished().lost()};
       if (record.finished().has_exit_code()) run.result.exit_code = record.finished().exit_code();
       run.result.timed_out = record.finished().timed_out();
+      if (record.finished().has_output()) run.result.output = record.finished().output();
       run.canceled_by = record.finished().canceled_by();
       break;
     }
@@ -91,7 +92,7 @@ void NodeRuns::take_up(const journal::Record& record) {
 // Decides what became of the runs that were under way when the process ended.
 void NodeRuns::settle_taken_up() {
   settle_uncertain_starts();
-  for (auto& [key, run] : runs_) settle_taken_up(key, run);
+  for (const RunKey& key : sorted_keys()) settle_taken_up(key, runs_.at(key));
 }
 
 void NodeRuns::settle_uncertain_starts() {

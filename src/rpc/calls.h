@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
@@ -56,7 +57,10 @@ struct RunRequest {
   model::Job job;  // Name, executor and its settings.
   model::Execution execution;
   std::optional<Launch> launch;
+  bool uses_dispatch_stream = false;  // Set by the leader if the node has that service.
 };
+
+using OnDone = state::OnDone;
 
 // One AgentRun, at the node that executes. Messages are sent in order, one at a time; those that
 // wait are replaced by newer ones once kWaitingMessages do. After finish() nothing more is sent.
@@ -65,6 +69,11 @@ class RunStream {
   static constexpr std::size_t kWaitingMessages = 64;
   virtual ~RunStream() = default;  // An unfinished one ends with an error.
   virtual void send(const model::Execution& execution) = 0;
+  // Sends the run's result to the leader that dispatched it, and calls `done` when it is committed.
+  // False if this stream cannot, and the result must go through ExecutionDone.
+  virtual bool try_deliver(const model::Execution& /*result*/, const OnDone& /*done*/) {
+    return false;
+  }
   virtual void finish(const Result<void>& status) = 0;  // An error ends it with its text.
   // Whether the caller still listens.
   virtual bool is_open() const = 0;
@@ -82,6 +91,11 @@ struct RunResultAnswer {
   // kServerIsNotLeader, which they take for success.
   bool was_forwarded = false;
 };
+inline std::function<void(Result<RunResultAnswer>)> ignore_response(OnDone done) {
+  return [done = std::move(done)](const Result<RunResultAnswer>& answer) {
+    done(answer ? Result<void>() : fail(answer.error()));
+  };
+}
 
 using model::RaftConfiguration;
 using model::RaftServer;
@@ -152,8 +166,6 @@ struct StopOrder {
   // That the run was launched for; 0: any. A node with another one cannot know that it never began.
   std::uint64_t journal = 0;
 };
-
-using OnDone = state::OnDone;
 
 // What every node answers.
 class NodeService {

@@ -7,6 +7,7 @@
 #include "model/wire.h"
 #include "rpc/client_call.h"
 #include "rpc/client_run.h"
+#include "rpc/dispatcher.h"
 #include "rpc/grpc_setup.h"
 #include "rpc/job_writes.h"
 #include "rpc/metadata.h"
@@ -80,6 +81,7 @@ class GrpcClient final : public Client {
   GrpcClient(TaskLoop& loop, Options options)
       : forwards_(options.forwards),
         core_(std::make_shared<ClientCore>(loop, std::move(options))),
+        dispatcher_(loop, core_),
         job_writes_(core_, forwards_ ? Metadata{{kForwardedKey, "1"}} : Metadata()) {}
   ~GrpcClient() override { core_->close(); }
 
@@ -411,6 +413,7 @@ class GrpcClient final : public Client {
 
   std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
                                  RunHandlers handlers) override {
+    if (request.uses_dispatch_stream) return dispatcher_.run(address, request, std::move(handlers));
     return start_run(core_, address, request, std::move(handlers));
   }
 
@@ -456,6 +459,7 @@ class GrpcClient final : public Client {
 
   const bool forwards_;
   const std::shared_ptr<ClientCore> core_;
+  Dispatcher dispatcher_;
   JobWrites job_writes_;
   const std::unique_ptr<RecoveryClient> recovery_ = make_recovery_client(core_);
 };

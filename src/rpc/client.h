@@ -39,6 +39,8 @@ class RunClient {
     // Once, last. Ok: the node ended the stream in order. Unavailable: not reached, or refused
     // before anything was started (safe to order again). OutcomeUnknown: broken afterwards.
     std::function<void(Result<void>)> on_end;
+    // The result, for the leader to commit. Needed only with RunRequest::uses_dispatch_stream.
+    std::function<void(model::Execution, OnDone)> on_result{};
   };
   virtual std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
                                          RunHandlers handlers) = 0;

@@ -6,8 +6,8 @@
 
 #include <atomic>
 
-#include "model/twin_messages.h"
 #include "model/wire.h"
+#include "rpc/dispatch_messages.h"
 #include "types/v1/dkron.pb.h"
 
 namespace dkron::rpc {
@@ -50,9 +50,7 @@ class Attempt final : public Activity,
         is_second_(is_second) {}
 
   void start() {
-    bool own_buffer = false;
-    grpc::SerializationTraits<types::v1::AgentRunRequest>::Serialize(run_->message, &sent_,
-                                                                     &own_buffer);
+    sent_ = to_byte_buffer(run_->message);
     add_metadata(context_, *core_, {});
     self_ = shared_from_this();
     core_->begin(self_);
@@ -175,29 +173,6 @@ class Handle final : public RemoteRun {
   std::shared_ptr<OrderedRun> run_;
 };
 
-types::v1::AgentRunRequest request_message(const RunRequest& request) {
-  types::v1::AgentRunRequest message;
-  model::to_wire(request.job, message.mutable_job());
-  model::to_wire(request.execution, message.mutable_execution());
-  if (request.launch) {
-    auto* launch = message.mutable_launch();
-    launch->set_uid(request.launch->uid);
-    launch->set_required_version(request.launch->required_version);
-    launch->set_fence(request.launch->fence);
-    launch->set_target_number(request.launch->target_number);
-    launch->set_cluster_id(request.launch->cluster_id);
-    launch->set_journal(request.launch->journal);
-    launch->set_recovery_epoch(request.launch->recovery_epoch);
-    model::set_inputs(request.launch->inputs, launch);
-    const model::RunSecrets& secrets = request.launch->secrets;
-    launch->mutable_secret_values()->insert(secrets.values.begin(), secrets.values.end());
-    launch->set_secrets_error(secrets.error);
-    if (!request.launch->scheduled_at.is_zero())
-      model::set_wire_time(launch->mutable_scheduled_at(), request.launch->scheduled_at);
-  }
-  return message;
-}
-
 }  // namespace
 
 std::unique_ptr<RemoteRun> start_run(const std::shared_ptr<ClientCore>& core, std::string address,
@@ -205,7 +180,7 @@ std::unique_ptr<RemoteRun> start_run(const std::shared_ptr<ClientCore>& core, st
   const auto run = std::make_shared<OrderedRun>();
   run->core = core;
   run->address = std::move(address);
-  run->message = request_message(request);
+  set_run_request(request, &run->message);
   run->handlers = std::move(handlers);
   run->start(core->channels().is_old_family(run->address), false);
   return std::make_unique<Handle>(run);

@@ -130,16 +130,27 @@ void Handlers::on_node(const CallPtr& call, std::function<void(NodeService&)> wo
   });
 }
 
+void Handlers::State::run(RunRequest request, const std::shared_ptr<RunStream>& stream) const {
+  if (node == nullptr) return;
+  try {
+    node->run(std::move(request), stream);
+  } catch (const std::exception& error) {
+    log::error("rpc: A handler failed", {{"error", error.what()}});
+    stream->finish(fail(ErrorCode::Internal, error.what()));
+  }
+}
+
 void Handlers::run(RunRequest request, std::shared_ptr<RunStream> stream) const {
   post_([request = std::move(request), stream = std::move(stream), state = state_]() mutable {
-    if (state->node == nullptr) return;
-    try {
-      state->node->run(std::move(request), stream);
-    } catch (const std::exception& error) {
-      log::error("rpc: A handler failed", {{"error", error.what()}});
-      stream->finish(fail(ErrorCode::Internal, error.what()));
-    }
+    state->run(std::move(request), stream);
   });
+}
+
+DispatchCall::OnRun Handlers::run_starter() const {
+  return [state = state_](RunRequest request, const std::shared_ptr<RunStream>& stream) {
+    if (state->refuses_runs) return stream->finish(fail(ErrorCode::Unavailable, kShuttingDown));
+    state->run(std::move(request), stream);
+  };
 }
 
 void Handlers::get_job(const CallPtr& call, const ByteBuffer& bytes) const {

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/task_loop.h"
+#include "rpc/dispatch_service.h"
 #include "rpc/server.h"
 #include "rpc/server_call.h"
 
@@ -75,6 +76,9 @@ class Handlers {
 
   // One AgentRun. Nothing of it happens behind close(); the stream is then dropped.
   void run(RunRequest request, std::shared_ptr<RunStream> stream) const;
+  // Starts the runs of a dispatch stream, until refuse_runs() is called on the main loop.
+  DispatchCall::OnRun run_starter() const;
+  void refuse_runs() { state_->refuses_runs = true; }
 
  private:
   struct State {
@@ -84,6 +88,9 @@ class Handlers {
     std::function<void(OnStandings)> survey;
     Server::Access access;
     Duration bootstrapping_until{0};
+    bool refuses_runs = false;
+
+    void run(RunRequest request, const std::shared_ptr<RunStream>& stream) const;
   };
   using Work = std::function<void(ServerService&)>;
   // Runs it on the main loop.

@@ -39,8 +39,13 @@ void JobWrites::set(const std::string& address, const model::Job& job,
   add_write_options(options.write, &texts);
   if (options.is_restore) texts.emplace_back(kRestoreKey, "true");
   write->message.mutable_options()->insert(texts.begin(), texts.end());
-  lanes_[address].waiting.push_back(std::move(write));
-  send(address);
+  Lane& lane = lanes_[address];
+  lane.waiting.push_back(std::move(write));
+  if (lane.waiting.size() > 1) return;
+  // The requests that are read in this turn of the loop share the call.
+  core_->post([this, core = core_, address] {
+    if (!core->is_closed() && lanes_.contains(address)) send(address);
+  });
 }
 
 void JobWrites::send(const std::string& address) {
@@ -83,6 +88,7 @@ void JobWrites::send(const std::string& address) {
                   }
                 }
               });
+  send(address);
 }
 
 }  // namespace dkron::rpc

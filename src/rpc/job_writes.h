@@ -1,8 +1,8 @@
 // JobWrites: takes jobs that people save at this server to the one that leads.
 //
-// A call costs more than what it carries, so what comes while kCallsAtOnce are under way to an
-// address goes together in the next one. Each write has its own outcome; a call that fails is that
-// of all it carried. Main loop's thread.
+// A call costs more than what it carries, so writes share one if they arrive in the same turn of
+// the loop, or while kCallsAtOnce calls to the address are in progress. Each write has its own
+// outcome; a failed call fails all of its writes. Main loop's thread.
 #pragma once
 
 #include <cstddef>

@@ -153,6 +153,7 @@ constexpr std::array kClusterMethods{
 };
 
 constexpr MethodRow kAgentRunMethod{"AgentRun", nullptr, kServersOnly};
+constexpr MethodRow kDispatchMethod{"Runs", nullptr, kServersOnly};
 
 }  // namespace
 
@@ -167,6 +168,9 @@ std::span<const MethodRow> cluster_methods() {
 }
 const MethodRow& agent_run_method() {
   return kAgentRunMethod;
+}
+const MethodRow& dispatch_method() {
+  return kDispatchMethod;
 }
 
 }  // namespace dkron::rpc

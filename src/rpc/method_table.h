@@ -50,5 +50,6 @@ std::span<const MethodRow> dkron_methods();
 std::span<const MethodRow> pro_methods();
 std::span<const MethodRow> cluster_methods();
 const MethodRow& agent_run_method();
+const MethodRow& dispatch_method();
 
 }  // namespace dkron::rpc

@@ -54,8 +54,7 @@ TEST_F(Rpc, takes_jobs_that_come_together_in_few_calls) {
   });
   ASSERT_TRUE(outcomes) << outcomes.error().message;
   for (const auto& [name, job] : *outcomes) EXPECT_EQ(job ? job->name : job.error().message, name);
-  // Two go at once, and what comes meanwhile together.
-  EXPECT_EQ(services_.answers, 2 + (kJobs - 2 + 63) / 64);
+  EXPECT_EQ(services_.answers, (kJobs + 63) / 64);
 }
 
 TEST_F(Rpc, says_that_a_call_was_passed_on) {

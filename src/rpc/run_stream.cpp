@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "model/wire.h"
+#include "rpc/dispatch_messages.h"
 #include "rpc/status.h"
 #include "types/v1/dkron.pb.h"
 
@@ -51,9 +52,7 @@ class Run final : public ServerRun,
   void send(const model::Execution& execution) {
     types::v1::AgentRunStream message;
     model::to_wire(execution, message.mutable_execution());
-    grpc::ByteBuffer bytes;
-    bool own_buffer = false;
-    grpc::SerializationTraits<types::v1::AgentRunStream>::Serialize(message, &bytes, &own_buffer);
+    grpc::ByteBuffer bytes = to_byte_buffer(message);
     {
       const std::lock_guard lock(mutex_);
       if (!is_open_ || has_end_) return;

@@ -17,8 +17,8 @@
 #include "base/log.h"
 #include "cluster.grpc.pb.h"
 #include "health.pb.h"
-#include "model/twin_messages.h"
-#include "model/wire.h"
+#include "rpc/dispatch_messages.h"
+#include "rpc/dispatch_service.h"
 #include "rpc/gate.h"
 #include "rpc/generic_service.h"
 #include "rpc/grpc_setup.h"
@@ -53,12 +53,14 @@ constexpr const char* kConnectionClosed = "the connection has closed";
 class Desk {
  public:
   Desk(TaskLoop& loop, const Server::Services& services)
-      : node_name_(services.node_name),
+      : loop_(loop),
+        node_name_(services.node_name),
         server_(services.server),
         handlers_(loop, services),
         gate_(loop, services),
         calls_(std::make_shared<OpenSet<Call>>(Server::kOpenCalls, Server::kOpenBytes)),
-        runs_(std::make_shared<OpenSet<ServerRun>>(Server::kOpenRuns, Server::kOpenBytes)) {}
+        runs_(std::make_shared<OpenSet<ServerRun>>(Server::kOpenRuns, Server::kOpenBytes)),
+        dispatches_(std::make_shared<OpenSet<DispatchCall>>(Server::kOpenCalls, 0)) {}
 
   ConnectionTable& connections() { return connections_; }
 
@@ -107,20 +109,39 @@ class Desk {
     types::v1::AgentRunRequest request;
     const bool is_valid =
         grpc::SerializationTraits<types::v1::AgentRunRequest>::Deserialize(&copy, &request).ok();
-    if (!is_valid || !request.has_job() || !request.has_execution()) {
-      const char* why = !is_valid            ? "the request is not a valid message"
-                        : !request.has_job() ? "the job is missing"
-                                             : "the execution is missing";
-      run->finish(fail(ErrorCode::InvalidArgument, why), grpc::StatusCode::INVALID_ARGUMENT);
+    auto read = is_valid ? read_run_request(request)
+                         : fail(ErrorCode::InvalidArgument, "the request is not a valid message");
+    if (!read) {
+      run->finish(fail(read.error()), grpc::StatusCode::INVALID_ARGUMENT);
       return reactor;
     }
-    handlers_.run(read(request), run->stream());
+    handlers_.run(std::move(*read), run->stream());
+    return reactor;
+  }
+
+  DispatchCall::Reactor* start_dispatch(Context* context) {
+    context->AddInitialMetadata(kNodeKey, node_name_);
+    const auto call = DispatchCall::make(loop_, dispatches_, *context);
+    DispatchCall::Reactor* reactor = call->reactor();
+    const PeerPtr peer = connections_.find(context->peer());
+    if (const auto admitted = dispatches_->add(call, 0); !admitted) {
+      call->finish(admitted.error());
+    } else if (peer == nullptr) {
+      call->finish({ErrorCode::Unavailable, kConnectionClosed});
+    } else if (!gate_.is_server(*peer, read_call_info(*context))) {
+      gate_.refuse_stream(dispatch_method(), peer,
+                          [call](const Error& error) { call->finish(error); });
+    } else {
+      call->serve(handlers_.run_starter());
+    }
     return reactor;
   }
 
   void stop() {
     calls_->close();
     runs_->close();
+    dispatches_->close();
+    handlers_.refuse_runs();
   }
   void close() {
     stop();
@@ -130,6 +151,7 @@ class Desk {
     const Error error{ErrorCode::OutcomeUnknown, kShuttingDown};
     for (const auto& call : calls_->all()) call->fail(error);
     for (const auto& run : runs_->all()) run->finish(fail(error), -1);
+    for (const auto& call : dispatches_->all()) call->finish(error);
   }
 
  private:
@@ -142,26 +164,7 @@ class Desk {
     }
   }
 
-  static RunRequest read(const types::v1::AgentRunRequest& message) {
-    RunRequest request{model::from_wire(message.job()), model::from_wire(message.execution()), {}};
-    if (message.has_launch()) {
-      const types::v1::Launch& launch = message.launch();
-      request.launch = Launch{launch.uid(),
-                              launch.fence(),
-                              model::get_wire_time(launch.scheduled_at()),
-                              launch.cluster_id(),
-                              launch.journal(),
-                              launch.recovery_epoch(),
-                              model::get_inputs(launch),
-                              launch.required_version()};
-      request.launch->secrets = {
-          model::StringMap(launch.secret_values().begin(), launch.secret_values().end()),
-          launch.secrets_error()};
-      request.launch->target_number = launch.target_number();
-    }
-    return request;
-  }
-
+  TaskLoop& loop_;
   const std::string node_name_;
   const ServerService* const server_;  // Null at an agent.
   Handlers handlers_;
@@ -169,6 +172,7 @@ class Desk {
   ConnectionTable connections_;
   std::shared_ptr<OpenSet<Call>> calls_;
   std::shared_ptr<OpenSet<ServerRun>> runs_;
+  std::shared_ptr<OpenSet<DispatchCall>> dispatches_;
 };
 
 // The older family defines no messages, so nothing else makes the linker keep its descriptors.
@@ -217,6 +221,17 @@ using Agent = AgentMethods<
 using OldAgent =
     AgentMethods<old_family::Agent::WithRawCallbackMethod_AgentRun<old_family::Agent::Service>>;
 
+class DispatchService final : public grpc::Service {
+ public:
+  explicit DispatchService(Desk& desk) {
+    using grpc::internal::RpcServiceMethod;
+    AddMethod(new RpcServiceMethod(kDispatchPath, RpcServiceMethod::BIDI_STREAMING, nullptr));
+    MarkMethodRawCallback(0,
+                          new grpc::internal::CallbackBidiHandler<ByteBuffer, ByteBuffer>(
+                              [&desk](Context* context) { return desk.start_dispatch(context); }));
+  }
+};
+
 class GrpcServer final : public Server {
  public:
   GrpcServer(TaskLoop& loop, const Services& services)
@@ -230,6 +245,7 @@ class GrpcServer final : public Server {
         old_pro_(desk_, pro_methods()),
         agent_(desk_),
         old_agent_(desk_),
+        dispatch_(desk_),
         cluster_(desk_, cluster_methods()) {}
 
   ~GrpcServer() override {
@@ -256,6 +272,7 @@ class GrpcServer final : public Server {
   TableService<old_family::DkronPro> old_pro_;
   Agent agent_;
   OldAgent old_agent_;
+  DispatchService dispatch_;
   TableService<dkron::v1::Cluster> cluster_;
   GenericService generic_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
@@ -272,6 +289,7 @@ Result<void> GrpcServer::open() {
   }
   builder.RegisterService(&agent_);
   builder.RegisterService(&old_agent_);
+  builder.RegisterService(&dispatch_);
   builder.RegisterService(&cluster_);  // Agents answer a part of it.
   generic_.register_with(builder);
   builder.SetMaxReceiveMessageSize(kMessageLimitBytes);

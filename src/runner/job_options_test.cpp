@@ -69,6 +69,27 @@ TEST_F(JobOptionsTest, stop_on_failure_waits_for_retries_and_ignores_a_cancellat
   EXPECT_TRUE(bench_.definition("a").disabled());
 }
 
+TEST_F(JobOptionsTest, a_run_canceled_while_it_waits_for_a_retry_is_no_failure_from_version_8) {
+  job_.set_disable_after_failures(5);
+  job_.set_retries(1);
+  store::RetryPauses& pauses = *job_.mutable_retry_pauses();
+  pauses.set_delay_ns(Duration(seconds(5)).count());
+  pauses.set_max_delay_ns(pauses.delay_ns());
+  pauses.set_factor_percent(100);
+  start();
+  const auto cancel_retry_at_version = [this](std::uint64_t version) {
+    bench_.raise_version(version);
+    run_next(false);
+    store::CancelRunsCommand cancel;
+    cancel.set_uid(bench_.definition("a").uid());
+    cancel.set_by("ann");
+    EXPECT_EQ(bench_.apply(state::Kind::CancelRuns, cancel).code, ErrorCode::Ok);
+    return bench_.state("a").consecutive_failures();
+  };
+  EXPECT_EQ(cancel_retry_at_version(7), 1U) << "older servers count it, and all must agree";
+  EXPECT_EQ(cancel_retry_at_version(8), 1U);
+}
+
 TEST_F(JobOptionsTest, a_run_without_a_node_counts_as_a_failure) {
   job_.set_stop_on_failure(true);
   leader_.nodes.dead.insert("n1");

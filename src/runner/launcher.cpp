@@ -392,10 +392,14 @@ void Launcher::try_again() {
 
 void Launcher::load(std::vector<std::uint64_t> uids) {
   loading_.insert(uids.begin(), uids.end());
-  const bool accepted =
-      services_.workers.try_post([this, uids, reader = &services_.store.reader(),
-                                  zone = services_.server_zone, post = services_.loop.poster()] {
-        post([this, uids, loaded = load_planned(*reader, uids, zone)]() mutable {
+  std::vector<state::JobSummary> jobs;
+  for (const std::uint64_t uid : uids) {
+    if (!services_.index.find(uid, &jobs.emplace_back())) jobs.pop_back();
+  }
+  const bool accepted = services_.workers.try_post(
+      [this, uids, jobs = std::move(jobs), reader = &services_.store.reader(),
+       zone = services_.server_zone, post = services_.loop.poster()] {
+        post([this, uids, loaded = load_planned(*reader, jobs, zone)]() mutable {
           on_loaded(uids, std::move(loaded));
         });
       });

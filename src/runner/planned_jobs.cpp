@@ -25,12 +25,14 @@ bool may_estimate(const store::Reader& reader) {
 }  // namespace
 
 std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<std::uint64_t>& uids, const TimeZone& zone) {
+                                  const std::vector<state::JobSummary>& jobs,
+                                  const TimeZone& zone) {
   std::vector<Planned> loaded;
-  for (const std::uint64_t uid : uids) {
-    auto job = state::find_job(reader, uid);
+  for (const state::JobSummary& summary : jobs) {
+    auto job = state::find_job_definition(reader, summary.name);
     if (!job) log::error("scheduler: Cannot read job", {{"error", job.error()}});
-    if (!job || !*job) continue;
+    if (!job || !*job || (*job)->uid != summary.uid) continue;
+    (*job)->next = summary.next;
     auto schedule = model::parse_schedule(**job, zone);
     const bool is_estimate = !schedule;
     if (!schedule) {

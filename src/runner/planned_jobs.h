@@ -20,9 +20,10 @@ struct Planned {
   bool is_estimate = false;
 };
 
-// For worker threads. Leaves out jobs that were deleted, and logs those that it cannot read.
+// For worker threads. It reads no job state, and so sets only `next` of those fields. Leaves out
+// jobs that were deleted, and logs those that it cannot read.
 std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<std::uint64_t>& uids, const TimeZone& zone);
+                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone);
 
 // The activation that must replace the job's stored one, which is due; zero for none. Nullopt if
 // the stored one is right.

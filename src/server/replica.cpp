@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/log.h"
+#include "base/log_batch.h"
 #include "model/rows.h"
 #include "state/command_table.h"
 #include "state/views.h"
@@ -168,6 +169,7 @@ archive::Meta Replica::describe(std::string_view program_version) const {
 }
 
 void Replica::on_applied(const state::Changes& changes, std::uint64_t index) {
+  const log::LineBatch lines;
   for (const state::Change& change : changes) {
     for (const OnChange& subscriber : before_index_) subscriber(change);
     update(change);

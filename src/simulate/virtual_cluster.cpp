@@ -242,7 +242,7 @@ Result<void> VirtualCluster::submit(const raft::Command& command) {
 // One entry of the log.
 Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::Command> commands) {
   state::Changes changes;
-  state::Applier applier(store_.batch(), ++log_index_, changes);
+  state::Applier applier(store_.batch(), ++log_index_, changes, &definitions_);
   std::vector<raft::Outcome> outcomes;
   for (const raft::Command& command : commands) {
     auto outcome = applier.apply({command.kind, command.version, 0, command.payload});
@@ -251,6 +251,7 @@ Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::C
     const auto kind = static_cast<state::Kind>(command.kind);
     if (kind == state::Kind::Launch || kind == state::Kind::DependentRun) last_launch_ = now();
   }
+  applier.write_deferred();
   if (auto taken = take_ledger_rows(); !taken) return fail(taken.error());
   if (auto committed = store_.commit(); !committed) return fail(committed.error());
   for (const state::Change& change : changes) publish(change);

@@ -17,6 +17,7 @@
 #include "simulate/job_groups.h"
 #include "simulate/virtual_loop.h"
 #include "simulate/virtual_nodes.h"
+#include "state/definition_cache.h"
 #include "store/memory_store.h"
 
 namespace dkron::simulate {
@@ -95,6 +96,7 @@ class VirtualCluster {
   VirtualLoop::Lane runner_lane_{loop_, VirtualLoop::Rank::Runner};
   VirtualLoop::Lane launcher_lane_{loop_, VirtualLoop::Rank::Launcher};
   store::MemoryStore store_;
+  state::DefinitionCache definitions_;
   state::JobIndex index_;
   VirtualNodes nodes_;
   runner::GroupIds group_ids_{loop_};

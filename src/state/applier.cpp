@@ -26,6 +26,9 @@ raft::Outcome accept(const google::protobuf::MessageLite& answer) {
 }
 
 Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
+  const auto kind = static_cast<Kind>(command.kind);
+  const bool defers_groups = kind == Kind::Started || kind == Kind::Done;
+  if (!std::exchange(defers_groups_, defers_groups) || !defers_groups) write_deferred();
   batch_.set_save_point();
   const std::size_t changes_before = changes_.size();
   auto outcome = dispatch(command);
@@ -68,6 +71,21 @@ Result<std::optional<Applier::FoundJob>> Applier::find_job(std::uint64_t uid) {
   if (!*definition)
     return fail(ErrorCode::Corrupt, "store: job " + (*state)->name() + " has no definition");
   return FoundJob{std::move(**definition), std::move(**state)};
+}
+
+Result<std::optional<Applier::RunnableJob>> Applier::find_runnable_job(std::uint64_t uid) {
+  auto state = find<store::JobState>(keys::state(uid));
+  if (!state) return fail(state.error());
+  if (!*state) return std::nullopt;
+  auto bytes = batch_.get(keys::definition((*state)->name()));
+  if (!bytes) return fail(bytes.error());
+  if (!*bytes)
+    return fail(ErrorCode::Corrupt, "store: job " + (*state)->name() + " has no definition");
+  auto parsed = definitions_ != nullptr ? definitions_->parse(uid, std::move(**bytes))
+                                        : DefinitionCache().parse(uid, std::move(**bytes));
+  if (parsed == nullptr)
+    return fail(ErrorCode::Corrupt, "store: unreadable row " + keys::definition((*state)->name()));
+  return RunnableJob{std::move(parsed), std::move(**state)};
 }
 
 void Applier::put_state(const store::JobDefinition& definition, store::JobState* state,

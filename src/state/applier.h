@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "security.pb.h"
 #include "state/changes.h"
 #include "state/command_table.h"
+#include "state/definition_cache.h"
 #include "store/store.h"
 
 namespace dkron::store {
@@ -33,16 +35,25 @@ namespace dkron::state {
 
 class Applier {
  public:
-  Applier(store::Batch& batch, std::uint64_t index, Changes& changes)
-      : batch_(batch), index_(index), changes_(changes) {}
+  // `definitions` may be null. It only saves time.
+  Applier(store::Batch& batch, std::uint64_t index, Changes& changes,
+          DefinitionCache* definitions = nullptr)
+      : batch_(batch), index_(index), changes_(changes), definitions_(definitions) {}
 
   Result<raft::Outcome> apply(const raft::CommandView& command);
+  // Completes the batch. Call it after the entry's last command.
+  void write_deferred();
 
  private:
   friend struct CommandTable;
   using Outcome = raft::Outcome;
   struct FoundJob {
     store::JobDefinition definition;
+    store::JobState state;
+  };
+  // For commands that do not change the definition.
+  struct RunnableJob {
+    std::shared_ptr<const DefinitionCache::Entry> parsed;
     store::JobState state;
   };
 
@@ -250,10 +261,21 @@ class Applier {
   Result<Outcome> too_long(const store::TooLongCommand& command);
   Result<Outcome> open_group(const store::JobDefinition& definition, store::JobState* state,
                              store::OpenGroup group, std::vector<RunTarget> targets,
-                             bool may_replace);
+                             bool may_replace, std::shared_ptr<const model::Job> job = nullptr);
   Result<void> place_retry(const store::RetryCommand& command, const Taken& taken,
                            const store::OpenGroup& group, store::Target* target);
   std::uint64_t next_fence(store::JobState* state) const;
+
+  // apply_groups.cpp
+  struct ParsedGroup {
+    store::OpenGroup row;
+    bool is_changed = false;
+    bool is_erased = false;
+  };
+  // Null if the run is not in progress. Valid until the next call.
+  Result<store::OpenGroup*> edit_group(std::uint64_t uid, std::int64_t group);
+  void put_group(const store::OpenGroup& group);
+  void erase_group(const store::OpenGroup& group);
 
   // apply_cancel.cpp
   Result<Outcome> cancel_runs(const store::CancelRunsCommand& command);
@@ -306,6 +328,7 @@ class Applier {
   Result<void> settle_queued(std::uint64_t uid, const store::Time& instant,
                              store::LedgerRow::Reason reason, std::int64_t group);
   Result<void> trim_ledger(store::JobState* state, Instant now);
+  Result<bool> has_expired_ledger_row(std::uint64_t uid, Instant now);
   Result<void> cut_ledger(store::JobState* state, Instant now);
   Result<Outcome> trim_ledger_by_age(const store::TrimLedgerCommand& command);
 
@@ -328,6 +351,7 @@ class Applier {
   void put(const std::string& key, const Message& message);
   Result<std::optional<FoundJob>> find_job(const std::string& name);
   Result<std::optional<FoundJob>> find_job(std::uint64_t uid);
+  Result<std::optional<RunnableJob>> find_runnable_job(std::uint64_t uid);
   void put_state(const store::JobDefinition& definition, store::JobState* state,
                  bool definition_changed = false);
   Result<store::ClusterState> cluster();
@@ -335,11 +359,14 @@ class Applier {
   store::Batch& batch_;
   const std::uint64_t index_;
   Changes& changes_;
+  DefinitionCache* const definitions_;
   // Set within a transaction: new children by parent, so that its row is not rewritten for each.
   std::optional<std::map<std::string, std::vector<std::string>>> deferred_dependents_;
   // Jobs that have reached their failure limit. They are disabled when the command is otherwise
   // complete, because its rules hold copies of their definitions.
   std::vector<std::uint64_t> failing_jobs_;
+  std::map<std::pair<std::uint64_t, std::int64_t>, ParsedGroup> groups_;  // By uid and group.
+  bool defers_groups_ = false;
 };
 
 // Business outcomes.

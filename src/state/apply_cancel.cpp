@@ -5,6 +5,7 @@
 #include "model/rows.h"
 #include "model/run_limit.h"
 #include "state/applier.h"
+#include "state/features.h"
 #include "state/machine.h"
 #include "store/keys.h"
 
@@ -86,6 +87,9 @@ Result<void> Applier::cancel_targets(const store::CancelRunsCommand& command,
     if (target.phase() == store::Target::RETRY_PENDING) {
       target.set_phase(store::Target::FINAL);
       target.clear_retry_at();
+      const auto cluster_state = cluster();
+      if (!cluster_state) return fail(cluster_state.error());
+      if (cluster_version_of(*cluster_state) >= 8) target.set_canceled_by(command.by());
       if (auto ended = cancel_retry(command, job_name, *group, target); !ended) return ended;
       continue;
     }

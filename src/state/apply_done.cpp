@@ -111,7 +111,7 @@ bool is_complete(const store::OpenGroup& group) {
 }
 
 Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
-  auto found = find_job(command.uid());
+  auto found = find_runnable_job(command.uid());
   if (!found) return fail(found.error());
   if (!*found) {
     const auto was_listed = end_deleted_run(command);
@@ -120,9 +120,9 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
     return refuse(*was_listed ? ErrorCode::Ok : ErrorCode::NotFound,
                   "grpc: Received execution done for a deleted job");
   }
-  auto& [definition, state] = **found;
-  const std::string group_key = keys::group(command.uid(), command.group());
-  auto group = find<store::OpenGroup>(group_key);
+  const store::JobDefinition& definition = (*found)->parsed->definition;
+  store::JobState& state = (*found)->state;
+  const auto group = edit_group(command.uid(), command.group());
   if (!group) return fail(group.error());
   store::Target* target = nullptr;
   if (*group) {
@@ -134,14 +134,14 @@ Result<raft::Outcome> Applier::done(const store::DoneCommand& command) {
     }
   }
   if (target == nullptr) {
-    auto outcome = late_result(command, definition, *group ? &**group : nullptr, &state);
+    auto outcome = late_result(command, definition, *group, &state);
     if (!outcome) return outcome;
     // A snapshot restore can bring back a deleted job with its uid.
     if (auto ended = end_deleted_run(command); !ended) return fail(ended.error());
     return outcome;
   }
 
-  store::Execution row = execution_row(command, definition.name(), &**group);
+  store::Execution row = execution_row(command, definition.name(), *group);
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && (*group)->is_outdated();
   row.set_has_retry(!is_superseded && is_retried(definition, *target, row));
@@ -179,7 +179,7 @@ Result<raft::Outcome> Applier::keep_or_complete(const store::JobDefinition& defi
     if (auto completed = complete_group(definition, group, state); !completed)
       return fail(completed.error());
   } else {
-    put(keys::group(group.uid(), group.group()), group);
+    put_group(group);
     if (auto given = give_turns(definition, state); !given) return fail(given.error());
     put_state(definition, state);
   }
@@ -346,7 +346,7 @@ Result<void> Applier::count_day(Instant day, int successes, int failures, Instan
 
 Result<void> Applier::close_group(const store::JobDefinition& definition,
                                   const store::OpenGroup& group, store::JobState* state) {
-  batch_.erase(keys::group(group.uid(), group.group()));
+  erase_group(group);
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
   if (speaks_for_job(group)) {

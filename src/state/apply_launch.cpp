@@ -91,10 +91,11 @@ store::LedgerRow Applier::row_of(const Admission& admission, const store::Time& 
 }
 
 Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
-  auto found = find_job(command.uid());
+  auto found = find_runnable_job(command.uid());
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  auto& [definition, state] = **found;
+  const store::JobDefinition& definition = (*found)->parsed->definition;
+  store::JobState& state = (*found)->state;
   if (definition.schedule_revision() != command.schedule_revision()) {
     return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
@@ -128,7 +129,9 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
     group.set_group(command.group());
     group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
     *group.mutable_scheduled_at() = command.instant();
-    auto opened = open_group(definition, &state, std::move(group), std::move(targets), true);
+    const auto& parsed = (*found)->parsed;
+    auto opened = open_group(definition, &state, std::move(group), std::move(targets), true,
+                             {parsed, &parsed->job});
     if (!opened || opened->code != ErrorCode::Ok) return opened;
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
@@ -148,10 +151,11 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
 }
 
 Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
-  auto found = find_job(command.uid());
+  auto found = find_runnable_job(command.uid());
   if (!found) return fail(found.error());
   if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  auto& [definition, state] = **found;
+  const store::JobDefinition& definition = (*found)->parsed->definition;
+  store::JobState& state = (*found)->state;
   if (definition.schedule_revision() != command.schedule_revision()) {
     return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
@@ -393,8 +397,7 @@ Result<void> Applier::place_retry(const store::RetryCommand& command, const Take
 }
 
 Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
-  const std::string group_key = keys::group(command.uid(), command.group());
-  auto group = find<store::OpenGroup>(group_key);
+  const auto group = edit_group(command.uid(), command.group());
   if (!group) return fail(group.error());
   if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
   auto state = find<store::JobState>(keys::state(command.uid()));
@@ -408,7 +411,7 @@ Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
     if (target.has_started_at() && get_time(target.started_at()) == get_time(command.started_at()))
       return Outcome{};
     *target.mutable_started_at() = command.started_at();
-    put(group_key, **group);
+    put_group(**group);
     changes_.push_back(AttemptStarted{command.uid(), running(**state, **group, target)});
     return Outcome{};
   }
@@ -439,12 +442,15 @@ Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
 // for ever.
 Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition,
                                           store::JobState* state, store::OpenGroup group,
-                                          std::vector<RunTarget> targets, bool may_replace) {
+                                          std::vector<RunTarget> targets, bool may_replace,
+                                          std::shared_ptr<const model::Job> job) {
   const std::string key = keys::group(definition.uid(), group.group());
-  auto present = batch_.get(key);
-  if (!present) return fail(present.error());
-  if (present->has_value())
-    return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
+  if (state->open_groups() > 0) {
+    auto present = batch_.get(key);
+    if (!present) return fail(present.error());
+    if (present->has_value())
+      return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
+  }
   std::sort(targets.begin(), targets.end());
   const auto same_node = [](const RunTarget& a, const RunTarget& b) { return a.node == b.node; };
   targets.erase(std::unique(targets.begin(), targets.end(), same_node), targets.end());
@@ -458,7 +464,7 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
   }
   add_defaults(definition, &group);
   const model::RunInputsPtr inputs = model::get_inputs(group);
-  const auto job = std::make_shared<const model::Job>(model::to_job(definition, *state));
+  if (job == nullptr) job = std::make_shared<const model::Job>(model::to_job(definition, *state));
   for (const RunTarget& chosen : targets) {
     store::Target* target = group.add_targets();
     target->set_node(chosen.node);

@@ -3,6 +3,7 @@
 
 #include "model/rows.h"
 #include "state/applier.h"
+#include "state/features.h"
 #include "state/machine.h"
 #include "store/keys.h"
 
@@ -171,8 +172,30 @@ Result<void> Applier::trim_ledger(store::JobState* state, Instant now) {
   constexpr std::uint32_t kSlack = kLedgerRowsLimit / 4;
   constexpr std::uint32_t kAgeCheckRows = 64;
   const bool too_many = state->ledger_rows() > kLedgerRowsLimit + kSlack;
-  if (!too_many && state->ledger_rows() % kAgeCheckRows != 0) return {};
-  return cut_ledger(state, now);
+  if (too_many) return cut_ledger(state, now);
+  if (state->ledger_rows() % kAgeCheckRows != 0) return {};
+  const auto cluster_state = cluster();
+  if (!cluster_state) return fail(cluster_state.error());
+  // Below version 8, the age check also cuts a ledger that is only slightly over the limit.
+  const bool checks_count =
+      state->ledger_rows() > kLedgerRowsLimit && cluster_version_of(*cluster_state) < 8;
+  const auto must_cut =
+      checks_count ? Result<bool>(true) : has_expired_ledger_row(state->uid(), now);
+  if (!must_cut) return fail(must_cut.error());
+  return *must_cut ? cut_ledger(state, now) : Result<void>();
+}
+
+// One seek, where cut_ledger() visits every row that it keeps.
+Result<bool> Applier::has_expired_ledger_row(std::uint64_t uid, Instant now) {
+  bool is_found = false;
+  auto scanned = batch_.scan(keys::ledger(uid, now - kLedgerAgeLimit - nanoseconds(1)),
+                             keys::end_of(keys::ledger_of(uid)),
+                             [&is_found](std::string_view, std::string_view) {
+                               is_found = true;
+                               return false;
+                             });
+  if (!scanned) return fail(scanned.error());
+  return is_found;
 }
 
 Result<raft::Outcome> Applier::trim_ledger_by_age(const store::TrimLedgerCommand& command) {

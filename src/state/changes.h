@@ -72,7 +72,7 @@ struct RunTarget {
 };
 
 struct AttemptOpened {
-  std::shared_ptr<const model::Job> job;
+  std::shared_ptr<const model::Job> job;  // Its definition. Its state fields may be unset.
   std::int64_t group = 0;
   std::string node;
   std::uint32_t attempt = 1;

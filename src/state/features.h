@@ -17,6 +17,8 @@
 //   5        tokens, policies, secrets and the audit log
 //   6        plugins, the executors beyond shell and http, and imported history
 //   7        backfills, failure limits, expect_success_within and wait_for_node
+//   8        the dispatch stream, less frequent ledger trimming, and canceled retries that do not
+//            count as failures
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -38,7 +40,9 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 7;
+inline constexpr ClusterVersion kMaxClusterVersion = 8;
+// A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
+inline constexpr ClusterVersion kDispatchStreamVersion = 8;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

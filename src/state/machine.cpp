@@ -69,7 +69,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   DK_ASSERT(index > applied_index_);
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
-  Applier applier(store_.batch(), index, changes_);
+  Applier applier(store_.batch(), index, changes_, &definitions_);
   for (const raft::CommandView& command : commands) {
     auto outcome = apply_once(command, applier);
     if (!outcome) {
@@ -80,6 +80,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
     }
     outcomes.push_back(std::move(*outcome));
   }
+  applier.write_deferred();
   requests_.write(&store_.batch());
   std::string applied;
   keys::append_u64(&applied, index);

@@ -16,6 +16,7 @@
 
 #include "raft/node.h"
 #include "state/changes.h"
+#include "state/definition_cache.h"
 #include "state/features.h"
 #include "state/recent_requests.h"
 #include "store/store.h"
@@ -85,6 +86,7 @@ class Machine final : public raft::StateMachine {
   ClusterVersion cluster_version_ = kFirstClusterVersion;
   RecentRequests requests_;
   Changes changes_;
+  DefinitionCache definitions_;
   std::string previous_checkpoint_;
   std::string newest_checkpoint_;
   // Checkpoints that are being sent, until nobody holds them.

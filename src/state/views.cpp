@@ -110,6 +110,23 @@ Result<std::optional<model::Job>> find_job(const store::Reader& reader, const st
   return join(reader, find<store::JobDefinition>(reader, keys::definition(name)));
 }
 
+Result<std::optional<model::Job>> find_job_definition(const store::Reader& reader,
+                                                      const std::string& name) {
+  const auto definition = find<store::JobDefinition>(reader, keys::definition(name));
+  if (!definition) return fail(definition.error());
+  if (!*definition) return std::nullopt;
+  model::Job job = model::to_job(**definition, store::JobState());
+  if (auto read = read_days(reader, &job); !read) return fail(read.error());
+  return job;
+}
+
+Result<model::Job> require_job(const store::Reader& reader, const std::string& name) {
+  auto job = find_job(reader, name);
+  if (!job) return fail(job.error());
+  if (!*job) return fail(ErrorCode::NotFound, "job " + name + " not found");
+  return std::move(**job);
+}
+
 Result<std::optional<model::Job>> find_job(const store::Reader& reader, std::uint64_t uid) {
   auto name = reader.get(keys::name_of(uid));
   if (!name) return fail(name.error());

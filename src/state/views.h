@@ -21,6 +21,11 @@ namespace dkron::state {
 
 Result<std::optional<model::Job>> find_job(const store::Reader& reader, const std::string& name);
 Result<std::optional<model::Job>> find_job(const store::Reader& reader, std::uint64_t uid);
+// Without the fields of its state, which saves a read.
+Result<std::optional<model::Job>> find_job_definition(const store::Reader& reader,
+                                                      const std::string& name);
+// NotFound if there is no such job.
+Result<model::Job> require_job(const store::Reader& reader, const std::string& name);
 
 Result<std::uint64_t> count_jobs(const store::Reader& reader);
 

@@ -89,10 +89,15 @@ void AgentFleet::start(Agent& agent, std::size_t number) {
 // Those of `dkron agent --tag=fleet=yes`.
 gossip::Tags AgentFleet::tags(const std::string& ip, std::size_t number) const {
   const std::string port = std::to_string(port_->port());
-  return {{"role", "dkron"},    {"dc", "dc1"},
-          {"region", "global"}, {"version", "4.1.2"},
-          {"fleet", "yes"},     {"rpc_addr", ip + ":" + port},
-          {"port", port},       {"run_journal", std::to_string(number + 1)}};
+  return {{"role", "dkron"},
+          {"dc", "dc1"},
+          {"region", "global"},
+          {"version", "4.1.2"},
+          {"fleet", "yes"},
+          {"rpc_addr", ip + ":" + port},
+          {"port", port},
+          {"run_journal", std::to_string(number + 1)},
+          {"dkron_cv", std::to_string(state::kMaxClusterVersion)}};
 }
 
 void AgentFleet::join(Agent& agent) {
@@ -114,13 +119,15 @@ void AgentFleet::run(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> st
   stream->send(execution);
   execution.finished_at = system_clock().wall();
   execution.success = true;
+  const rpc::OnDone done = [this, stream](const Result<void>& taken) {
+    if (taken) ++results_taken_;
+    stream->finish({});
+  };
+  if (stream->try_deliver(execution, done)) return;
   const Agent& agent = *agents_[number];
   agent.client->deliver_result(agent.server + ":" + std::to_string(kRpcPort),
                                {std::move(execution), request.launch->uid},
-                               [this, stream](const Result<rpc::RunResultAnswer>& taken) {
-                                 if (taken) ++results_taken_;
-                                 stream->finish({});
-                               });
+                               rpc::ignore_response(done));
 }
 
 void AgentFleet::leave(bool, rpc::OnDone done) {

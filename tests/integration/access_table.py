@@ -54,7 +54,7 @@ GRPC = {
     "fuffff": """SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
         ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs,
         Rejoin""",
-    "ffffff": "AgentRun",
+    "ffffff": "AgentRun, Runs",
 }
 
 

@@ -100,7 +100,8 @@ class Matrix(ClusterTest):
         admin.ok(self.follower, "POST", "/v1/jobs", {"name": "all", "schedule": "@manually", "executor": "shell",
                                                      "executor_config": {"command": "true"}})
         self.assertEqual(admin.ok(self.follower, "POST", "/v1/jobs/all/run?wait=true")["success_count"], 4)
-        self.assertEqual(self.row(lambda client: client.grpc(agent, "/types.v1.AgentService/AgentRun")[0]), "ffffff")
+        for method in ("/types.v1.AgentService/AgentRun", "/dkron.v1.Dispatch/Runs"):
+            self.assertEqual(self.row(lambda client: client.grpc(agent, method)[0]), "ffffff", method)
         with socket.create_connection((self.leader.ip, 6868), DEADLINE_S) as plain:
             with self.agent.context.wrap_socket(plain, server_hostname=self.leader.ip) as connection:
                 connection.sendall(b"D")  # The first byte of a Raft connection.

@@ -12,7 +12,7 @@ from harness import eventually, run_dkron
 
 HOLD = "--max-cluster-version=1"
 
-HIGHEST = 7
+HIGHEST = 8
 
 
 def version_at(server):

@@ -9,7 +9,7 @@ from harness import eventually
 from mixed_cluster import CURRENT, DATES, RELEASED, LongRun, MixedCluster, Writer, manual_job
 from ticking import Ticking
 
-RELEASED_VERSION, CURRENT_VERSION = 1, 7
+RELEASED_VERSION, CURRENT_VERSION = 1, 8
 HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 # Runs of an every-second job that take longer than the leader needs to raise the cluster version.
 TICKS_TO_RAISE = 4

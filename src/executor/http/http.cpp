@@ -1,6 +1,7 @@
 // The http executor: one exchange per run, all of them under way at once on the fetcher's thread.
 // What may block or take long (certificates, the output file, expressions over long answers) is
-// done on a few threads before and behind the exchange.
+// done on a few threads before and after the exchange. A run that needs none of that, and whose
+// output is short, uses neither those threads nor a file.
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -40,6 +41,7 @@ struct Shown {
 
   std::mutex file_mutex;
   bool is_over = false;
+  bool has_file = false;
   std::optional<process::Masker> masker;  // Only if the run has secrets.
 };
 
@@ -66,7 +68,6 @@ struct Exchange {
   std::vector<std::string> mask_patterns;
   model::RunInputsPtr inputs;
   Path spool_path;
-  Path spare_path;
   HttpPlan plan;
   std::atomic<bool> is_canceled{false};
   Shown shown;
@@ -82,14 +83,18 @@ Result<void> append_to(const Path& path, std::string_view bytes) {
   return write_all(file->get(), bytes, path);
 }
 
+// Whether prepare() neither reads a file nor takes long.
+bool is_quick_to_prepare(const Config& config) {
+  return std::ranges::all_of(config, [](const auto& setting) {
+    const auto& [key, value] = setting;
+    const bool names_file = key.ends_with("File") && !value.empty();
+    return !names_file && value.size() <= kReturnedOutputLimitBytes;
+  });
+}
+
 Result<void> prepare(Exchange* exchange) {
   auto plan = plan_http(exchange->config, exchange->secrets.config);
   if (!plan) return fail(std::move(plan.error()));
-  // Its file is there from before the request on (executor.h).
-  if (!use_spare(exchange->spare_path, exchange->spool_path)) {
-    if (auto created = append_to(exchange->spool_path, ""); !created)
-      return fail(created.error().code, "cannot open the output file: " + created.error().message);
-  }
   exchange->plan = std::move(*plan);
   exchange->mask_patterns = http_mask_patterns(exchange->secrets, exchange->plan);
   net::FetchOptions& request = exchange->plan.request;
@@ -101,9 +106,13 @@ Result<void> prepare(Exchange* exchange) {
 }
 
 // In place of what was shown of it.
-Result<void> write_output(Exchange& exchange, std::string_view output) {
+Result<void> store_output(Exchange& exchange, std::string output, RunResult* result) {
   const std::lock_guard lock(exchange.shown.file_mutex);
   exchange.shown.is_over = true;
+  if (!exchange.shown.has_file && output.size() <= kReturnedOutputLimitBytes) {
+    result->output = std::move(output);
+    return {};
+  }
   auto file = open_file(exchange.spool_path, O_WRONLY | O_CREAT);
   if (!file) return fail(file.error());
   if (auto written = write_all(file->get(), output, exchange.spool_path); !written) return written;
@@ -124,8 +133,10 @@ void show_more(Exchange& exchange) {
     if (!shown.masker) shown.masker.emplace(exchange.mask_patterns);
     more = shown.masker->feed(more);
   }
+  if (shown.is_over) return;
+  shown.has_file = true;
   // What fails here fails again at the end, where it is told.
-  if (!shown.is_over) static_cast<void>(append_to(exchange.spool_path, more));
+  static_cast<void>(append_to(exchange.spool_path, more));
 }
 
 // Completes a truncated body with its end. Returns how many bytes are missing in between.
@@ -136,6 +147,14 @@ std::size_t append_tail(BodyTail* tail, std::string* body) {
   if (omitted > 0) *body += "\n[" + std::to_string(omitted) + " bytes omitted]\n";
   *body += end;
   return omitted;
+}
+
+// Whether conclude() neither touches a file nor takes long.
+bool is_quick_to_conclude(Exchange& exchange, const Result<net::FetchResult>& answer) {
+  const std::lock_guard lock(exchange.shown.mutex);
+  const std::size_t size = exchange.plan.preamble.size() + (answer ? answer->body.size() : 0);
+  return !exchange.shown.is_slow && !exchange.plan.expect_body && exchange.mask_patterns.empty() &&
+         size <= kReturnedOutputLimitBytes;
 }
 
 RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
@@ -159,7 +178,8 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
     output = process::mask_text(exchange.mask_patterns, output);
     result.error = process::mask_text(exchange.mask_patterns, result.error);
   }
-  if (auto written = write_output(exchange, output); !written && result.error.empty()) {
+  if (auto written = store_output(exchange, std::move(output), &result);
+      !written && result.error.empty()) {
     result.error = "cannot write the output file: " + written.error().message;
   }
   result.success = result.error.empty();
@@ -208,9 +228,10 @@ class HttpExecutor final : public Executor {
     exchange->secrets = std::move(context.secrets);
     exchange->inputs = std::move(context.inputs);
     exchange->spool_path = std::move(context.spool_path);
-    exchange->spare_path = std::move(context.spare_path);
     exchange->waiter = waiter;
-    if (!pool_.try_post([this, exchange] { begin(exchange); })) {
+    if (is_quick_to_prepare(exchange->config)) {
+      begin(exchange);
+    } else if (!pool_.try_post([this, exchange] { begin(exchange); })) {
       finish(exchange, {false, "http: too many requests are queued on this node", {}});
     }
     auto slow_timer = loop_.make_timer();
@@ -224,14 +245,12 @@ class HttpExecutor final : public Executor {
   }
 
  private:
+  // On the loop's thread or the pool's.
   void begin(const ExchangePtr& exchange) {
     if (exchange->is_canceled) {
       finish(exchange, {});
       return;
     }
-    post_([exchange] {
-      if (const auto waiter = exchange->waiter.lock()) waiter->events.started({});
-    });
     if (auto prepared = prepare(exchange.get()); !prepared) {
       finish(exchange, {false, prepared.error().message, {}});
       return;
@@ -244,6 +263,12 @@ class HttpExecutor final : public Executor {
     exchange->plan.request.on_part = [this, exchange, head_limit](std::string_view part) {
       exchange->tail.add(part, head_limit);
       show(exchange, part);
+    };
+    // Until then the run counts as waiting, so a fetcher that falls behind slows down launches.
+    exchange->plan.request.on_begin = [this, waiter = exchange->waiter] {
+      post_([waiter] {
+        if (const auto locked = waiter.lock()) locked->events.started({});
+      });
     };
     fetcher_->fetch(exchange->id, std::move(exchange->plan.request),
                     [this, exchange](Result<net::FetchResult> answer) {
@@ -267,6 +292,8 @@ class HttpExecutor final : public Executor {
   }
 
   void take_answer(const ExchangePtr& exchange, Result<net::FetchResult> answer) {
+    if (is_quick_to_conclude(*exchange, answer))
+      return finish(exchange, conclude(*exchange, answer));
     const auto shared = std::make_shared<Result<net::FetchResult>>(std::move(answer));
     const Task end = [this, exchange, shared] { finish(exchange, conclude(*exchange, *shared)); };
     if (!pool_.try_post(end)) end();  // Slow, but nothing of what was done is lost.
@@ -278,7 +305,9 @@ class HttpExecutor final : public Executor {
       if (waiter == nullptr) return;
       // There is nothing to be broken off any more.
       if (exchange->is_canceled.exchange(true))
-        result = {false, "canceled: " + waiter->cancel_reason, {}};
+        result = {.error = "canceled: " + waiter->cancel_reason,
+                  .trailer = {},
+                  .output = std::move(result.output)};
       waiter->events.finished(std::move(result));
     });
   }

@@ -78,6 +78,7 @@ Descriptor http_descriptor(net::Loop& loop) {
       .name = "http",
       .make = [&loop] { return make_http_executor(loop, net::make_fetcher()); },
       .settings = http_settings(),
+      .capabilities = {.returns_output = true},
       .secret_examples = {{"body", "{}"},
                           {"bodyBase64", "AAAA"},
                           {"expectBody", "ok"},

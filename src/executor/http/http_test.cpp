@@ -105,7 +105,10 @@ class HttpTest : public testing::Test {
     return "(none)";
   }
   Path spool_path() const { return directory_.path() / "spool"; }
-  std::string output() const { return testing_support::content_of(spool_path()); }
+  std::string output() const {
+    return result_ && result_->output ? *result_->output
+                                      : testing_support::content_of(spool_path());
+  }
   std::string refused(const Config& config) {
     const auto valid = http_descriptor(loop_).validate(config);
     return valid ? "" : valid.error().message;
@@ -314,8 +317,18 @@ TEST_F(HttpTest, keeps_the_start_and_the_end_of_a_long_body) {
 
 TEST_F(HttpTest, reports_an_output_file_that_cannot_be_written) {
   ASSERT_TRUE(std::filesystem::create_directory(spool_path()));
+  answer_->body.assign(kReturnedOutputLimitBytes + 1, 'x');
   start({{"method", "GET"}, {"url", "http://h/"}});
-  EXPECT_EQ(wait().error.substr(0, 29), "cannot open the output file: ");
+  EXPECT_EQ(wait().error.substr(0, 30), "cannot write the output file: ");
+}
+
+TEST_F(HttpTest, creates_a_file_only_for_a_long_output) {
+  answer_->body.assign(kReturnedOutputLimitBytes, 'x');
+  EXPECT_EQ(get({}).output, answer_->body);
+  EXPECT_FALSE(std::filesystem::exists(spool_path()));
+  answer_->body += 'x';
+  EXPECT_EQ(get({}).output, std::nullopt);
+  EXPECT_EQ(output(), answer_->body);
 }
 
 // Requests that last until they are canceled.
