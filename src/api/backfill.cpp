@@ -108,16 +108,9 @@ std::string backfill_json_head(const std::string& job, const store::BackfillRequ
   return body;
 }
 
-Result<model::Job> read_backfill_job(const store::Reader& reader, const std::string& name) {
-  auto job = state::find_job(reader, name);
-  if (!job) return fail(job.error());
-  if (!*job) return fail(ErrorCode::NotFound, "job " + name + " not found");
-  return std::move(**job);
-}
-
 Result<std::string> backfill_preview_json(const store::Reader& reader, const std::string& name,
                                           const store::BackfillRequest& request, Instant now) {
-  const auto job = read_backfill_job(reader, name);
+  const auto job = state::require_job(reader, name);
   if (!job) return fail(job.error());
   const auto plan = state::plan_backfill(reader, *job, request, TimeZone::local(), now);
   if (!plan) return fail(plan.error());
@@ -143,7 +136,7 @@ Result<std::string> backfill_waits_for(const store::Reader& reader, const model:
 
 Result<std::string> backfill_json(const store::Reader& reader, const std::string& name,
                                   Instant now) {
-  const auto job = read_backfill_job(reader, name);
+  const auto job = state::require_job(reader, name);
   if (!job) return fail(job.error());
   const auto found = state::find_backfill(reader, job->uid);
   if (!found) return fail(found.error());

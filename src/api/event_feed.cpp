@@ -24,6 +24,20 @@ bool may_see_event(const auth::Grant& grant, std::string_view type, const std::s
       .has_value();
 }
 
+std::string finished_data(const model::Execution& e, bool is_run_complete) {
+  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
+  data.text("id", e.id())
+      .time("started_at", e.started_at)
+      .time("finished_at", e.finished_at)
+      .raw("success", e.success ? "true" : "false")
+      .text("status", e.success                ? "success"
+                      : !e.canceled_by.empty() ? "cancelled"
+                      : e.lost                 ? "lost"
+                                               : "failed")
+      .raw("run_complete", is_run_complete ? "true" : "false");
+  return data.take();
+}
+
 }  // namespace
 
 // ---- Events
@@ -47,9 +61,11 @@ void EventFeed::tell(std::uint64_t index, const state::JobDeleted& change) {
 }
 
 void EventFeed::tell(std::uint64_t index, const state::AttemptOpened& change) {
-  EventData data = attempt_data(change.job->name, change.group, change.attempt, change.node);
-  tell(index, "run_launched", change.job->name,
-       data.time("scheduled_at", change.scheduled_at).take());
+  add(index, "run_launched", change.job->name,
+      [name = change.job->name, group = change.group, attempt = change.attempt, node = change.node,
+       scheduled_at = change.scheduled_at] {
+        return attempt_data(name, group, attempt, node).time("scheduled_at", scheduled_at).take();
+      });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::AttemptStarted& change) {
@@ -68,17 +84,12 @@ void EventFeed::tell(std::uint64_t index, const state::CancelOrdered& change) {
 void EventFeed::tell(std::uint64_t index, const state::AttemptFinished& change) {
   const model::Execution& e = change.execution;
   outputs_.on_finished(change.uid, e);
-  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
-  data.text("id", e.id())
-      .time("started_at", e.started_at)
-      .time("finished_at", e.finished_at)
-      .raw("success", e.success ? "true" : "false")
-      .text("status", e.success                ? "success"
-                      : !e.canceled_by.empty() ? "cancelled"
-                      : e.lost                 ? "lost"
-                                               : "failed")
-      .raw("run_complete", change.run_complete ? "true" : "false");
-  tell(index, "run_finished", e.job_name, data.take());
+  model::Execution kept = e;
+  std::string().swap(kept.output);
+  kept.inputs = nullptr;
+  add(index, "run_finished", e.job_name, [kept = std::move(kept), is_last = change.run_complete] {
+    return finished_data(kept, is_last);
+  });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::InstantsSkipped& change) {
@@ -110,10 +121,20 @@ void EventFeed::tell(std::uint64_t index, const state::StateReplaced&) {
 
 void EventFeed::tell(std::uint64_t index, std::string_view type, const std::string& job_name,
                      std::string data) {
+  add(index, type, job_name, [data = std::move(data)] { return data; });
+}
+
+const std::string& EventFeed::Event::text() const {
+  if (!formatted.empty()) return formatted;
+  if (id != Id())
+    formatted = "id: " + std::to_string(id.first) + '-' + std::to_string(id.second) + '\n';
+  return formatted += event_text(type, make_data());
+}
+
+void EventFeed::add(std::uint64_t index, std::string_view type, const std::string& job_name,
+                    std::function<std::string()> make_data) {
   last_id_ = last_id_.first == index ? Id{index, last_id_.second + 1} : Id{index, 1};
-  std::string text = "id: " + std::to_string(last_id_.first) + '-' +
-                     std::to_string(last_id_.second) + '\n' + event_text(type, data);
-  events_.push_back({last_id_, type, job_name, std::move(text)});
+  events_.push_back({last_id_, type, job_name, std::move(make_data)});
   send(events_.back());
   if (events_.size() <= kKeptEvents) return;
   complete_behind_ = events_.front().id;
@@ -127,11 +148,11 @@ void EventFeed::on_leader(std::string name) {
 }
 
 EventFeed::Event EventFeed::leader_event() const {
-  return {{}, "leader", "", event_text("leader", EventData().text("leader", leader_).take())};
+  return {{}, "leader", "", [name = leader_] { return EventData().text("leader", name).take(); }};
 }
 
 void EventFeed::on_member(const std::string& name) {
-  send({{}, "member", "", event_text("member", EventData().text("name", name).take())});
+  send({{}, "member", "", [&name] { return EventData().text("name", name).take(); }});
 }
 
 // ---- Clients
@@ -146,7 +167,8 @@ bool EventFeed::is_wanted(const Client& client, const Event& event) {
 
 void EventFeed::send(const Event& event) {
   std::erase_if(clients_, [&event](const Client& client) {
-    return is_wanted(client, event) ? !client.stream->write(event.text) : !client.stream->is_open();
+    return is_wanted(client, event) ? !client.stream->write(event.text())
+                                    : !client.stream->is_open();
   });
 }
 
@@ -168,7 +190,7 @@ void EventFeed::serve(const ExchangePtr& exchange) {
   }
   client.stream->write("retry: 1000\n\n");
   const Event leader = leader_event();
-  if (is_wanted(client, leader)) client.stream->write(leader.text);
+  if (is_wanted(client, leader)) client.stream->write(leader.text());
   const std::string_view last_id = net::find_header(exchange->request().headers, "Last-Event-ID");
   if (!last_id.empty()) go_on_behind(last_id, client);
   clients_.push_back(client);
@@ -201,7 +223,7 @@ void EventFeed::go_on_behind(std::string_view last_id, const Client& client) con
     return;
   }
   for (const Event& event : events_) {
-    if (event.id > id && is_wanted(client, event)) client.stream->write(event.text);
+    if (event.id > id && is_wanted(client, event)) client.stream->write(event.text());
   }
 }
 

@@ -53,7 +53,11 @@ class EventFeed {
     Id id;  // {0, 0}: none.
     std::string_view type;
     std::string job_name;  // "": of no job.
-    std::string text;      // As it is sent.
+    // Most events of runs are never sent, so their data is formatted on first use.
+    std::function<std::string()> make_data;
+    mutable std::string formatted{};
+
+    const std::string& text() const;  // As it is sent.
   };
   struct Client {
     std::shared_ptr<net::BodyStream> stream;
@@ -64,6 +68,8 @@ class EventFeed {
 
   void tell(std::uint64_t index, std::string_view type, const std::string& job_name,
             std::string data);
+  void add(std::uint64_t index, std::string_view type, const std::string& job_name,
+           std::function<std::string()> make_data);
   void send(const Event& event);
   static bool is_wanted(const Client& client, const Event& event);
   void go_on_behind(std::string_view last_id, const Client& client) const;

@@ -120,10 +120,12 @@ state::Terms terms_of_query(const ListQuery& query) {
 bool read_state_conditions(const Exchange& exchange, state::JobConditions* conditions) {
   const std::string_view status = exchange.query("status");
   const std::string_view disabled = exchange.query("disabled");
-  if (!status.empty()) conditions->status = state::parse_status(status);
+  if (!status.empty()) {
+    conditions->status = state::parse_status(status);
+    if (conditions->status == state::Status::None && status != "untriggered") return false;
+  }
   if (!disabled.empty()) conditions->disabled = disabled == "true";
-  return (conditions->status != state::Status::None || status == "untriggered") &&
-         (conditions->disabled != false || disabled == "false");
+  return disabled.empty() || disabled == "true" || disabled == "false";
 }
 
 Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {

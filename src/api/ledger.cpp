@@ -218,13 +218,6 @@ void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
     row->set_blocked_by_job("(hidden)");
 }
 
-Result<model::Job> read_ledger_job(const store::Reader& reader, const std::string& name) {
-  auto job = state::find_job(reader, name);
-  if (!job) return fail(job.error());
-  if (!*job) return fail(ErrorCode::NotFound, "job " + name + " not found");
-  return std::move(**job);
-}
-
 Result<std::string> explanation_json(const store::Reader& reader, const auth::Principal& caller,
                                      const model::Job& job, Instant at, Instant now) {
   auto found = find_ledger_entry(reader, job, at, now);
@@ -273,7 +266,7 @@ void Api::add_ledger_routes() {
               [this](const ExchangePtr& exchange) {
                 on_worker(exchange, [this](const ExchangePtr& e) {
                   const auto reader = services_.store.snapshot();
-                  const auto job = read_ledger_job(*reader, e->parameter(0));
+                  const auto job = state::require_job(*reader, e->parameter(0));
                   if (!job) return e->error(job.error());
                   auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
                   if (!entries) return e->error(entries.error());
@@ -299,7 +292,7 @@ void Api::add_ledger_routes() {
                 }
                 on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
                   const auto reader = services_.store.snapshot();
-                  const auto job = read_ledger_job(*reader, e->parameter(0));
+                  const auto job = state::require_job(*reader, e->parameter(0));
                   if (!job) return e->error(job.error());
                   auto body = explanation_json(*reader, e->grant().principal(), *job, at,
                                                services_.clock.wall());

@@ -35,10 +35,6 @@ constexpr const char* kKeyAdvice =
 
 volatile std::sig_atomic_t is_import_interrupted = 0;
 
-bool is_import_flag_set(const Flags& flags, const Option& option) {
-  return config::read_bool(flags.get(option.name, kImportOptions));
-}
-
 void print_about_job(const std::string& job, const std::string& text) {
   print_line("job " + job + ": " + text);
   std::fflush(stdout);
@@ -87,7 +83,7 @@ Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::J
                 "use --cutover or --rollback");
   }
   JobUpload upload(client_of(flags), {.drop_history = true,
-                                      .disable = is_import_flag_set(flags, kDisabled),
+                                      .disable = flags.is_on(kDisabled.name),
                                       .advise = migrate::with_advice});
   if (const auto added = upload.add_file(source.label, source.jobs); !added)
     return fail(ErrorCode::Corrupt, source.label + ": " + added.error().message);
@@ -200,7 +196,7 @@ Result<int> import_jobs(const Flags& flags) {
         "expected exactly one source: the address of a cluster's HTTP API, a file or a data "
         "directory");
   }
-  const auto is_set = [&flags](const Option& option) { return is_import_flag_set(flags, option); };
+  const auto is_set = [&flags](const Option& option) { return flags.is_on(option.name); };
   if (std::ranges::count_if(std::array{kDisabled, kImportCheck, kCutover, kRollback}, is_set) > 1)
     return usage_error("use only one of --disabled, --check, --cutover and --rollback");
   const bool moves = is_set(kCutover) || is_set(kRollback);

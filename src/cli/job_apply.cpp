@@ -45,10 +45,6 @@ constexpr std::array kJobApplyOptions{
 constexpr std::array kJobValidateOptions{
     kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}, kFormat};
 
-bool has_switch(const Flags& flags, std::string_view name) {
-  return flags.has(name) && config::read_bool(flags.get(name, {}));
-}
-
 Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now) {
   std::vector<std::string> paths;
   if (flags.has("file")) paths = flags.given.find("file")->second;
@@ -62,8 +58,8 @@ Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now)
 }
 
 Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now) {
-  const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), has_switch(flags, "prune"),
-                                     now, has_switch(flags, "allow-empty")};
+  const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), flags.is_on("prune"), now,
+                                     flags.is_on("allow-empty")};
   if (flags.has("set") && !model::validate_name(options.set))
     return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
   const auto definitions = read_job_arguments(flags, now);
@@ -147,8 +143,8 @@ Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
 }
 
 Result<int> apply_job_files(const Flags& flags) {
-  const bool is_dry_run = has_switch(flags, "dry-run");
-  const bool must_ask = has_switch(flags, "prune") && !has_switch(flags, "yes") && !is_dry_run;
+  const bool is_dry_run = flags.is_on("dry-run");
+  const bool must_ask = flags.is_on("prune") && !flags.is_on("yes") && !is_dry_run;
   if (must_ask && ::isatty(STDIN_FILENO) == 0)
     return usage_error("--prune needs a terminal to confirm on, or --yes; nothing was changed");
   const Instant now = system_clock().wall();
@@ -232,7 +228,7 @@ Result<int> validate_job_files(const Flags& flags) {
                       : fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
                                     count_text(definitions->calendars.size(), "calendar"),
                                     count_text(errors, "error"), count_text(warnings, "warning")));
-  return errors > 0 || (warnings > 0 && has_switch(flags, "strict")) ? 1 : 0;
+  return errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0;
 }
 
 }  // namespace

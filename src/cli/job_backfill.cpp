@@ -31,18 +31,14 @@ constexpr Duration kBackfillPollInterval = milliseconds(250);
 // A backfill continues through a failover, so the command does too.
 constexpr Duration kBackfillOutageLimit = minutes(2);
 
-bool has_backfill_flag(const Flags& flags, std::string_view name) {
-  return config::read_bool(flags.get(name, kBackfillOptions));
-}
-
 std::uint64_t backfill_count(const json::object& backfill, std::string_view field) {
   return static_cast<std::uint64_t>(config::read_int(text_of(backfill, field)));
 }
 
 Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
                                     const std::string& name) {
-  json::object request{{"missed_only", has_backfill_flag(flags, "missed-only")},
-                       {"dry_run", has_backfill_flag(flags, "dry-run")},
+  json::object request{{"missed_only", flags.is_on("missed-only")},
+                       {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
   const auto from = read_job_time(client, name, flags.get("from", kBackfillOptions));
   const auto to = from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from;
@@ -106,17 +102,16 @@ Result<int> backfill_job(const Flags& flags) {
   const auto as_json = name ? wants_json(flags, kBackfillOptions) : fail(name.error());
   if (!as_json) return fail(as_json.error());
   const ApiClient client = client_of(flags);
-  auto backfill =
-      flags.has("from")
-          ? start_backfill(flags, client, *name)
-          : object_from(client.call(has_backfill_flag(flags, "cancel") ? "DELETE" : "GET",
-                                    job_path(*name) + "/backfill"));
-  const bool waits = has_backfill_flag(flags, "wait");
+  auto backfill = flags.has("from")
+                      ? start_backfill(flags, client, *name)
+                      : object_from(client.call(flags.is_on("cancel") ? "DELETE" : "GET",
+                                                job_path(*name) + "/backfill"));
+  const bool waits = flags.is_on("wait");
   if (backfill && waits) backfill = wait_for_backfill(client, *name, std::move(*backfill));
   if (!backfill) return fail(backfill.error());
   if (*as_json) {
     print_line(formatted(flags, json::serialize(*backfill)));
-  } else if (has_backfill_flag(flags, "dry-run")) {
+  } else if (flags.is_on("dry-run")) {
     print_line(backfill_preview_text(*backfill));
   } else {
     print_line("job " + *name + ": backfill " + backfill_summary(*backfill));
@@ -125,7 +120,7 @@ Result<int> backfill_job(const Flags& flags) {
   }
   const bool is_complete =
       backfill_count(*backfill, "succeeded") == backfill_count(*backfill, "total");
-  return waits && !is_complete && !has_backfill_flag(flags, "cancel") ? 1 : 0;
+  return waits && !is_complete && !flags.is_on("cancel") ? 1 : 0;
 }
 
 }  // namespace

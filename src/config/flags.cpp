@@ -42,6 +42,10 @@ std::string Flags::get(std::string_view name, std::span<const Option> options) c
   return option == nullptr ? std::string() : std::string(option->standard);
 }
 
+bool Flags::is_on(std::string_view name) const {
+  return has(name) && read_bool(get(name, {}));
+}
+
 Result<Flags> parse_flags(std::span<const std::string> arguments, std::span<const Option> options) {
   Flags flags;
   for (std::size_t i = 0; i < arguments.size(); ++i) {

@@ -24,6 +24,8 @@ struct Flags {
   bool has(std::string_view name) const { return given.find(name) != given.end(); }
   // The last value given, else the default of `options`.
   std::string get(std::string_view name, std::span<const Option> options) const;
+  // For a switch that is off by default.
+  bool is_on(std::string_view name) const;
 };
 
 // Errors are InvalidArgument, e.g. `unknown flag: --nope`, `flag needs an argument: --peer-id`,
