@@ -1,6 +1,6 @@
 add_executable(dkron_bench
   access_bench.cpp agent_fleet.cpp agents_bench.cpp api_bench.cpp brokers_bench.cpp
-  child_process.cpp cluster.cpp cluster_bench.cpp cluster_measures.cpp comparison.cpp
+  child_process.cpp cluster.cpp cluster_bench.cpp cluster_measures.cpp comparison.cpp costs_bench.cpp
   extensions_bench.cpp failover.cpp filter_measure.cpp fleet_cluster.cpp gossip_bench.cpp
   http_load.cpp job_load.cpp life_bench.cpp main.cpp nginx.cpp polling.cpp report.cpp
   run_bench.cpp run_figures.cpp run_measures.cpp saturation.cpp scenario_bench.cpp

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "base/open_files.h"
+#include "base/random.h"
 #include "child_process.h"
 #include "polling.h"
 
@@ -34,8 +35,14 @@ http {
   scgi_temp_path temp;
   uwsgi_temp_path temp;
   server {
-    return 200 "0123456789012345678901234567890123456789";
 )";
+constexpr const char* kShortResponse = R"(return 200 "0123456789012345678901234567890123456789";)";
+constexpr const char* kFileResponse = "root .; try_files /response =404;";
+
+void write_random_file(const std::filesystem::path& path, std::size_t bytes) {
+  std::ofstream file(path, std::ios::binary);
+  for (std::size_t i = 0; i < bytes; ++i) file.put(static_cast<char>(system_random().next()));
+}
 
 std::uint16_t find_free_port() {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -52,13 +59,14 @@ std::uint16_t find_free_port() {
 
 }  // namespace
 
-Nginx::Nginx() : port_(find_free_port()) {
+Nginx::Nginx(std::size_t random_bytes) : port_(find_free_port()) {
   if (!std::filesystem::exists(kNginxProgram))
     fatal("nginx is not installed; run packaging/install-deps --bench");
   directory_ = make_temporary_directory();
   const std::filesystem::path config = directory_ / "nginx.conf";
-  std::ofstream(config) << kNginxSettings << "    listen 127.0.0.1:" << port_
-                        << " backlog=4096;\n  }\n}\n";
+  write_random_file(directory_ / "response", random_bytes);
+  std::ofstream(config) << kNginxSettings << (random_bytes > 0 ? kFileResponse : kShortResponse)
+                        << "\n    listen 127.0.0.1:" << port_ << " backlog=4096;\n  }\n}\n";
   raise_open_files_limit();  // Without a master process, nginx keeps the limit that it inherits.
   pid_ = start_child({kNginxProgram, "-e", "stderr", "-p", directory_, "-c", config}, STDERR_FILENO,
                      STDOUT_FILENO);

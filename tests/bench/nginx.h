@@ -1,10 +1,11 @@
 // Nginx: the target of http jobs. It is one nginx process on a free loopback port, with its own
-// configuration, and responds to every request with 40 bytes.
+// configuration, and responds to every request with 40 bytes by default.
 #pragma once
 
 #include <sys/types.h>
 
 #include <boost/json.hpp>
+#include <cstddef>
 #include <cstdint>
 #include <filesystem>
 
@@ -12,7 +13,9 @@ namespace dkron::bench {
 
 class Nginx {
  public:
-  Nginx();  // Waits until it listens. A failure is fatal.
+  // Waits until it listens. A failure is fatal. With `random_bytes`, the response is that many
+  // bytes that cannot be compressed.
+  explicit Nginx(std::size_t random_bytes = 0);
   ~Nginx();
   Nginx(const Nginx&) = delete;
   Nginx& operator=(const Nginx&) = delete;
