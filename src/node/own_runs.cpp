@@ -31,10 +31,14 @@ model::Execution describe(const std::string& node, const node::RunKey& key, Inst
 }
 
 // Where the last `newest_bytes` of a file begin, but not before `offset`; 0: there.
+std::uint64_t newest_from(std::uint64_t size, std::uint64_t offset, std::uint64_t newest_bytes) {
+  return newest_bytes == 0 || size <= newest_bytes ? offset : std::max(offset, size - newest_bytes);
+}
+
 std::uint64_t newest_from(const Path& path, std::uint64_t offset, std::uint64_t newest_bytes) {
   std::error_code error;
   const std::uint64_t size = newest_bytes == 0 ? 0 : std::filesystem::file_size(path, error);
-  return error || size <= newest_bytes ? offset : std::max(offset, size - newest_bytes);
+  return error ? offset : newest_from(size, offset, newest_bytes);
 }
 
 // Whoever starts the run by hand may have put it into a trace of his own.
@@ -147,7 +151,7 @@ void OwnRuns::read_output(const node::RunKey& key, std::uint64_t offset, std::ui
                           rpc::NodeService::OnOutput done) {
   if (const std::string* output = runs_->find_returned_output(key)) {
     const std::uint64_t size = output->size();
-    if (newest_bytes != 0 && size > newest_bytes) offset = std::max(offset, size - newest_bytes);
+    offset = newest_from(size, offset, newest_bytes);
     return done(model::OutputPart{offset, output->substr(std::min(offset, size)), true});
   }
   const bool is_known = runs_->is_known(key);

@@ -8,6 +8,7 @@
 #include <array>
 #include <charconv>
 
+#include "rpc/byte_buffer.h"
 #include "rpc/metadata.h"
 #include "rpc/status.h"
 
@@ -35,9 +36,7 @@ class UnaryCall final : public Activity, public std::enable_shared_from_this<Una
   void start(bool is_old, bool is_second) {
     is_old_ = is_old;
     is_second_ = is_second;
-    bool own_buffer = false;
-    grpc::GenericSerialize<grpc::ProtoBufferWriter, Message>(*request_->message, &sent_,
-                                                             &own_buffer);
+    sent_ = to_byte_buffer(*request_->message);
     add_metadata(context_, *core_, request_->metadata);
     if (request_->limit) {
       const auto ns = request_->limit->count();

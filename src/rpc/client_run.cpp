@@ -7,6 +7,7 @@
 #include <atomic>
 
 #include "model/wire.h"
+#include "rpc/byte_buffer.h"
 #include "rpc/dispatch_messages.h"
 #include "types/v1/dkron.pb.h"
 

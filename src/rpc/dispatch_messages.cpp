@@ -1,7 +1,5 @@
 #include "rpc/dispatch_messages.h"
 
-#include <grpcpp/impl/codegen/proto_utils.h>
-
 #include <string>
 
 #include "model/twin_messages.h"
@@ -62,14 +60,6 @@ void set_status(const Result<void>& status, v1::DispatchStatus* message) {
 Result<void> read_status(const v1::DispatchStatus& message) {
   if (message.error_code().empty()) return {};
   return fail(parse_error_code(message.error_code()), message.error_text());
-}
-
-grpc::ByteBuffer to_byte_buffer(const google::protobuf::Message& message) {
-  grpc::ByteBuffer bytes;
-  bool owns_buffer = false;
-  grpc::GenericSerialize<grpc::ProtoBufferWriter, google::protobuf::Message>(message, &bytes,
-                                                                             &owns_buffer);
-  return bytes;
 }
 
 }  // namespace dkron::rpc

@@ -5,10 +5,6 @@
 #include "dispatch.pb.h"
 #include "rpc/calls.h"
 
-namespace grpc {
-class ByteBuffer;
-}  // namespace grpc
-
 namespace dkron::rpc {
 
 inline constexpr const char* kDispatchPath = "/dkron.v1.Dispatch/Runs";
@@ -19,7 +15,5 @@ Result<RunRequest> read_run_request(const ::types::v1::AgentRunRequest& message)
 
 void set_status(const Result<void>& status, v1::DispatchStatus* message);
 Result<void> read_status(const v1::DispatchStatus& message);
-
-grpc::ByteBuffer to_byte_buffer(const google::protobuf::Message& message);
 
 }  // namespace dkron::rpc

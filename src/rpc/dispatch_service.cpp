@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/log_batch.h"
 #include "model/wire.h"
+#include "rpc/byte_buffer.h"
 #include "rpc/client.h"
 #include "rpc/dispatch_messages.h"
 #include "rpc/message_pipe.h"

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "model/wire.h"
+#include "rpc/byte_buffer.h"
 #include "rpc/client_call.h"
 #include "rpc/client_run.h"
 #include "rpc/dispatch_messages.h"

@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "model/wire.h"
+#include "rpc/byte_buffer.h"
 #include "rpc/dispatch_messages.h"
 #include "rpc/status.h"
 #include "types/v1/dkron.pb.h"

@@ -9,7 +9,6 @@
 #include "scheduler/plan.h"
 #include "state/run_history.h"
 #include "state/views.h"
-#include "store/keys.h"
 
 namespace dkron::runner {
 namespace {
@@ -23,12 +22,9 @@ Result<std::vector<model::Job>> read_blocked_jobs(const store::Reader& reader,
                                                   const model::Job& job) {
   std::vector<model::Job> jobs{job};
   if (job.concurrency_key.empty()) return jobs;
-  const auto row = reader.get(store::keys::keyed_jobs(job.concurrency_key));
-  if (!row) return fail(row.error());
-  store::KeyedJobs keyed;
-  if (!keyed.ParseFromString(row->value_or("")))
-    return fail(ErrorCode::Corrupt, "the jobs of a concurrency key cannot be decoded");
-  for (const std::uint64_t uid : keyed.uids()) {
+  const auto keyed = state::read_keyed_jobs(reader, job.concurrency_key);
+  if (!keyed) return fail(keyed.error());
+  for (const std::uint64_t uid : keyed->uids()) {
     auto other = state::find_job(reader, uid);
     if (!other) return fail(other.error());
     if (*other && uid != job.uid) jobs.push_back(std::move(**other));

@@ -27,8 +27,8 @@ raft::Outcome accept(const google::protobuf::MessageLite& answer) {
 
 Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
   const auto kind = static_cast<Kind>(command.kind);
-  const bool defers_groups = kind == Kind::Started || kind == Kind::Done;
-  if (!std::exchange(defers_groups_, defers_groups) || !defers_groups) write_deferred();
+  defers_groups_ = kind == Kind::Started || kind == Kind::Done;
+  if (!defers_groups_) write_deferred();
   batch_.set_save_point();
   const std::size_t changes_before = changes_.size();
   auto outcome = dispatch(command);
@@ -39,6 +39,7 @@ Result<raft::Outcome> Applier::apply(const raft::CommandView& command) {
     failing_jobs_.clear();
   }
   if (auto disabled = disable_failing_jobs(); !disabled) return fail(disabled.error());
+  if (!defers_groups_) groups_.clear();
   return outcome;
 }
 

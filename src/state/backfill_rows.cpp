@@ -5,27 +5,10 @@
 #include <string_view>
 #include <utility>
 
+#include "state/scan_rows.h"
 #include "store/keys.h"
 
 namespace dkron::state {
-namespace {
-
-template <class Row, class Visit>
-Result<void> visit_backfill_rows(const store::Reader& reader, const std::string& prefix,
-                                 Visit visit) {
-  bool is_readable = true;
-  auto scanned = reader.scan(
-      prefix, store::keys::end_of(prefix), [&](std::string_view key, std::string_view value) {
-        Row row;
-        is_readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-        if (is_readable) visit(key, std::move(row));
-        return is_readable;
-      });
-  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable backfill row");
-  return scanned;
-}
-
-}  // namespace
 
 std::uint32_t running_of(const store::Backfill& backfill) {
   return backfill.launched() -
@@ -47,18 +30,21 @@ store::BackfillTimes encode_times(const std::vector<Instant>& times) {
 Result<std::optional<store::Backfill>> find_backfill(const store::Reader& reader,
                                                      std::uint64_t uid) {
   std::optional<store::Backfill> found;
-  const auto visited = visit_backfill_rows<store::Backfill>(
-      reader, store::keys::backfill(uid),
-      [&found](std::string_view, store::Backfill row) { found = std::move(row); });
+  const auto visited = scan_prefix<store::Backfill>(
+      reader, store::keys::backfill(uid), [&found](std::string_view, store::Backfill row) {
+        found = std::move(row);
+        return true;
+      });
   if (!visited) return fail(visited.error());
   return found;
 }
 
 Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader& reader) {
   std::vector<store::Backfill> running;
-  const auto visited = visit_backfill_rows<store::Backfill>(
-      reader, "b/", [&running](std::string_view, store::Backfill row) {
+  const auto visited =
+      scan_prefix<store::Backfill>(reader, "b/", [&running](std::string_view, store::Backfill row) {
         if (row.status() == store::Backfill::RUNNING) running.push_back(std::move(row));
+        return true;
       });
   if (!visited) return fail(visited.error());
   return running;
@@ -66,12 +52,13 @@ Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader&
 
 Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, std::uint64_t uid) {
   std::vector<Instant> times;
-  const auto visited = visit_backfill_rows<store::BackfillTimes>(
+  const auto visited = scan_prefix<store::BackfillTimes>(
       reader, store::keys::backfill_times(uid),
       [&times](std::string_view, const store::BackfillTimes& row) {
         Instant time = Instant::from_unix(0);
         for (const std::int64_t step : row.steps_ns())
           times.push_back(time = time + Duration(step));
+        return true;
       });
   if (!visited) return fail(visited.error());
   return times;
@@ -79,10 +66,11 @@ Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, st
 
 Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid) {
   BackfilledRuns runs;
-  const auto visited = visit_backfill_rows<store::BackfilledRun>(
+  const auto visited = scan_prefix<store::BackfilledRun>(
       reader, store::keys::backfilled_of(uid),
       [&runs](std::string_view key, store::BackfilledRun row) {
         runs.emplace(store::keys::ledger_instant(key), std::move(row));
+        return true;
       });
   if (!visited) return fail(visited.error());
   return runs;

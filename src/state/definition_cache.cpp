@@ -25,11 +25,7 @@ std::shared_ptr<const DefinitionCache::Entry> DefinitionCache::parse(std::uint64
   entry->bytes = std::move(bytes);
   entry->job = model::to_job(entry->definition, store::JobState());
   size_bytes_ += estimated_size(*entry);
-  while (!entries_.empty() && size_bytes_ > capacity_bytes_) {
-    next_victim_ = (next_victim_ + 1) % entries_.bucket_count();
-    if (entries_.begin(next_victim_) != entries_.end(next_victim_))
-      erase(entries_.begin(next_victim_)->first);
-  }
+  while (!entries_.empty() && size_bytes_ > capacity_bytes_) erase(victims_.next(entries_)->first);
   entries_.emplace(uid, entry);
   return entry;
 }

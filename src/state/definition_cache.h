@@ -11,6 +11,7 @@
 #include <string>
 #include <unordered_map>
 
+#include "base/eviction_cursor.h"
 #include "model/job.h"
 #include "store.pb.h"
 
@@ -38,7 +39,7 @@ class DefinitionCache {
   const std::size_t capacity_bytes_;
   std::unordered_map<std::uint64_t, std::shared_ptr<const Entry>> entries_;  // By uid.
   std::size_t size_bytes_ = 0;
-  std::size_t next_victim_ = 0;  // A bucket of entries_.
+  EvictionCursor victims_;
 };
 
 }  // namespace dkron::state

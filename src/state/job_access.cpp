@@ -15,12 +15,9 @@ using auth::Capability;
 
 Result<bool> may_write_key_holders(const store::Reader& reader, const auth::Principal& principal,
                                    const std::string& key) {
-  const auto row = reader.get(store::keys::keyed_jobs(key));
-  if (!row) return fail(row.error());
-  store::KeyedJobs holders;
-  if (!holders.ParseFromString(row->value_or("")))
-    return fail(ErrorCode::Corrupt, "the jobs of a concurrency key cannot be decoded");
-  for (const std::uint64_t uid : holders.uids()) {
+  const auto holders = read_keyed_jobs(reader, key);
+  if (!holders) return fail(holders.error());
+  for (const std::uint64_t uid : holders->uids()) {
     const auto name = reader.get(store::keys::name_of(uid));
     if (!name) return fail(name.error());
     if (*name && !auth::may(principal, Capability::Write, **name)) return false;

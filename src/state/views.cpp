@@ -7,6 +7,7 @@
 #include "model/run_limit.h"
 #include "model/twin_messages.h"
 #include "state/calendars.h"
+#include "state/scan_rows.h"
 #include "store/keys.h"
 
 namespace dkron::state {
@@ -35,29 +36,9 @@ Result<std::optional<Message>> find(const store::Reader& reader, const std::stri
   return std::optional<Message>(std::move(*message));
 }
 
-// Scans a prefix and parses each row; a damaged row ends the scan with an Error.
-template <class Message, class Visit>
-Result<void> scan_rows(const store::Reader& reader, const std::string& from, const std::string& to,
-                       Visit visit) {
-  Error damaged;
-  bool ok = true;
-  auto scanned = reader.scan(from, to, [&](std::string_view key, std::string_view value) {
-    auto message = parse<Message>(value);
-    if (!message) {
-      ok = false;
-      damaged = message.error();
-      return false;
-    }
-    return visit(key, std::move(*message));
-  });
-  if (!scanned) return scanned;
-  if (!ok) return fail(damaged);
-  return {};
-}
-
-template <class Message, class Visit>
-Result<void> scan_prefix(const store::Reader& reader, const std::string& prefix, Visit visit) {
-  return scan_rows<Message>(reader, prefix, keys::end_of(prefix), std::move(visit));
+Result<std::optional<model::Job>> with_days(const store::Reader& reader, model::Job job) {
+  if (auto read = read_days(reader, &job); !read) return fail(read.error());
+  return job;
 }
 
 Result<std::optional<model::Job>> join(const store::Reader& reader,
@@ -68,9 +49,7 @@ Result<std::optional<model::Job>> join(const store::Reader& reader,
   if (!state) return fail(state.error());
   // Definition and state are written together; a gap between two reads means that it was deleted.
   if (!*state) return std::nullopt;
-  model::Job job = model::to_job(**definition, **state);
-  if (auto read = read_days(reader, &job); !read) return fail(read.error());
-  return job;
+  return with_days(reader, model::to_job(**definition, **state));
 }
 
 // Of the attempts whose next one waits.
@@ -115,9 +94,14 @@ Result<std::optional<model::Job>> find_job_definition(const store::Reader& reade
   const auto definition = find<store::JobDefinition>(reader, keys::definition(name));
   if (!definition) return fail(definition.error());
   if (!*definition) return std::nullopt;
-  model::Job job = model::to_job(**definition, store::JobState());
-  if (auto read = read_days(reader, &job); !read) return fail(read.error());
-  return job;
+  return with_days(reader, model::to_job(**definition, store::JobState()));
+}
+
+Result<store::KeyedJobs> read_keyed_jobs(const store::Reader& reader,
+                                         const std::string& concurrency_key) {
+  auto row = find<store::KeyedJobs>(reader, keys::keyed_jobs(concurrency_key));
+  if (!row) return fail(row.error());
+  return row->value_or(store::KeyedJobs());
 }
 
 Result<model::Job> require_job(const store::Reader& reader, const std::string& name) {

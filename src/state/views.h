@@ -24,6 +24,9 @@ Result<std::optional<model::Job>> find_job(const store::Reader& reader, std::uin
 // Without the fields of its state, which saves a read.
 Result<std::optional<model::Job>> find_job_definition(const store::Reader& reader,
                                                       const std::string& name);
+// The jobs that have this concurrency key.
+Result<store::KeyedJobs> read_keyed_jobs(const store::Reader& reader,
+                                         const std::string& concurrency_key);
 // NotFound if there is no such job.
 Result<model::Job> require_job(const store::Reader& reader, const std::string& name);
 

@@ -53,13 +53,8 @@ void RowCache::insert(std::string_view key, const Overlay::Change& value) const 
   size_bytes_ += size;
 }
 
-// In the order of the hashes. LRU would keep nothing useful when too many jobs run in turn.
 void RowCache::evict() const {
-  while (size_bytes_ > capacity_bytes_) {
-    next_victim_ = (next_victim_ + 1) % rows_.bucket_count();
-    if (rows_.begin(next_victim_) != rows_.end(next_victim_))
-      erase(rows_.find(rows_.begin(next_victim_)->first));
-  }
+  while (size_bytes_ > capacity_bytes_) erase(victims_.next(rows_));
 }
 
 void RowCache::erase(Rows::iterator row) const {

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "base/eviction_cursor.h"
 #include "store/overlay.h"
 #include "store/store.h"
 
@@ -52,7 +53,7 @@ class RowCache final : public Reader {
   const std::size_t capacity_bytes_;
   mutable Rows rows_;
   mutable std::size_t size_bytes_ = 0;
-  mutable std::size_t next_victim_ = 0;  // A bucket of rows_.
+  mutable EvictionCursor victims_;
 };
 
 }  // namespace dkron::store

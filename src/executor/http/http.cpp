@@ -85,10 +85,8 @@ Result<void> append_to(const Path& path, std::string_view bytes) {
 
 // Whether prepare() neither reads a file nor takes long.
 bool is_quick_to_prepare(const Config& config) {
-  return std::ranges::all_of(config, [](const auto& setting) {
-    const auto& [key, value] = setting;
-    const bool names_file = key.ends_with("File") && !value.empty();
-    return !names_file && value.size() <= kReturnedOutputLimitBytes;
+  return !names_http_files(config) && std::ranges::all_of(config, [](const auto& setting) {
+    return setting.second.size() <= kReturnedOutputLimitBytes;
   });
 }
 

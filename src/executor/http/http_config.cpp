@@ -254,6 +254,11 @@ Result<void> validate_http(const Config& config) {
   return read_body(config, &plan);
 }
 
+bool names_http_files(const Config& config) {
+  return !find_value(config, "tlsCertificateFile").empty() ||
+         !find_value(config, "tlsRootCAsFile").empty();
+}
+
 Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
   HttpPlan plan;
   if (!find_value(config, "debug").empty()) {

@@ -29,6 +29,9 @@ Result<Duration> parse_request_timeout(std::string_view text);
 std::vector<std::string> http_warnings(const Config& config);
 void simplify_http_settings(Config* config);
 
+// Whether plan_http() reads files for this config.
+bool names_http_files(const Config& config);
+
 Result<void> validate_http(const Config& config);
 // The debug output hides the settings that are in `secret_config`.
 Result<HttpPlan> plan_http(const Config& config, const Config& secret_config = {});
