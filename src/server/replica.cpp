@@ -87,6 +87,7 @@ Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft
 
 Result<void> Replica::load() {
   if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) return loaded;
+  store_->size_cache_for(index_.size());
   const auto cluster = state::read_cluster(store_->reader());
   if (!cluster) return fail(cluster.error());
   is_paused_ = cluster->paused();
@@ -176,6 +177,7 @@ void Replica::on_applied(const state::Changes& changes, std::uint64_t index) {
     for (const OnChange& subscriber : after_index_) subscriber(change);
   }
   for (const OnEntry& subscriber : entry_subscribers_) subscriber(changes, index);
+  store_->size_cache_for(index_.size());
 }
 
 void Replica::update(const state::Change& change) {

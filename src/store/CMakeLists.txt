@@ -1,6 +1,6 @@
 dkron_library(store
-  SOURCES generations.cpp keys.cpp offline.cpp overlay.cpp rebuild.cpp rocks_reads.cpp row_bytes.cpp row_cache.cpp
-          store.cpp
+  SOURCES generations.cpp keys.cpp kind_partitioner.cpp offline.cpp overlay.cpp rebuild.cpp rocks_reads.cpp
+          row_bytes.cpp row_cache.cpp store.cpp
   DEPS dkron_base RocksDB::rocksdb)
 dkron_library(memory_store SOURCES memory_store.cpp DEPS dkron_store)
 dkron_test(store

@@ -263,6 +263,7 @@ class GenerationStore final : public Store {
     return below_->finish_incoming(name);
   }
   void discard_incoming() override { below_->discard_incoming(); }
+  void size_cache_for(std::size_t jobs) override { below_->size_cache_for(jobs); }
   std::uint64_t memory_bytes() const override { return below_->memory_bytes(); }
 
  private:

@@ -21,6 +21,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "store/generations.h"
+#include "store/kind_partitioner.h"
 #include "store/offline.h"
 #include "store/overlay.h"
 #include "store/rocks_reads.h"
@@ -33,9 +34,13 @@ constexpr std::size_t kWriteBufferBytes = std::size_t{8} * 1024 * 1024;
 constexpr int kWriteBuffers = 2;
 constexpr double kMemtableBloomRatio = 0.02;
 constexpr std::size_t kKindBytes = 2;  // Of a key, see keys.h.
-// Holds what is read again: the state rows of tens of thousands of jobs. Behind it are the system's
-// own copies of the files. More would only keep blocks of files that are gone by now.
-constexpr std::size_t kBlockCacheBytes = std::size_t{16} * 1024 * 1024;
+// As much as a compaction takes from level 0, so that it rewrites little of the next level.
+constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
+// The block cache grows with the jobs, so that it holds their definitions and states. A larger one
+// would only keep the blocks of deleted files.
+constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
+constexpr std::size_t kJobsPerBlockCacheStep = 50'000;
+constexpr std::size_t kBlockCacheLimitBytes = std::size_t{512} << 20;
 constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
@@ -226,7 +231,7 @@ class DatabaseLog final : public rocksdb::Logger {
   }
 };
 
-rocksdb::Options database_options() {
+rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   rocksdb::Options options;
   options.create_if_missing = true;
   options.write_buffer_size = kWriteBufferBytes;
@@ -245,10 +250,13 @@ rocksdb::Options database_options() {
   options.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewCappedPrefixTransform(kKindBytes));
   options.level_compaction_dynamic_level_bytes = true;
+  options.max_bytes_for_level_base = kBaseLevelBytes;
+  options.sst_partitioner_factory = make_kind_partitioner();
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(kBlockCacheBytes);
+  table.block_cache = std::move(block_cache);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;
+  table.pin_l0_filter_and_index_blocks_in_cache = true;
   // In parts of a block's size. Whole, those of a large file fit into no shard of the cache, and
   // would be read anew for each look-up.
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
@@ -265,7 +273,8 @@ class RocksStore final : public Store {
 
   Result<void> open_database() {
     rocksdb::DB* db = nullptr;
-    const auto status = rocksdb::DB::Open(database_options(), database_path().string(), &db);
+    const auto status =
+        rocksdb::DB::Open(database_options(block_cache_), database_path().string(), &db);
     if (!status.ok()) return failure(status);
     slot_->fill(db);
     batch_ = std::make_unique<DatabaseBatch>(db);
@@ -399,6 +408,12 @@ class RocksStore final : public Store {
     return replace_database();
   }
 
+  void size_cache_for(std::size_t jobs) override {
+    const std::size_t bytes =
+        std::min(kBlockCacheStepBytes * (1 + jobs / kJobsPerBlockCacheStep), kBlockCacheLimitBytes);
+    if (std::exchange(block_cache_bytes_, bytes) != bytes) block_cache_->SetCapacity(bytes);
+  }
+
   std::uint64_t memory_bytes() const override {
     const auto pin = slot_->pin();
     if (pin.get() == nullptr) return 0;
@@ -453,7 +468,7 @@ class RocksStore final : public Store {
       if (!linked) return linked;
     }
     if (auto synced = fsync_directory(staged_path()); !synced) return synced;
-    auto options = database_options();
+    auto options = database_options(block_cache_);
     options.create_if_missing = false;
     rocksdb::DB* raw = nullptr;
     const auto status = rocksdb::DB::OpenForReadOnly(options, staged_path().string(), &raw);
@@ -489,6 +504,8 @@ class RocksStore final : public Store {
   }
 
   Path directory_;
+  std::size_t block_cache_bytes_ = kBlockCacheStepBytes;
+  const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(block_cache_bytes_);
   std::shared_ptr<Slot> slot_;
   LiveReader reader_;
   std::unique_ptr<DatabaseBatch> batch_;
