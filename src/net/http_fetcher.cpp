@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <climits>
 #include <deque>
 #include <iterator>
@@ -23,6 +22,7 @@
 #include "base/heap.h"
 #include "net/http_exchange.h"
 #include "net/http_pool.h"
+#include "net/socket_watch.h"
 
 namespace dkron::net {
 namespace {
@@ -74,11 +74,9 @@ struct Transfer {
 class MultiFetcher final : public Fetcher {
  public:
   explicit MultiFetcher(std::size_t open_limit)
-      : open_limit_(std::min(open_limit, file_limit() / 2)),
-        epoll_(::epoll_create1(EPOLL_CLOEXEC)),
-        wake_(::eventfd(0, EFD_CLOEXEC)) {
-    DK_ASSERT(epoll_.is_open() && wake_.is_open());
-    watch(wake_.get(), EPOLLIN);
+      : open_limit_(std::min(open_limit, file_limit() / 2)), wake_(::eventfd(0, EFD_CLOEXEC)) {
+    DK_ASSERT(wake_.is_open());
+    sockets_.watch(wake_.get(), EPOLLIN);
     thread_ = std::thread([this] { run(); });
   }
   ~MultiFetcher() override { stop(); }
@@ -119,12 +117,11 @@ class MultiFetcher final : public Fetcher {
   void collect_ended();
   int wait_ms() const;
 
-  void watch(int fd, std::uint32_t events);
   static int on_socket(CURL*, curl_socket_t fd, int what, void* self, void*) noexcept;
   static int on_timer(CURLM*, long timeout_ms, void* self) noexcept;
 
   std::size_t open_limit_;
-  UniqueFd epoll_;
+  SocketWatch sockets_;
   UniqueFd wake_;
   std::mutex mutex_;
   std::deque<Order> orders_;
@@ -243,13 +240,9 @@ void MultiFetcher::finish(Transfer* transfer) {
 }
 
 void MultiFetcher::wait() {
-  std::array<epoll_event, 256> events;
-  const int count =
-      ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), wait_ms());
   int running = 0;
-  for (int i = 0; i < count; ++i) {
-    const epoll_event& event = events[static_cast<std::size_t>(i)];
-    if (event.data.fd == wake_.get()) {
+  for (const SocketWatch::Event& event : sockets_.wait(wait_ms())) {
+    if (event.fd == wake_.get()) {
       eventfd_t ignored = 0;
       ::eventfd_read(wake_.get(), &ignored);
       continue;
@@ -258,7 +251,7 @@ void MultiFetcher::wait() {
     if ((event.events & EPOLLIN) != 0) what |= CURL_CSELECT_IN;
     if ((event.events & EPOLLOUT) != 0) what |= CURL_CSELECT_OUT;
     if ((event.events & (EPOLLERR | EPOLLHUP)) != 0) what |= CURL_CSELECT_ERR;
-    curl_multi_socket_action(multi_, event.data.fd, what, &running);
+    curl_multi_socket_action(multi_, event.fd, what, &running);
   }
   if (system_clock().steady() < timer_at_) return;
   timer_at_ = Duration::max();  // It sets the next one.
@@ -290,23 +283,15 @@ void MultiFetcher::collect_ended() {
   }
 }
 
-void MultiFetcher::watch(int fd, std::uint32_t events) {
-  epoll_event event{};
-  event.events = events;
-  event.data.fd = fd;
-  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0) return;
-  ::epoll_ctl(epoll_.get(), EPOLL_CTL_MOD, fd, &event);
-}
-
 int MultiFetcher::on_socket(CURL*, curl_socket_t fd, int what, void* self, void*) noexcept {
   auto* fetcher = static_cast<MultiFetcher*>(self);
   if (what == CURL_POLL_REMOVE) {
-    ::epoll_ctl(fetcher->epoll_.get(), EPOLL_CTL_DEL, fd, nullptr);
+    fetcher->sockets_.ignore(fd);
     return 0;
   }
   const std::uint32_t in = (what & CURL_POLL_IN) != 0 ? EPOLLIN : 0U;
   const std::uint32_t out = (what & CURL_POLL_OUT) != 0 ? EPOLLOUT : 0U;
-  fetcher->watch(fd, in | out);
+  fetcher->sockets_.watch(fd, in | out);
   return 0;
 }
 
