@@ -27,7 +27,7 @@ class GatedControl final : public state::Control {
       : next_(next), gate_(gate), timer_(loop.make_timer()) {}
 
   void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override {
-    const state::Requirement needed = state::requirement_to_save(job);
+    const state::Requirement needed = requirement_to_save(job);
     when_allowed(needed, std::move(done), [this, job = std::move(job), options](auto d) mutable {
       next_.set_job(std::move(job), std::move(options), std::move(d));
     });
@@ -35,7 +35,7 @@ class GatedControl final : public state::Control {
   void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
                     state::OnDone done) override {
     state::Requirement highest;
-    for (const model::Job& job : jobs) highest.raise_to(state::requirement_to_save(job));
+    for (const model::Job& job : jobs) highest.raise_to(requirement_to_save(job));
     when_allowed(highest, std::move(done), [this, jobs = std::move(jobs), options](auto d) mutable {
       next_.restore_jobs(std::move(jobs), options, std::move(d));
     });
@@ -75,6 +75,12 @@ class GatedControl final : public state::Control {
   std::string leader_name() const override { return next_.leader_name(); }
 
  private:
+  // Finding the requirement parses the schedule, and the newest version meets any.
+  state::Requirement requirement_to_save(const model::Job& job) const {
+    return gate_.committed() >= state::kMaxClusterVersion ? state::Requirement()
+                                                          : state::requirement_to_save(job);
+  }
+
   // Calls `pass_on(done)`, or `done` with the refusal.
   template <class Done, class PassOn>
   void when_allowed(const state::Requirement& requirement, Done done, PassOn pass_on,
