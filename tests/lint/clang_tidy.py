@@ -1,7 +1,8 @@
-"""Runs clang-tidy on one translation unit per directory.
+"""Runs clang-tidy on a few large translation units.
 
-Parsing the headers of the standard library, protobuf and GoogleTest is nearly all that clang-tidy costs, so the new
-files of a directory are included in a single unit. A unit that passed is not checked again until its input changes.
+Checking the headers of the standard library, protobuf and GoogleTest is nearly all that clang-tidy costs, so the new
+files of several directories are included in a single unit. A unit that passed is not checked again until its input
+changes.
 """
 
 import collections
@@ -12,6 +13,13 @@ import re
 import shlex
 import subprocess
 
+# The directories below src/ that share a unit. Each has its own namespace, so their private names do not clash.
+SHARED_UNITS = {
+    "engine": "cluster leader node notify processor raft rpc runner scheduler server simulate state store",
+    "programs": "agent api archive cli jobfile migrate recover",
+    "executors": "executor plugin process",
+    "libraries": "auth base codec config cron discovery dkron4 gossip model net oidc secrets telemetry",
+}
 # Two files with an entry point cannot share a unit.
 ENTRY_POINT = re.compile(r"^(int main|extern \"C\" int LLVMFuzzerTestOneInput)\(", re.MULTILINE)
 # Checks that .clang-tidy's patterns select in version 19 only. They are off, so that both versions agree.
@@ -28,13 +36,21 @@ ADDED_AFTER_16 = """
 """.split()
 
 
+def find_unit_name(name: str) -> str:
+    path = pathlib.PurePath(name)
+    for unit, directories in SHARED_UNITS.items():
+        if path.parts[0] == "src" and path.parts[1] in directories.split():
+            return unit
+    return str(path.parent)
+
+
 def group_into_units(root: pathlib.Path, files: list[str]) -> dict[str, list[str]]:
-    """Returns the files of each unit by the unit's name."""
+    """Returns the files of each unit by the unit's name, the largest unit first."""
     units = collections.defaultdict(list)
     for name in files:
         is_program = ENTRY_POINT.search((root / name).read_text())
-        units[name if is_program else str(pathlib.PurePath(name).parent)].append(name)
-    return dict(units)
+        units[name if is_program else find_unit_name(name)].append(name)
+    return dict(sorted(units.items(), key=lambda unit: -len(unit[1])))
 
 
 def read_flags(build: pathlib.Path) -> list[str]:
