@@ -166,6 +166,8 @@ void bench_spread(const BenchOptions& options) {
     memory.push_back(server.resident_mb());
   }
 
+  const double rate_in_window =
+      read_run_totals(server).succeeded / static_cast<double>(window.to - window.from);
   const double scheduled = count_spread_times(window, jobs, period_s);
   const RunTotals totals = wait_for_results(server, scheduled);
   // A prime stride samples all seconds of the period, and all positions within a burst.
@@ -173,6 +175,8 @@ void bench_spread(const BenchOptions& options) {
                                       Instant::from_unix(window.to), options.is_long ? 199 : 23);
   server.kill();
   note("spread: start lag is from a sample of " + std::to_string(sample.lags_ms.size()) + " runs");
+  report("spread: runs due", scheduled / static_cast<double>(window.to - window.from), "/s", 0, 0);
+  report("spread: runs recorded", rate_in_window, "/s", 0, 0);
   report("spread: start lag p99", sample.lag_ms(0.99), "ms", 250, -1);
   report("spread: start lag p50", sample.lag_ms(0.5), "ms", 0, 0);
   report("spread: scheduled times missed", scheduled - totals.succeeded - totals.failed, "", 0, -1);
