@@ -84,6 +84,7 @@ std::shared_ptr<grpc::Channel> Channels::connect(const std::string& address, Tar
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, peer.is_ours ? kPingPauseOfOursMs : kPingPauseMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingLimitMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
+  arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   arguments.SetMaxReceiveMessageSize(kMessageLimitBytes);
   return grpc::CreateCustomChannel(
       uri_of(address),
