@@ -32,4 +32,9 @@ if(DKRON_TESTS)
   set_tests_properties(ui.browser PROPERTIES
     TIMEOUT 1500 LABELS "ui;cores=1.2" COST 200
     ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+  add_test(NAME soak.ui_speed CONFIGURATIONS soak
+    COMMAND ${DKRON_NPM} run --silent test:browser -- many WORKING_DIRECTORY ${source})
+  set_tests_properties(soak.ui_speed PROPERTIES
+    TIMEOUT 300 LABELS soak RUN_SERIAL TRUE
+    ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;DKRON_SOAK=1")
 endif()

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { finish } from './browser';
 import { useServer } from './single';
 
+// Measurements need an idle machine, so only `./dev soak` runs them.
+const measurement = test.runIf(process.env.DKRON_SOAK === '1');
 const COUNT = 100_000;
 const nameOf = (i: number) => `job-${String(i).padStart(5, '0')}`;
 const { open } = useServer((server) =>
@@ -48,7 +50,7 @@ test('only what is in sight is read and drawn', async () => {
   await finish(seen);
 });
 
-test('the first jobs are there within a second', async () => {
+measurement('the first jobs are there within a second', async () => {
   const seen = await open('/jobs');
   const { page } = seen;
   const firstRow = async () => {
@@ -62,7 +64,7 @@ test('the first jobs are there within a second', async () => {
   await finish(seen);
 });
 
-test('scrolling leaves time for 50 frames a second', async () => {
+measurement('scrolling leaves time for 50 frames a second', async () => {
   const seen = await open('/jobs');
   const { page } = seen;
   await page.getByRole('link', { name: 'job-00000' }).waitFor();
