@@ -1,5 +1,5 @@
 dkron_library(rpc
-  SOURCES acl_handlers.cpp channel_credentials.cpp gate.cpp method_table.cpp peer_trust.cpp run_handlers.cpp
+  SOURCES acl_handlers.cpp byte_buffer.cpp channel_credentials.cpp gate.cpp method_table.cpp peer_trust.cpp run_handlers.cpp
           channels.cpp client.cpp client_call.cpp client_run.cpp generic_service.cpp grpc_setup.cpp handlers.cpp otel_environment.cpp
           handler_support.cpp job_writes.cpp recovery_client.cpp recovery_handlers.cpp run_messages.cpp run_stream.cpp
           server.cpp server_call.cpp standing.cpp status.cpp trace_exporter.cpp
