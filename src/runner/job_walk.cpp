@@ -7,10 +7,11 @@
 
 namespace dkron::runner {
 
-JobWalk::JobWalk(Services services, std::string purpose, MakeCommand make)
+JobWalk::JobWalk(Services services, std::string purpose, MakeCommand make, Duration page_pause)
     : services_(std::move(services)),
       purpose_(std::move(purpose)),
       make_(std::move(make)),
+      page_pause_(page_pause),
       timer_(services_.loop.make_timer()) {}
 
 void JobWalk::start() {
@@ -96,7 +97,9 @@ void JobWalk::propose(Result<Page> page) {
 void JobWalk::turn_to(const std::string& next) {
   from_ = next;
   is_under_way_ = !next.empty();
-  if (is_under_way_) {
+  if (is_under_way_ && page_pause_ > Duration::zero()) {
+    timer_->start(page_pause_, [this] { read_page(); });
+  } else if (is_under_way_) {
     read_page();
   } else if (delay_logged_) {
     log::info("runner: Finished the delayed scan of all jobs", {{"purpose", purpose_}});

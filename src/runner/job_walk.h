@@ -28,8 +28,9 @@ class JobWalk {
   using MakeCommand = std::function<Result<std::optional<raft::Command>>(
       const store::Reader& reader, const model::Job& job, Instant now)>;
 
-  // `purpose` is for the log.
-  JobWalk(Services services, std::string purpose, MakeCommand make);
+  // `purpose` is for the log. `page_pause` passes between one page's outcome and the next page.
+  JobWalk(Services services, std::string purpose, MakeCommand make,
+          Duration page_pause = Duration::zero());
 
   // From the first job on; a walk that is under way begins anew.
   void start();
@@ -51,6 +52,7 @@ class JobWalk {
   Services services_;
   const std::string purpose_;
   const MakeCommand make_;
+  const Duration page_pause_;
   std::unique_ptr<Timer> timer_;
   bool is_under_way_ = false;
   bool delay_logged_ = false;

@@ -143,5 +143,20 @@ TEST(LedgerCleaner, trims_the_ledgers_of_resting_jobs_once_a_day) {
   EXPECT_TRUE(leader.workers.tasks.empty());
 }
 
+TEST_F(JobWalkTest, the_ledger_cleaner_pauses_between_pages) {
+  make_jobs(2 * kPageJobs + 1);
+  LedgerCleaner cleaner(leader_.services());
+  cleaner.start();
+  leader_.loop.pass(LedgerCleaner::kFirstPause);
+  for (int page = 0; page < 3; ++page) {
+    ASSERT_EQ(leader_.workers.tasks.size(), 1U);
+    leader_.work();
+    leader_.loop.pass(LedgerCleaner::kPagePause / 2);
+    EXPECT_TRUE(leader_.workers.tasks.empty());
+    leader_.loop.pass(LedgerCleaner::kPagePause / 2);
+  }
+  EXPECT_TRUE(leader_.workers.tasks.empty());
+}
+
 }  // namespace
 }  // namespace dkron::runner

@@ -22,7 +22,8 @@ Result<std::optional<raft::Command>> trim_if_old(const store::Reader& reader, co
 }  // namespace
 
 LedgerCleaner::LedgerCleaner(const Services& services)
-    : walk_(services, "delete old ledger rows", trim_if_old), timer_(services.loop.make_timer()) {}
+    : walk_(services, "delete old ledger rows", trim_if_old, kPagePause),
+      timer_(services.loop.make_timer()) {}
 
 void LedgerCleaner::start() {
   timer_->start(kFirstPause, [this] { clean(); });

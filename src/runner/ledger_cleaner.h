@@ -17,6 +17,9 @@ class LedgerCleaner {
   // After taking office, so that it does not compete with what is due then; and between two walks.
   static constexpr Duration kFirstPause = minutes(5);
   static constexpr Duration kPause = hours(24);
+  // The scan is not urgent, and without pauses it takes a whole core away from runs. A million
+  // jobs take about 40 minutes.
+  static constexpr Duration kPagePause = seconds(5);
 
   explicit LedgerCleaner(const Services& services);
 
