@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "runner/services.h"
@@ -42,7 +43,9 @@ class Admission {
   // `ticket`: its place in the line, which no other job has. `targets`: how many it had.
   void hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid, std::size_t targets);
   // The jobs that are held no longer, of each node the first in line: as many as it has room for.
-  std::vector<std::uint64_t> release();
+  // A job from an earlier call keeps its places while it is in `loading`, where it waits for its
+  // definition. Otherwise more jobs would be read than can run, and be held back and read again.
+  std::vector<std::uint64_t> release(const std::unordered_set<std::uint64_t>& loading = {});
   std::vector<std::uint64_t> release_all();
   std::size_t held() const { return held_; }
 
@@ -61,6 +64,7 @@ class Admission {
   std::size_t all_reserved_ = 0;
   std::map<std::string, Queue> queues_;  // Likewise; none is empty.
   std::size_t held_ = 0;
+  std::map<std::string, std::vector<Held>> released_;  // By node; pruned by the next release().
 };
 
 }  // namespace dkron::runner

@@ -113,6 +113,7 @@ void Launcher::add_decided(const std::map<std::uint64_t, Instant>& jobs) {
 }
 
 void Launcher::stop() {
+  ++term_;
   decided_ = {};
   scheduler_.stop();
   scheduler_.clear();
@@ -227,7 +228,7 @@ void Launcher::look_for_room() {
   }
   room_timer_->start(kRoomPause, [this] { look_for_room(); });
   const Duration now = services_.clock.steady();
-  if (now < next_review_) return launch(admission_.release());
+  if (now < next_review_) return launch(admission_.release(loading_));
   launch(admission_.release_all());
   const Duration by_count = kReviewPauseOfJob * static_cast<std::int64_t>(held_.size());
   const Duration by_cost = kReviewPauseOfCost * (services_.clock.steady() - now);
@@ -397,10 +398,10 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
     if (!services_.index.find(uid, &jobs.emplace_back())) jobs.pop_back();
   }
   const bool accepted = services_.workers.try_post(
-      [this, uids, jobs = std::move(jobs), reader = &services_.store.reader(),
+      [this, uids, term = term_, jobs = std::move(jobs), reader = &services_.store.reader(),
        zone = services_.server_zone, post = services_.loop.poster()] {
-        post([this, uids, loaded = load_planned(*reader, jobs, zone)]() mutable {
-          on_loaded(uids, std::move(loaded));
+        post([this, uids, term, loaded = load_planned(*reader, jobs, zone)]() mutable {
+          if (term == term_) on_loaded(uids, std::move(loaded));
         });
       });
   if (accepted) return;

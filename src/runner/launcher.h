@@ -115,6 +115,7 @@ class Launcher {
   // Were held back since their last outcome; with their tickets.
   std::unordered_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
+  std::uint64_t term_ = 0;  // Counts stop(). A read from before it may have missed an edit.
   std::unordered_map<std::uint64_t, Planned> cache_;
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration next_review_{0};

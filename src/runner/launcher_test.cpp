@@ -107,6 +107,34 @@ TEST(Launcher, reads_a_job_again_that_was_edited_while_it_was_read) {
   EXPECT_EQ(leader.nodes.wanted.value().at("place"), "other");
 }
 
+TEST(Launcher, ignores_a_definition_that_was_read_in_an_earlier_term) {
+  Leader leader;
+  store::SetJobCommand job;
+  *job.mutable_definition() = job_named("a");
+  model::set_time(job.mutable_next(), at(kStart));
+  leader.bench.apply(state::Kind::SetJob, job);
+  ASSERT_TRUE(state::load_index(leader.bench.store.reader(), &leader.index));
+  GroupIds groups(leader.clock);
+  Launcher launcher(leader.services(), groups);
+  launcher.start();
+  leader.loop.run();
+  leader.workers.tasks.front()();
+  leader.workers.tasks.pop_front();
+  auto old_read = leader.loop.take_tasks();
+  launcher.stop();
+
+  (*job.mutable_definition()->mutable_tags()->mutable_entries())["place"] = "other";
+  leader.bench.apply(state::Kind::SetJob, job);
+  launcher.start();
+  leader.loop.run();
+  ASSERT_EQ(old_read.size(), 1U);
+  old_read.front()();
+  EXPECT_TRUE(leader.proposals.empty());
+  leader.work();
+  ASSERT_EQ(leader.proposals.size(), 1U);
+  EXPECT_EQ(leader.nodes.wanted, model::StringMap({{"place", "other"}}));
+}
+
 TEST(Launcher, launches_a_job_that_is_held_back_once_it_is_given_another_node) {
   Leader leader;
   leader.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
@@ -280,6 +308,28 @@ TEST_F(Backlogs, what_is_late_for_want_of_room_goes_as_fast_as_there_is_room) {
   leader_.nodes.backlogs.clear();
   pass(Launcher::kRoomPause);
   EXPECT_EQ(launched_, 500U);
+}
+
+TEST_F(Backlogs, released_jobs_keep_their_places_while_their_definitions_are_read) {
+  leader_.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
+  start(100, "@every 1h", kStart + 1);
+  pass(seconds(1));
+  ASSERT_EQ(launcher_.held_back(), 100U);
+  // An edit removes a definition from the cache, as a large backlog does.
+  leader_.index.visit([this](const state::JobSummary& job) {
+    state::JobChanged edit;
+    edit.summary = job;
+    edit.definition_changed = true;
+    launcher_.on_change(edit);
+  });
+  leader_.nodes.backlogs["n1"].waiting -= 10;
+  for (int i = 0; i < 5; ++i) leader_.loop.pass(Launcher::kRoomPause);
+  EXPECT_EQ(launcher_.held_back(), 90U);
+  EXPECT_EQ(leader_.workers.tasks.size(), 1U);
+  settle();
+  EXPECT_EQ(launched_, 10U);
+  pass(Launcher::kRoomPause);
+  EXPECT_EQ(launched_, 20U);
 }
 
 TEST_F(Backlogs, more_jobs_every_second_than_may_be_replayed_catch_up) {

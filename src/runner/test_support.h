@@ -41,6 +41,8 @@ class ManualLoop final : public TaskLoop {
   }
   std::unique_ptr<Timer> make_timer() override { return std::make_unique<ManualTimer>(*this); }
 
+  // Removes the posted tasks, so that a test can deliver them later.
+  std::deque<Task> take_tasks() { return std::exchange(tasks_, {}); }
   void run() {
     for (;;) {
       if (!tasks_.empty()) {
