@@ -413,7 +413,6 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
 }
 
 void Launcher::on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded) {
-  if (!scheduler_.is_running()) return;
   if (cache_.size() + loaded.size() > kCachedJobs) cache_.clear();
   for (Planned& planned : loaded) {
     const std::uint64_t uid = planned.job->uid;

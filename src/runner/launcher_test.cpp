@@ -81,58 +81,54 @@ TEST(Launcher, records_what_was_due_before_a_restore_and_launches_what_comes_beh
   EXPECT_EQ(leader.bench.ledger("a").front().outcome(), store::LedgerRow::LAUNCHED);
 }
 
-TEST(Launcher, reads_a_job_again_that_was_edited_while_it_was_read) {
-  Leader leader;
-  store::SetJobCommand job;
-  *job.mutable_definition() = job_named("a");
-  model::set_time(job.mutable_next(), at(kStart));
-  leader.bench.apply(state::Kind::SetJob, job);
-  ASSERT_TRUE(state::load_index(leader.bench.store.reader(), &leader.index));
-  GroupIds groups(leader.clock);
-  Launcher launcher(leader.services(), groups);
-  launcher.start();
-  leader.loop.run();
-  const auto read = std::move(leader.workers.tasks.front());
-  leader.workers.tasks.pop_front();
-  read();  // Not yet told.
-  (*job.mutable_definition()->mutable_tags()->mutable_entries())["place"] = "other";
-  leader.bench.apply(state::Kind::SetJob, job);
-  for (const auto& change : leader.bench.changes_of<state::JobChanged>()) {
-    leader.index.apply(change);
-    launcher.on_change(change);
+// A worker has read the definition of a due job, and the launcher has not received it yet.
+class PendingRead : public testing::Test {
+ protected:
+  void SetUp() override {
+    *job_.mutable_definition() = job_named("a");
+    model::set_time(job_.mutable_next(), at(kStart));
+    leader_.bench.apply(state::Kind::SetJob, job_);
+    ASSERT_TRUE(state::load_index(leader_.bench.store.reader(), &leader_.index));
+    launcher_.start();
+    leader_.loop.run();
+    leader_.workers.tasks.front()();
+    leader_.workers.tasks.pop_front();
   }
-  leader.loop.run();
-  leader.work();
-  ASSERT_EQ(leader.proposals.size(), 1U);
-  EXPECT_EQ(leader.nodes.wanted.value().at("place"), "other");
+  void edit_job() {
+    (*job_.mutable_definition()->mutable_tags()->mutable_entries())["place"] = "other";
+    leader_.bench.apply(state::Kind::SetJob, job_);
+  }
+
+  Leader leader_;
+  store::SetJobCommand job_;
+  GroupIds groups_{leader_.clock};
+  Launcher launcher_{leader_.services(), groups_};
+};
+
+TEST_F(PendingRead, is_repeated_if_the_job_was_edited) {
+  edit_job();
+  for (const auto& change : leader_.bench.changes_of<state::JobChanged>()) {
+    leader_.index.apply(change);
+    launcher_.on_change(change);
+  }
+  leader_.loop.run();
+  leader_.work();
+  ASSERT_EQ(leader_.proposals.size(), 1U);
+  EXPECT_EQ(leader_.nodes.wanted.value().at("place"), "other");
 }
 
-TEST(Launcher, ignores_a_definition_that_was_read_in_an_earlier_term) {
-  Leader leader;
-  store::SetJobCommand job;
-  *job.mutable_definition() = job_named("a");
-  model::set_time(job.mutable_next(), at(kStart));
-  leader.bench.apply(state::Kind::SetJob, job);
-  ASSERT_TRUE(state::load_index(leader.bench.store.reader(), &leader.index));
-  GroupIds groups(leader.clock);
-  Launcher launcher(leader.services(), groups);
-  launcher.start();
-  leader.loop.run();
-  leader.workers.tasks.front()();
-  leader.workers.tasks.pop_front();
-  auto old_read = leader.loop.take_tasks();
-  launcher.stop();
-
-  (*job.mutable_definition()->mutable_tags()->mutable_entries())["place"] = "other";
-  leader.bench.apply(state::Kind::SetJob, job);
-  launcher.start();
-  leader.loop.run();
+TEST_F(PendingRead, is_ignored_in_a_later_term) {
+  auto old_read = leader_.loop.take_tasks();
+  launcher_.stop();
+  edit_job();
+  launcher_.start();
+  leader_.loop.run();
   ASSERT_EQ(old_read.size(), 1U);
   old_read.front()();
-  EXPECT_TRUE(leader.proposals.empty());
-  leader.work();
-  ASSERT_EQ(leader.proposals.size(), 1U);
-  EXPECT_EQ(leader.nodes.wanted, model::StringMap({{"place", "other"}}));
+  EXPECT_TRUE(leader_.proposals.empty());
+  leader_.work();
+  ASSERT_EQ(leader_.proposals.size(), 1U);
+  EXPECT_EQ(leader_.nodes.wanted, model::StringMap({{"place", "other"}}));
 }
 
 TEST(Launcher, launches_a_job_that_is_held_back_once_it_is_given_another_node) {
