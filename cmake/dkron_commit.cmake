@@ -11,7 +11,7 @@ elseif(NOT commit MATCHES "^[0-9a-f]+$")
   message(FATAL_ERROR "DKRON_COMMIT must be a commit's hash in lower-case hexadecimal, not '${commit}'")
 endif()
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT [[
-#include "cli/commit.h"
+#include "tools/cli/commit.h"
 
 const char* dkron::cli::commit() {
   return "@commit@";

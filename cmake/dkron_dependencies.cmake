@@ -46,7 +46,7 @@ function(dkron_use_archives)
   endwhile()
 endfunction()
 
-# Exactly this version: see src/raft/libraft.h.
+# Exactly this version: see src/storage/raft/libraft.h.
 dkron_require_pkg(RAFT "raft=0.22.1")
 # Linked statically: Debian 12 itself has an older one, and the package must run there without backports.
 find_library(DKRON_LIBRAFT_ARCHIVE libraft.a)

@@ -11,7 +11,8 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # As its manual asks for where there are precompiled headers (dkron_targets.cmake).
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
+    ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
   else()
@@ -26,6 +27,7 @@ endif()
 # NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
 set(CMAKE_C_FLAGS_RELEASE "-O2")
+set(DKRON_COLD_OPTIONS "$<$<CONFIG:Release>:-Og>" CACHE STRING "Optimisation of cold code; see dkron_library")
 if(DKRON_SANITIZE OR DKRON_FUZZ)
   # What a report needs are the lines of its stacks; compiles in 60 % of the time of -O2 -g.
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")

@@ -22,7 +22,8 @@ function(dkron_headers name)
   target_link_libraries(${name} PRIVATE dkron_proto dkron_warnings)
   target_precompile_headers(${name} PRIVATE
     <algorithm> <array> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex> <optional> <set> <span>
-    <string> <string_view> <tl/expected.hpp> <unordered_map> <variant> <vector> <store.pb.h> ${ARGN})
+    <string> <string_view> <tl/expected.hpp> <unordered_map> <variant> <vector> <store.pb.h>
+    <boost/json.hpp> <fmt/format.h> ${ARGN})
 endfunction()
 
 function(dkron_take_headers target from)
@@ -39,30 +40,68 @@ if(DKRON_TESTS)
   endif()
 endif()
 
-# dkron_library(<folder> SOURCES ... [DEPS ...]): one folder, one static library, called dkron_<folder>.
+# Unit tests, and the code that only they use.
+set(DKRON_TEST_FILES "(_test|_test_main|(^|/)test_[a-z_]+)\\.cpp$")
+
+# dkron_find_sources(<variable> INCLUDE|EXCLUDE <file to omit>...): the test files of the calling folder and its
+# sub-folders, or the other files.
+function(dkron_find_sources variable tests)
+  file(GLOB_RECURSE files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
+  list(FILTER files ${tests} REGEX ${DKRON_TEST_FILES})
+  list(REMOVE_ITEM files "" ${ARGN})
+  set(${variable} ${files} PARENT_SCOPE)
+endfunction()
+
+# dkron_library(<folder> [COLD] [COLD_FOLDERS ...] [UNITS ...] [SOURCES ... | OMIT ...] [DEPS ...]): the static library
+# dkron_<folder>, made of the SOURCES, or else of the folder's .cpp files except tests and those to OMIT.
+#
+# COLD code is on no path that runs for each execution or request. It gets little optimisation, which halves its compile
+# time. COLD_FOLDERS says the same of sub-folders. The sub-folders in UNITS are each compiled by themselves, so that an
+# edit recompiles less.
 function(dkron_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "COLD_FOLDERS;UNITS;SOURCES;OMIT;DEPS" ${ARGN})
+  if(NOT ARG_SOURCES)
+    dkron_find_sources(ARG_SOURCES EXCLUDE ${ARG_OMIT})
+  endif()
   add_library(dkron_${name} STATIC ${ARG_SOURCES})
   target_include_directories(dkron_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src)
   target_link_libraries(dkron_${name} PUBLIC ${ARG_DEPS} PRIVATE dkron_warnings)
   dkron_take_headers(dkron_${name} dkron_common_headers)
+  set_target_properties(dkron_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  foreach(source ${ARG_SOURCES})
+    string(REGEX MATCH "^[^/]+" folder ${source})
+    set(unit main)
+    if(folder IN_LIST ARG_UNITS)
+      set(unit ${folder})
+    endif()
+    if(ARG_COLD OR folder IN_LIST ARG_COLD_FOLDERS)
+      set(unit ${unit}_cold)
+      set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/dkron_${name}.dir/Unity/unity_${unit}_cxx.cxx
+                                  PROPERTIES COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}")
+    endif()
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+  endforeach()
+  set_property(GLOBAL APPEND PROPERTY DKRON_HOT_OBJECTS "$<FILTER:$<TARGET_OBJECTS:dkron_${name}>,EXCLUDE,_cold_cxx>")
 endfunction()
 
 if(DKRON_TESTS)
   add_custom_target(dkron_unit_tests)  # What runs under the sanitizers: unit tests and simulators.
 endif()
 
-# dkron_test(<folder> SOURCES ... [DEPS ...]): the folder's unit tests, one program and one ctest entry
-# "unit.<folder>". Test data is read relative to the source tree (DKRON_SOURCE_DIR).
+# dkron_test(<folder> [SOURCES ... | OMIT ...] [EXTRA ...] [DEPS ...]): the folder's unit tests, one program and one
+# ctest entry "unit.<folder>". Test data is read relative to the source tree (DKRON_SOURCE_DIR).
 function(dkron_test name)
   if(NOT DKRON_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;OMIT;EXTRA;DEPS" ${ARGN})
+  if(NOT ARG_SOURCES)
+    dkron_find_sources(ARG_SOURCES INCLUDE ${ARG_OMIT})
+  endif()
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
-  add_executable(${name}_test ${ARG_SOURCES})
+  add_executable(${name}_test ${ARG_SOURCES} ${ARG_EXTRA})
   target_compile_definitions(${name}_test PRIVATE DKRON_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_link_libraries(${name}_test PRIVATE
     ${ARG_DEPS} dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
@@ -74,30 +113,4 @@ function(dkron_test name)
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT 900
       ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
   endif()
-endfunction()
-
-# dkron_fuzz(<name> SOURCES ... DEPS ... SEEDS <directory> [RUNS <count>]): tests/fuzz/<name>.cpp with libFuzzer. The
-# ctest entry "fuzz.<name>" runs the seeds and their mutations, RUNS inputs in all: about two seconds' worth.
-if(DKRON_FUZZ)
-  add_custom_target(dkron_fuzzers)  # All of them, and nothing that they do not need.
-  find_program(LLVM_SYMBOLIZER NAMES llvm-symbolizer-19 llvm-symbolizer-16)
-endif()
-function(dkron_fuzz name)
-  if(NOT DKRON_FUZZ)
-    return()
-  endif()
-  cmake_parse_arguments(ARG "" "SEEDS;RUNS" "SOURCES;DEPS" ${ARGN})
-  if(NOT ARG_RUNS)
-    set(ARG_RUNS 1000)
-  endif()
-  add_executable(fuzz_${name} ${ARG_SOURCES})
-  add_dependencies(dkron_fuzzers fuzz_${name})
-  target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
-  target_link_libraries(fuzz_${name} PRIVATE ${ARG_DEPS})
-  dkron_take_headers(fuzz_${name} dkron_common_headers)
-  add_test(NAME fuzz.${name}
-           COMMAND ${PROJECT_SOURCE_DIR}/tests/fuzz/run $<TARGET_FILE:fuzz_${name}> ${ARG_RUNS} ${ARG_SEEDS})
-  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/corpus_${name})
-  set_tests_properties(fuzz.${name} PROPERTIES
-    TIMEOUT 900 LABELS batch ENVIRONMENT "ASAN_SYMBOLIZER_PATH=${LLVM_SYMBOLIZER}")
 endfunction()

@@ -19,10 +19,11 @@ set_tests_properties(tidy lint tools.lint tools.runner PROPERTIES TIMEOUT 1800 L
 # At the lowest priority, a first run of lint lasts nearly as long as the whole suite.
 set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200 TIMEOUT 3000)
 
-set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>")
+set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>"
+             PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
 
 # dkron_integration_test(<name> TIMEOUT <s> [CORES <n>] [SECONDS <s>] [FILE <name>] [ARGUMENTS ...] [ENVIRONMENT ...]):
-# runs test_<name>.py of the calling directory, or else of tests/integration, as "integration.<name>". CORES is its
+# runs tests/integration/<subject>/test_<name>.py as "integration.<name>". CORES is its
 # average CPU use and SECONDS its usual duration; the test runner schedules by both.
 function(dkron_integration_test name)
   cmake_parse_arguments(ARG "" "TIMEOUT;CORES;SECONDS;FILE" "ARGUMENTS;ENVIRONMENT" ${ARGN})
@@ -33,9 +34,9 @@ function(dkron_integration_test name)
       set(ARG_${key} ${value})
     endif()
   endwhile()
-  set(script ${CMAKE_CURRENT_SOURCE_DIR}/test_${ARG_FILE}.py)
-  if(NOT EXISTS ${script})
-    set(script ${PROJECT_SOURCE_DIR}/tests/integration/test_${ARG_FILE}.py)
+  file(GLOB script ${PROJECT_SOURCE_DIR}/tests/integration/*/test_${ARG_FILE}.py)
+  if(NOT script)
+    message(FATAL_ERROR "No folder of tests/integration has test_${ARG_FILE}.py")
   endif()
   add_test(NAME integration.${name} COMMAND ${python} ${script} ${ARG_ARGUMENTS})
   set(environment ${programs} TEST_TIMEOUT_S=${ARG_TIMEOUT} ${ARG_ENVIRONMENT})
@@ -128,8 +129,8 @@ set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It 
 # dkron_soak_test(<name> <file> [ARGUMENTS ...] [ENVIRONMENT ...]): a long variant, run by ./dev soak.
 function(dkron_soak_test name file)
   cmake_parse_arguments(ARG "" "" "ARGUMENTS;ENVIRONMENT" ${ARGN})
-  add_test(NAME soak.${name} CONFIGURATIONS soak
-           COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/integration/test_${file}.py ${ARG_ARGUMENTS})
+  file(GLOB script integration/*/test_${file}.py)
+  add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${python} "${script}" ${ARG_ARGUMENTS})
   set(environment ${programs} ${ARG_ENVIRONMENT})
   set_tests_properties(soak.${name} PROPERTIES
     TIMEOUT 3600 LABELS soak SKIP_RETURN_CODE 77 ENVIRONMENT "${environment}")

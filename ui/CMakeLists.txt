@@ -1,5 +1,5 @@
 # The web page: one file with all that the program serves under /ui/ (see pack.mjs), embedded by
-# src/api. npm runs only when something of this folder changed.
+# src/roles/api. npm runs only when something of this folder changed.
 find_program(DKRON_NPM npm REQUIRED)
 find_program(DKRON_NODE node REQUIRED)
 set(source ${CMAKE_CURRENT_SOURCE_DIR})

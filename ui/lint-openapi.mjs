@@ -1,5 +1,5 @@
 // Lints the OpenAPI document on standard input with the default rules of `redocly lint`, and prints the
-// problems as JSON for tests/integration/test_openapi.py. The library is a tenth of that command's size.
+// problems as JSON for tests/integration/interfaces/test_openapi.py. The library is a tenth of that command's size.
 import { stdin, stdout } from 'node:process';
 import { text } from 'node:stream/consumers';
 

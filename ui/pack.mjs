@@ -1,4 +1,4 @@
-// Packs the files of a folder into one, which the program embeds (src/api/ui.cpp reads it):
+// Packs the files of a folder into one, which the program embeds (src/roles/api/ui.cpp reads it):
 // a line "name <tab> content type <tab> size <tab> compressed size" for each file, an empty line, then the
 // contents in this order, each as it is and compressed.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -4,9 +4,9 @@
 #include <limits>
 
 #include "agent/daemon.h"
-#include "base/base64.h"
-#include "cluster/server_tags.h"
-#include "config/interfaces.h"
+#include "coordination/cluster/server_tags.h"
+#include "domain/config/interfaces.h"
+#include "lib/base/text/base64.h"
 
 namespace dkron::agent {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/membership.h"
-#include "config/address.h"
-#include "config/config.h"
+#include "coordination/cluster/membership.h"
+#include "domain/config/address.h"
+#include "domain/config/config.h"
 
 namespace dkron::agent {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "cluster/server_tags.h"
+#include "coordination/cluster/server_tags.h"
 
 namespace dkron::agent {
 namespace {

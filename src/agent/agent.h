@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "base/error.h"
-#include "config/config.h"
+#include "domain/config/config.h"
+#include "lib/base/error.h"
 
 namespace dkron::agent {
 

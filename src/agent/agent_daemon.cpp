@@ -2,8 +2,8 @@
 
 #include <charconv>
 
-#include "base/log.h"
-#include "base/random.h"
+#include "lib/base/log.h"
+#include "lib/base/random.h"
 
 namespace dkron::agent {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "agent/core.h"
-#include "node/node_calls.h"
+#include "roles/node/node_calls.h"
 
 namespace dkron::agent {
 

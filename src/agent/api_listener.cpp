@@ -1,7 +1,7 @@
 #include "agent/api_listener.h"
 
-#include "base/log.h"
-#include "config/address.h"
+#include "domain/config/address.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 

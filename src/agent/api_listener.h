@@ -4,8 +4,8 @@
 #include <memory>
 
 #include "agent/core.h"
-#include "api/api.h"
-#include "net/http_server.h"
+#include "lib/net/http/http_server.h"
+#include "roles/api/api.h"
 
 namespace dkron::agent {
 

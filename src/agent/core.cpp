@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include "agent/advertised_plugins.h"
 #include "agent/executors.h"
 #include "agent/metrics/node_gauges.h"
 #include "agent/node_security.h"
-#include "agent/plugins.h"
-#include "base/log.h"
-#include "cluster/server_tags.h"
-#include "net/certificate_check.h"
-#include "recover/online/survey.h"
+#include "agent/plugins/advertised_plugins.h"
+#include "agent/plugins/plugins.h"
+#include "coordination/cluster/server_tags.h"
+#include "coordination/recover/online/survey.h"
+#include "lib/base/log.h"
+#include "lib/net/tls/certificate_check.h"
 
 namespace dkron::agent {
 namespace {

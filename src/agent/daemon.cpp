@@ -1,14 +1,14 @@
 #include "agent/daemon.h"
 
 #include "agent/agent_daemon.h"
-#include "agent/fenced_daemon.h"
 #include "agent/node_security.h"
+#include "agent/recovery/fenced_daemon.h"
+#include "agent/recovery/survivor_daemon.h"
 #include "agent/server_daemon.h"
-#include "agent/survivor_daemon.h"
-#include "base/log.h"
-#include "recover/formats.h"
-#include "recover/ingest.h"
-#include "recover/recovery.h"
+#include "coordination/recover/formats.h"
+#include "coordination/recover/ingest.h"
+#include "coordination/recover/recovery.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 namespace {

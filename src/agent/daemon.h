@@ -12,12 +12,12 @@
 #include <string>
 #include <vector>
 
-#include "base/error.h"
-#include "cluster/stop.h"
-#include "config/config.h"
-#include "net/loop.h"
-#include "process/reaper.h"
-#include "recover/online/transition.h"
+#include "coordination/cluster/stop.h"
+#include "coordination/recover/online/transition.h"
+#include "domain/config/config.h"
+#include "lib/base/error.h"
+#include "lib/net/loop.h"
+#include "lib/process/reaper.h"
 
 namespace dkron::agent {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 
-#include "base/assert.h"
-#include "base/go_text.h"
-#include "executor/brokers.h"
-#include "executor/builtin.h"
-#include "executor/containers.h"
+#include "extensions/executor/brokers.h"
+#include "extensions/executor/builtin.h"
+#include "extensions/executor/containers.h"
+#include "lib/base/assert.h"
+#include "lib/base/text/go_text.h"
 
 namespace dkron::agent {
 namespace {

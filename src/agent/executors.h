@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "config/config.h"
-#include "executor/registry.h"
-#include "net/loop.h"
-#include "process/process.h"
+#include "domain/config/config.h"
+#include "extensions/executor/registry.h"
+#include "lib/net/loop.h"
+#include "lib/process/process.h"
 
 namespace dkron::agent {
 

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "base/file.h"
+#include "lib/base/file.h"
 
 namespace dkron::agent {
 

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "agent/plugins.h"
-#include "leader/cluster_nodes.h"
+#include "agent/plugins/plugins.h"
+#include "roles/leader/cluster_nodes.h"
 
 namespace dkron::agent {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <optional>
 
-#include "base/go_text.h"
-#include "net/certificate_role.h"
+#include "lib/base/text/go_text.h"
+#include "lib/net/tls/certificate_role.h"
 
 namespace dkron::agent {
 namespace {

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "base/base64.h"
-#include "base/log.h"
-#include "base/paths.h"
-#include "state/secret_rows.h"
+#include "core/state/secrets/secret_rows.h"
+#include "lib/base/log.h"
+#include "lib/base/paths.h"
+#include "lib/base/text/base64.h"
 
 namespace dkron::agent {
 namespace {

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "config/config.h"
-#include "secrets/vault.h"
-#include "server/replica.h"
+#include "domain/config/config.h"
+#include "domain/secrets/vault.h"
+#include "roles/server/replica.h"
 
 namespace dkron::agent {
 

@@ -1,9 +1,9 @@
 #include "agent/security.h"
 
 #include "agent/node_security.h"
-#include "api/backend.h"
-#include "base/log.h"
-#include "state/access_rows.h"
+#include "core/state/access/access_rows.h"
+#include "lib/base/log.h"
+#include "roles/api/backend.h"
 
 namespace dkron::agent {
 namespace {

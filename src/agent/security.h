@@ -10,11 +10,11 @@
 
 #include "agent/addresses.h"
 #include "agent/secret_store.h"
-#include "api/guard.h"
-#include "cluster/peer_table.h"
-#include "oidc/service.h"
-#include "server/replica.h"
-#include "state/control.h"
+#include "coordination/cluster/peer_table.h"
+#include "core/state/control.h"
+#include "extensions/oidc/service.h"
+#include "roles/api/guard.h"
+#include "roles/server/replica.h"
 
 namespace dkron::api {
 class StatusBackend;

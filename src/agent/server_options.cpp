@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "base/log.h"
-#include "cluster/server_tags.h"
+#include "coordination/cluster/server_tags.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "agent/core.h"
-#include "raft/node.h"
-#include "recover/online/live_group.h"
-#include "server/replica.h"
+#include "coordination/recover/online/live_group.h"
+#include "roles/server/replica.h"
+#include "storage/raft/node.h"
 
 namespace dkron::agent {
 

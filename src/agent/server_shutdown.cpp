@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/log.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 namespace {

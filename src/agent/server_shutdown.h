@@ -9,12 +9,12 @@
 #include <memory>
 
 #include "agent/core.h"
-#include "cluster/hand_over.h"
-#include "cluster/leaderless.h"
-#include "cluster/leave_check.h"
-#include "leader/leader.h"
-#include "server/leader_locator.h"
-#include "server/replica.h"
+#include "coordination/cluster/hand_over.h"
+#include "coordination/cluster/leaderless.h"
+#include "coordination/cluster/leave_check.h"
+#include "roles/leader/leader.h"
+#include "roles/server/leader_locator.h"
+#include "roles/server/replica.h"
 
 namespace dkron::agent {
 

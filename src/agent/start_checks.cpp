@@ -7,16 +7,16 @@
 #include <utility>
 
 #include "agent/node_security.h"
+#include "agent/recovery/stored_node.h"
 #include "agent/secret_store.h"
-#include "agent/stored_node.h"
-#include "config/interfaces.h"
-#include "net/certificate_check.h"
-#include "net/loop.h"
-#include "net/tls.h"
-#include "recover/formats.h"
-#include "rpc/trace_exporter.h"
-#include "telemetry/statsd.h"
-#include "telemetry/statsd_socket.h"
+#include "coordination/recover/formats.h"
+#include "coordination/rpc/trace_exporter.h"
+#include "domain/config/interfaces.h"
+#include "lib/net/loop.h"
+#include "lib/net/tls/certificate_check.h"
+#include "lib/net/tls/tls.h"
+#include "lib/telemetry/statsd.h"
+#include "lib/telemetry/statsd_socket.h"
 
 namespace dkron::agent {
 namespace {

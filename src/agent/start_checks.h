@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "agent/addresses.h"
-#include "base/error.h"
-#include "config/config.h"
+#include "domain/config/config.h"
+#include "lib/base/error.h"
 
 namespace dkron::agent {
 

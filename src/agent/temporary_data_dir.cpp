@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <utility>
 
-#include "base/checksum.h"
-#include "base/log.h"
+#include "lib/base/checksum.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 namespace {

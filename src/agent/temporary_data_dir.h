@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "base/error.h"
-#include "base/file.h"
-#include "config/config.h"
+#include "domain/config/config.h"
+#include "lib/base/error.h"
+#include "lib/base/file.h"
 
 namespace dkron::agent {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
-#include "base/test_directory.h"
+#include "lib/base/test_directory.h"
 
 namespace dkron::agent {
 namespace {

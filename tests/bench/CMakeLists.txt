@@ -1,9 +1,15 @@
-add_executable(dkron_bench
-  access_bench.cpp agent_fleet.cpp agents_bench.cpp api_bench.cpp brokers_bench.cpp
-  child_process.cpp cluster.cpp cluster_bench.cpp cluster_measures.cpp comparison.cpp costs_bench.cpp
-  extensions_bench.cpp failover.cpp filter_measure.cpp fleet_cluster.cpp gossip_bench.cpp
-  http_load.cpp job_load.cpp life_bench.cpp main.cpp nginx.cpp polling.cpp report.cpp
-  run_bench.cpp run_figures.cpp run_measures.cpp saturation.cpp scenario_bench.cpp
-  server_process.cpp simulate_bench.cpp)
-target_link_libraries(dkron_bench PRIVATE dkron_base dkron_gossip dkron_net dkron_rpc Boost::json PkgConfig::RDKAFKA dkron_warnings)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+set(libraries dkron_base dkron_gossip dkron_net dkron_rpc Boost::json PkgConfig::RDKAFKA dkron_warnings)
+
+add_executable(dkron_bench EXCLUDE_FROM_ALL ${sources})
+target_link_libraries(dkron_bench PRIVATE ${libraries})
 dkron_take_headers(dkron_bench dkron_common_headers)
+add_dependencies(dkron_bench dkron)
+
+if(DKRON_TESTS)
+  add_dependencies(dkron_bench dkron_test_plugins)
+  # The tests never run the benchmarks, and only check that they still compile.
+  add_library(dkron_bench_check OBJECT ${sources})
+  target_link_libraries(dkron_bench_check PRIVATE ${libraries} dkron_unoptimised GTest::gmock)
+  dkron_take_headers(dkron_bench_check dkron_test_headers)
+endif()

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 namespace dkron::bench {
 namespace {

@@ -14,11 +14,11 @@
 #include <thread>
 #include <vector>
 
-#include "gossip/service.h"
-#include "net/loop.h"
-#include "net/port.h"
-#include "rpc/client.h"
-#include "rpc/server.h"
+#include "coordination/gossip/service.h"
+#include "coordination/rpc/client/client.h"
+#include "coordination/rpc/server/server.h"
+#include "lib/net/loop.h"
+#include "lib/net/port.h"
 
 namespace dkron::bench {
 

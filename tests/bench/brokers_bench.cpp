@@ -13,10 +13,10 @@
 #include <map>
 #include <thread>
 
-#include "base/file.h"
 #include "benches.h"
 #include "http_load.h"
-#include "net/http_server.h"
+#include "lib/base/file.h"
+#include "lib/net/http/http_server.h"
 #include "report.h"
 #include "server_process.h"
 

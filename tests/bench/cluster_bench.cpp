@@ -4,12 +4,12 @@
 #include <boost/json.hpp>
 #include <string>
 
-#include "base/clock.h"
 #include "benches.h"
 #include "cluster.h"
 #include "failover.h"
 #include "http_load.h"
 #include "job_load.h"
+#include "lib/base/clock.h"
 #include "polling.h"
 #include "report.h"
 #include "server_process.h"

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
 #include "benches.h"
 #include "http_load.h"
+#include "lib/base/clock.h"
 #include "report.h"
 #include "server_process.h"
 

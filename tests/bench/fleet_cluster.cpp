@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "agent_fleet.h"
-#include "base/log.h"
-#include "base/open_files.h"
+#include "lib/base/log.h"
+#include "lib/base/open_files.h"
 #include "polling.h"
 
 namespace dkron::bench {

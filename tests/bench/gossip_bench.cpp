@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "base/log.h"
 #include "benches.h"
-#include "gossip/service.h"
+#include "coordination/gossip/service.h"
+#include "lib/base/log.h"
 #include "report.h"
 
 namespace dkron::bench {

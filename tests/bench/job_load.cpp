@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/time.h"
 #include "child_process.h"
+#include "lib/base/time.h"
 #include "polling.h"
 #include "report.h"
 

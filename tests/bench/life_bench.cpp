@@ -7,10 +7,10 @@
 #include <string>
 #include <thread>
 
-#include "base/clock.h"
 #include "benches.h"
 #include "http_load.h"
-#include "net/http_server.h"
+#include "lib/base/clock.h"
+#include "lib/net/http/http_server.h"
 #include "report.h"
 #include "run_figures.h"
 #include "server_process.h"

@@ -8,9 +8,9 @@
 #include <fstream>
 #include <string>
 
-#include "base/open_files.h"
-#include "base/random.h"
 #include "child_process.h"
+#include "lib/base/open_files.h"
+#include "lib/base/random.h"
 #include "polling.h"
 
 namespace dkron::bench {

@@ -3,10 +3,10 @@
 #include <chrono>
 #include <cstdio>
 
-#include "base/clock.h"
-#include "base/time.h"
 #include "benches.h"
 #include "http_load.h"
+#include "lib/base/clock.h"
+#include "lib/base/time.h"
 #include "report.h"
 #include "run_figures.h"
 #include "server_process.h"

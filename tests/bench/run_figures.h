@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/time.h"
+#include "lib/base/time.h"
 #include "server_process.h"
 
 namespace dkron::bench {

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <string>
 #include <vector>
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 namespace dkron::bench {
 

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "base/file.h"
 #include "benches.h"
+#include "lib/base/file.h"
 #include "report.h"
 #include "server_process.h"
 

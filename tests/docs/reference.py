@@ -8,7 +8,7 @@ import pathlib
 import re
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration/support"))
 
 from cluster import Cluster  # noqa: E402
 from harness import ROOT, eventually, run_dkron  # noqa: E402

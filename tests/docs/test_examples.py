@@ -1,4 +1,4 @@
-"""Runs the examples of the README and the manual. tests/integration/pages.py describes the notation.
+"""Runs the examples of the README and the manual. tests/integration/support/pages.py describes the notation.
 
 PageTest.follow skips `sh` blocks, whose commands need a setup of their own or do not exit. The tests here pick those
 commands with `shell_command`.
@@ -12,12 +12,12 @@ import socketserver
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration/support"))
 
 from harness import BINARY, ROOT, eventually, run_dkron  # noqa: E402
 from pages import BLOCK, PageTest, configure, localize, systemctl  # noqa: E402
 from receivers import Receiver, Web, WebServer  # noqa: E402
-from test_news import Smtp  # noqa: E402
+from receivers import Smtp  # noqa: E402
 
 # Unlike BLOCK, this also finds the indented blocks of a numbered list.
 ANY_BLOCK = re.compile(r"^ *```(\w+)[^\n]*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)

@@ -1,61 +1,72 @@
-dkron_fuzz(cron SOURCES cron.cpp DEPS dkron_cron SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/cron)
-dkron_fuzz(calendar SOURCES calendar.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/calendar)
-dkron_fuzz(http_request SOURCES http_request.cpp DEPS dkron_net
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/http_request)
-set(api ${PROJECT_SOURCE_DIR}/src/api)
-dkron_fuzz(router SOURCES router.cpp ${api}/router.cpp ${api}/exchange.cpp ${api}/guard.cpp
-           ${api}/browser_policy.cpp DEPS dkron_model dkron_net dkron_state
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/router)
-dkron_fuzz(restore_body SOURCES restore_body.cpp DEPS dkron_model dkron_net
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/restore_body)
-dkron_fuzz(journal SOURCES journal.cpp ${PROJECT_SOURCE_DIR}/src/node/journal.cpp DEPS dkron_base dkron_proto
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/journal)
-dkron_fuzz(dkron4_log SOURCES dkron4_log.cpp DEPS dkron_dkron4 SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dkron4_log)
-dkron_fuzz(raft_entry SOURCES raft_entry.cpp DEPS dkron_raft SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/raft_entry)
-dkron_fuzz(job_json SOURCES job_json.cpp ${api}/gossip_key.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/job_json)
-dkron_fuzz(model_wire SOURCES model_wire.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/model_wire)
-dkron_fuzz(state_command SOURCES state_command.cpp DEPS dkron_state dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/state_command RUNS 100)
-dkron_fuzz(manifest SOURCES manifest.cpp DEPS dkron_state dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/manifest)
-dkron_fuzz(snapshot SOURCES snapshot.cpp DEPS dkron_archive dkron_memory_store
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/snapshot RUNS 200)
-dkron_fuzz(config SOURCES config.cpp DEPS dkron_config SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/config RUNS 300)
-dkron_fuzz(provider_text SOURCES provider_text.cpp DEPS dkron_discovery
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/provider_text)
-set(plugin ${PROJECT_SOURCE_DIR}/src/plugin)
-dkron_fuzz(plugin SOURCES plugin.cpp ${plugin}/discovery.cpp ${plugin}/gob.cpp ${plugin}/handshake.cpp
-           ${plugin}/net_rpc.cpp ${plugin}/yamux.cpp DEPS dkron_model SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/plugin)
-dkron_fuzz(policy SOURCES policy.cpp DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/policy)
-dkron_fuzz(credentials SOURCES credentials.cpp ${api}/json_fields.cpp ${api}/token_request.cpp
-           DEPS dkron_auth SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/credentials)
-dkron_fuzz(template SOURCES template.cpp DEPS dkron_notify SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/template RUNS 200)
-dkron_fuzz(jwt SOURCES jwt.cpp DEPS dkron_oidc Boost::json SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/jwt RUNS 300)
-dkron_fuzz(dns_answer SOURCES dns_answer.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/dns_answer)
-dkron_fuzz(pod_list SOURCES pod_list.cpp DEPS dkron_discovery SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/pod_list)
-dkron_fuzz(cloud_answer SOURCES cloud_answer.cpp DEPS dkron_discovery
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/cloud_answer)
-foreach(target gossip_serf gossip_files)
-  dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_gossip SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
-endforeach()
-# These begin with everything that was recorded.
-foreach(target gossip_packet gossip_stream)
-  dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_gossip SEEDS ${CMAKE_CURRENT_BINARY_DIR}/seeds_${target})
-endforeach()
+# Each .cpp file here is a fuzz target. The preset `fuzz` links it with libFuzzer, for `./dev fuzz`. Every other build
+# links it with replay/main.cpp, as the test "fuzz.<name>".
 if(DKRON_FUZZ)
-  find_package(Python3 REQUIRED COMPONENTS Interpreter)
-  file(GLOB recorded CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/golden/gossip/*.json)
-  add_custom_command(
-    OUTPUT gossip_corpus.stamp
-    COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/gossip_corpus.py ${CMAKE_CURRENT_BINARY_DIR}
-    COMMAND ${CMAKE_COMMAND} -E touch gossip_corpus.stamp
-    DEPENDS gossip_corpus.py ${recorded})
-  add_custom_target(gossip_corpus DEPENDS gossip_corpus.stamp)
-  add_dependencies(fuzz_gossip_packet gossip_corpus)
-  add_dependencies(fuzz_gossip_stream gossip_corpus)
+  add_custom_target(dkron_fuzzers)
+elseif(DKRON_TESTS)
+  add_library(dkron_fuzz_replay STATIC replay/main.cpp)
+  target_link_libraries(dkron_fuzz_replay PUBLIC dkron_base dkron_unoptimised GTest::gmock PRIVATE dkron_warnings)
+else()
+  return()
 endif()
-foreach(target codec_lzw codec_msgpack)
-  dkron_fuzz(${target} SOURCES ${target}.cpp DEPS dkron_codec SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
+
+# dkron_fuzz(<name> <library>... [SEEDS <directory>] [RUNS <number of mutated inputs in the test>])
+function(dkron_fuzz name)
+  cmake_parse_arguments(ARG "" "SEEDS;RUNS" "" SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${name} RUNS 2000 ${ARGN})
+  add_executable(fuzz_${name} ${name}.cpp)
+  target_link_libraries(fuzz_${name} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
+  if(DKRON_FUZZ)
+    target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
+    dkron_take_headers(fuzz_${name} dkron_common_headers)
+    add_dependencies(dkron_fuzzers fuzz_${name})
+    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/corpus_${name})
+  else()
+    target_link_libraries(fuzz_${name} PRIVATE dkron_fuzz_replay)
+    dkron_take_headers(fuzz_${name} dkron_test_headers)
+    add_dependencies(dkron_unit_tests fuzz_${name})
+    add_test(NAME fuzz.${name} COMMAND fuzz_${name} ${ARG_SEEDS} ${ARG_RUNS})
+    set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 900 LABELS "unit;batch")
+  endif()
+endfunction()
+
+dkron_fuzz(calendar dkron_model)
+dkron_fuzz(cloud_answer dkron_discovery)
+dkron_fuzz(codec_lzw dkron_codec)
+dkron_fuzz(codec_msgpack dkron_codec)
+dkron_fuzz(config dkron_config RUNS 600)
+dkron_fuzz(credentials dkron_api)
+dkron_fuzz(cron dkron_cron)
+dkron_fuzz(dkron4_log dkron_dkron4)
+dkron_fuzz(dns_answer dkron_discovery)
+dkron_fuzz(gossip_files dkron_gossip)
+dkron_fuzz(gossip_node dkron_gossip_cluster RUNS 100)
+dkron_fuzz(gossip_serf dkron_gossip)
+dkron_fuzz(http_request dkron_net)
+dkron_fuzz(job_json dkron_api)
+dkron_fuzz(journal dkron_node)
+dkron_fuzz(jwt dkron_oidc RUNS 600)
+dkron_fuzz(manifest dkron_state dkron_memory_store)
+dkron_fuzz(model_wire dkron_model)
+dkron_fuzz(plugin dkron_plugin)
+dkron_fuzz(pod_list dkron_discovery)
+dkron_fuzz(policy dkron_auth)
+dkron_fuzz(provider_text dkron_discovery)
+dkron_fuzz(raft_entry dkron_raft)
+dkron_fuzz(restore_body dkron_model dkron_net)
+dkron_fuzz(router dkron_api)
+dkron_fuzz(snapshot dkron_archive dkron_memory_store RUNS 400)
+dkron_fuzz(state_command dkron_state dkron_memory_store)
+dkron_fuzz(template dkron_notify RUNS 400)
+
+# These start from the recorded gossip traffic.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+file(GLOB recorded CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/golden/gossip/*.json)
+add_custom_command(
+  OUTPUT gossip_corpus.stamp
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/gossip_corpus.py ${CMAKE_CURRENT_BINARY_DIR}
+  COMMAND ${CMAKE_COMMAND} -E touch gossip_corpus.stamp
+  DEPENDS gossip_corpus.py ${recorded})
+add_custom_target(gossip_corpus DEPENDS gossip_corpus.stamp)
+foreach(target gossip_packet gossip_stream)
+  dkron_fuzz(${target} dkron_gossip SEEDS ${CMAKE_CURRENT_BINARY_DIR}/seeds_${target})
+  add_dependencies(fuzz_${target} gossip_corpus)
 endforeach()
-dkron_fuzz(gossip_node SOURCES gossip_node.cpp DEPS dkron_gossip_cluster
-           SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/gossip_node RUNS 40)

@@ -1,7 +1,7 @@
 // Calendars from outside: what is accepted is written as dates that mean the same.
-#include "model/calendar.h"
+#include "domain/model/calendars/calendar.h"
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;

@@ -3,13 +3,13 @@
 #include <cstdlib>
 #include <string>
 
-#include "discovery/aws.h"
-#include "discovery/aws_credentials.h"
-#include "discovery/azure.h"
-#include "discovery/discovery.h"
-#include "discovery/gce.h"
-#include "discovery/google_token.h"
-#include "discovery/names.h"
+#include "extensions/discovery/aws.h"
+#include "extensions/discovery/aws_credentials.h"
+#include "extensions/discovery/azure.h"
+#include "extensions/discovery/discovery.h"
+#include "extensions/discovery/gce.h"
+#include "extensions/discovery/google_token.h"
+#include "extensions/discovery/names.h"
 
 namespace {
 

@@ -2,7 +2,7 @@
 #include <cstdint>
 
 #include "agreement.h"
-#include "codec/lzw.h"
+#include "lib/codec/lzw.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron::codec;

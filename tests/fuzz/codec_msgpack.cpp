@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "agreement.h"
-#include "codec/msgpack.h"
+#include "lib/codec/msgpack.h"
 
 namespace {
 

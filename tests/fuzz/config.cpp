@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "config/address_template.h"
-#include "config/file.h"
+#include "domain/config/address_template.h"
+#include "domain/config/file.h"
 
 namespace {
 

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "api/token_request.h"
-#include "auth/authenticator.h"
+#include "domain/auth/authenticator.h"
+#include "roles/api/access/token_request.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace auth = dkron::auth;

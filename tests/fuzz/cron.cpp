@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "cron/schedule.h"
+#include "lib/cron/schedule.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;

@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/assert.h"
-#include "base/file.h"
-#include "dkron4/data_directory.h"
+#include "lib/base/assert.h"
+#include "lib/base/file.h"
+#include "tools/dkron4/data_directory.h"
 
 namespace {
 

@@ -4,10 +4,10 @@
 #include <cstdlib>
 #include <string>
 
-#include "discovery/dns_packet.h"
-#include "discovery/mdns.h"
-#include "discovery/names.h"
-#include "discovery/srv.h"
+#include "extensions/discovery/dns_packet.h"
+#include "extensions/discovery/mdns.h"
+#include "extensions/discovery/names.h"
+#include "extensions/discovery/srv.h"
 
 namespace {
 

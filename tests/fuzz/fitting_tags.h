@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "gossip/wire/serf_messages.h"
+#include "coordination/gossip/wire/serf_messages.h"
 
 namespace dkron::fuzz {
 

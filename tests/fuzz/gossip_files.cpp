@@ -2,8 +2,8 @@
 #include <cstdint>
 
 #include "agreement.h"
-#include "gossip/serf/snapshot_file.h"
-#include "gossip/wire/keyring.h"
+#include "coordination/gossip/serf/snapshot_file.h"
+#include "coordination/gossip/wire/keyring.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron::gossip;

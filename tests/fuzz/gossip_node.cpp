@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <string>
 
-#include "base/assert.h"
-#include "base/log.h"
-#include "gossip/test_cluster.h"
-#include "gossip/wire/compress.h"
-#include "gossip/wire/stream.h"
+#include "coordination/gossip/test_cluster.h"
+#include "coordination/gossip/wire/compress.h"
+#include "coordination/gossip/wire/stream.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
 
 using namespace dkron;
 using namespace dkron::gossip;

@@ -3,10 +3,10 @@
 #include <variant>
 
 #include "agreement.h"
+#include "coordination/gossip/wire/messages.h"
+#include "coordination/gossip/wire/packet.h"
+#include "coordination/gossip/wire/serf_messages.h"
 #include "fitting_tags.h"
-#include "gossip/wire/messages.h"
-#include "gossip/wire/packet.h"
-#include "gossip/wire/serf_messages.h"
 
 namespace {
 

@@ -3,8 +3,8 @@
 #include <variant>
 
 #include "agreement.h"
+#include "coordination/gossip/wire/serf_messages.h"
 #include "fitting_tags.h"
-#include "gossip/wire/serf_messages.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron::gossip;

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "agreement.h"
-#include "gossip/wire/stream.h"
+#include "coordination/gossip/wire/stream.h"
 
 namespace {
 

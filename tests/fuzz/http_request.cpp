@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/http_parser.h"
+#include "lib/net/http/http_parser.h"
 
 namespace {
 

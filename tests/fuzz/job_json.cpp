@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "api/gossip_key.h"
-#include "model/job_json.h"
-#include "model/rows.h"
-#include "model/unicode.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "domain/model/unicode.h"
+#include "roles/api/cluster/gossip_key.h"
 
 namespace {
 

@@ -1,9 +1,9 @@
 // A key set on the first line and a JWT on the second, as a provider and a caller may send them.
 #include <cstdint>
 
-#include "base/assert.h"
-#include "oidc/claims.h"
-#include "oidc/key_set.h"
+#include "extensions/oidc/claims.h"
+#include "extensions/oidc/key_set.h"
+#include "lib/base/assert.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace oidc = dkron::oidc;

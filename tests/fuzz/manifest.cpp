@@ -4,9 +4,9 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "state/machine.h"
-#include "store/keys.h"
-#include "store/memory_store.h"
+#include "core/state/machine.h"
+#include "storage/store/keys.h"
+#include "storage/store/memory_store.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;

@@ -3,8 +3,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "model/job_json.h"
-#include "model/wire.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/wire.h"
 #include "types/v1/dkron.pb.h"
 
 namespace {

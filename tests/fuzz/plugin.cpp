@@ -2,9 +2,9 @@
 #include <cstdint>
 
 #include "agreement.h"
-#include "plugin/handshake.h"
-#include "plugin/net_rpc.h"
-#include "plugin/yamux.h"
+#include "extensions/plugin/handshake.h"
+#include "extensions/plugin/net_rpc.h"
+#include "extensions/plugin/yamux.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace plugin = dkron::plugin;

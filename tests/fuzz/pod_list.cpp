@@ -3,9 +3,9 @@
 #include <cstdlib>
 #include <string>
 
-#include "discovery/discovery.h"
-#include "discovery/k8s.h"
-#include "discovery/names.h"
+#include "extensions/discovery/discovery.h"
+#include "extensions/discovery/k8s.h"
+#include "extensions/discovery/names.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;

@@ -1,12 +1,12 @@
 // Any bytes as a policy: reading gives an error or a policy whose decisions are consistent.
-#include "auth/policy.h"
+#include "domain/auth/policy.h"
 
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
 #include <string_view>
 
-#include "auth/authorize.h"
+#include "domain/auth/authorize.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace auth = dkron::auth;

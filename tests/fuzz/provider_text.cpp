@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "base/go_text.h"
-#include "discovery/provider_text.h"
+#include "extensions/discovery/provider_text.h"
+#include "lib/base/text/go_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace dkron;

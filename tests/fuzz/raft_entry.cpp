@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/checksum.h"
-#include "raft/entry.h"
+#include "lib/base/checksum.h"
+#include "storage/raft/log/entry.h"
 
 namespace {
 

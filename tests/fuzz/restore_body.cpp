@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "model/job_file.h"
-#include "model/job_json.h"
-#include "model/job_order.h"
-#include "net/multipart.h"
+#include "domain/model/jobs/job_file.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/job_order.h"
+#include "lib/net/http/multipart.h"
 
 namespace {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include "api/router.h"
-#include "model/unicode.h"
-#include "net/loop.h"
+#include "domain/model/unicode.h"
+#include "lib/net/loop.h"
+#include "roles/api/router.h"
 
 namespace {
 

@@ -7,14 +7,14 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "archive/archive.h"
-#include "model/rows.h"
-#include "state/check.h"
-#include "state/commands.h"
-#include "state/machine.h"
-#include "state/views.h"
-#include "store/generations.h"
-#include "store/memory_store.h"
+#include "core/archive/archive.h"
+#include "core/state/check.h"
+#include "core/state/commands.h"
+#include "core/state/machine.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "storage/store/generations.h"
+#include "storage/store/memory_store.h"
 
 namespace {
 

@@ -9,11 +9,11 @@
 #include <string>
 #include <string_view>
 
-#include "model/rows.h"
-#include "state/commands.h"
-#include "state/machine.h"
-#include "store/keys.h"
-#include "store/memory_store.h"
+#include "core/state/commands.h"
+#include "core/state/machine.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+#include "storage/store/memory_store.h"
 
 namespace {
 

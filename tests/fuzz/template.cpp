@@ -1,13 +1,13 @@
 // Any bytes as a notification template: an error, or output within the limit. The same bytes as a
 // job's output keep a JSON payload valid, however the template inserts them.
-#include "notify/template.h"
+#include "extensions/notify/template.h"
 
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 
-#include "base/go_json.h"
-#include "notify/notifications.h"
+#include "extensions/notify/notifications.h"
+#include "lib/base/text/go_json.h"
 
 namespace {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/assert.h"
+#include "lib/base/assert.h"
 #include "report.h"
 
 namespace dkron::gossip_sim {

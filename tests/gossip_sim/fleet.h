@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "gossip/test_cluster.h"
+#include "coordination/gossip/test_cluster.h"
 #include "invariants.h"
 
 namespace dkron::gossip_sim {

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/time.h"
+#include "lib/base/time.h"
 
 namespace dkron::gossip {
 struct Node;

@@ -17,9 +17,9 @@
 #include <memory>
 #include <string>
 
-#include "base/log.h"
-#include "base/random.h"
 #include "fleet.h"
+#include "lib/base/log.h"
+#include "lib/base/random.h"
 #include "report.h"
 #include "scenarios.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/time.h"
+#include "lib/base/time.h"
 
 namespace dkron::gossip_sim {
 

@@ -76,12 +76,12 @@ class NewFiles(InDirectory):
 class Units(InDirectory):
     def test_directories_share_units_except_for_files_with_an_entry_point(self):
         files = {"a/one.cpp": "", "a/one.h": "", "a/main.cpp": "int main() {}\n", "b/two.cpp": "",
-                 "src/raft/three.cpp": "", "src/state/deep/four.cpp": ""}
+                 "src/storage/raft/three.cpp": "", "src/core/state/deep/four.cpp": ""}
         for name, content in files.items():
             self.write(name, content)
         self.assertEqual(clang_tidy.group_into_units(self.root, list(files)),
                          {"a": ["a/one.cpp", "a/one.h"], "a/main.cpp": ["a/main.cpp"], "b": ["b/two.cpp"],
-                          "engine": ["src/raft/three.cpp", "src/state/deep/four.cpp"]})
+                          "engine": ["src/storage/raft/three.cpp", "src/core/state/deep/four.cpp"]})
 
     def test_only_new_files_are_reported_also_after_a_cached_pass(self):
         shutil.copy(lint.ROOT / ".clang-tidy", self.root)

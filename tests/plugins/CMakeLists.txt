@@ -12,7 +12,7 @@ endif()
 set(examples ${PROJECT_SOURCE_DIR}/examples/plugins)
 set(go_build ${CMAKE_COMMAND} -E env GO111MODULE=off CGO_ENABLED=0 GOFLAGS= GOPATH=${DKRON_GOPATH}
              GOCACHE=${CMAKE_CURRENT_BINARY_DIR}/cache ${DKRON_GO} build "-ldflags=-s -w")
-set(grpc_server ${PROJECT_SOURCE_DIR}/tests/integration/grpc_server.go)
+set(grpc_server ${PROJECT_SOURCE_DIR}/tests/integration/support/grpc_server.go)
 # One command, so that the programs share compiled packages. The link is for `./dev bench plugin`.
 add_custom_command(
   OUTPUT test-plugin dkron-executor-hello grpc-server

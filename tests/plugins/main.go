@@ -1,4 +1,4 @@
-// The plugin of tests/integration/test_plugins.py. Its file name selects the kind of plugin, and
+// The plugin of tests/integration/extensions/test_plugins.py. Its file name selects the kind of plugin, and
 // the setting `do` what a call does.
 package main
 

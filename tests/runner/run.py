@@ -38,7 +38,6 @@ SUITES = {
         Stage("program", BUILDS / "release", ["dkron", "dkron_gossip_peer", "dkron_test_plugins"],
               ["-L", NEEDS_ONLY_PROGRAM]),
         Stage("tests", BUILDS / "release", ["all"], ["-LE", NEEDS_ONLY_PROGRAM]),
-        Stage("fuzzers", BUILDS / "fuzz-quick", ["dkron_fuzzers"], []),
     ],
     "asan": [Stage("asan", BUILDS / "asan", ["dkron_unit_tests"], ["-L", "^(unit|sim)$"])],
     # gRPC is not instrumented, so everything that it passes between threads would count as a race.

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "base/base64.h"
-#include "base/log.h"
+#include "lib/base/log.h"
+#include "lib/base/text/base64.h"
 #include "peer.h"
 
 namespace {

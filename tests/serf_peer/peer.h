@@ -13,8 +13,8 @@
 #include <set>
 #include <string>
 
-#include "gossip/service.h"
-#include "net/loop.h"
+#include "coordination/gossip/service.h"
+#include "lib/net/loop.h"
 
 namespace dkron::serf_peer {
 

@@ -1,10 +1,7 @@
 # The simulator: consensus and the leader's code under virtual time, with troubles (docs/internals/testing.md).
-add_executable(dkron_sim bootstrap_server.cpp bootstrap_simulation.cpp
-  fencing_data.cpp fencing_fenced_process.cpp fencing_host.cpp fencing_process.cpp fencing_raft_process.cpp
-  fencing_simulation.cpp fencing_witness.cpp
-  client.cpp fleet.cpp main.cpp operator.cpp report.cpp scenario.cpp sim_disk.cpp
-  sim_io.cpp sim_machine.cpp sim_network.cpp sim_nodes.cpp sim_raft.cpp sim_run_client.cpp sim_server.cpp sim_time.cpp simulation.cpp
-  summary.cpp trace.cpp troubles.cpp watched_machine.cpp witness.cpp witness_raft.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+add_executable(dkron_sim ${sources})
+target_compile_options(dkron_sim PRIVATE ${DKRON_COLD_OPTIONS})
 target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_recover dkron_warnings)
 dkron_take_headers(dkron_sim dkron_common_headers)
 set(seeds 60)

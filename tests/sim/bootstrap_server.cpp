@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "rpc/fake_client.h"
+#include "coordination/rpc/client/fake_client.h"
 
 namespace dkron::sim {
 

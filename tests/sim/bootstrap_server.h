@@ -11,9 +11,9 @@
 #include <set>
 #include <string>
 
-#include "cluster/bootstrap_relay.h"
-#include "cluster/founder.h"
-#include "cluster/group_keeper.h"
+#include "coordination/cluster/bootstrap_relay.h"
+#include "coordination/cluster/founder.h"
+#include "coordination/cluster/group_keeper.h"
 #include "sim_raft.h"
 
 namespace dkron::sim {

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "raft/address.h"
-#include "raft/entry.h"
-#include "raft/snapshot_payload.h"
+#include "core/state/commands.h"
 #include "report.h"
 #include "sim_raft.h"
-#include "state/commands.h"
-#include "store/keys.h"
+#include "storage/raft/log/entry.h"
+#include "storage/raft/snapshots/snapshot_payload.h"
+#include "storage/raft/transport/address.h"
+#include "storage/store/keys.h"
 
 namespace dkron::sim {
 namespace {

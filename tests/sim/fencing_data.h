@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "recover/inspect.h"
+#include "coordination/recover/inspect.h"
 #include "sim_disk.h"
+#include "storage/store/memory_store.h"
 #include "store.pb.h"
-#include "store/memory_store.h"
 
 namespace dkron::sim {
 

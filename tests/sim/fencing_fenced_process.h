@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "coordination/recover/online/epoch_watch.h"
 #include "fencing_process.h"
-#include "recover/online/epoch_watch.h"
 
 namespace dkron::sim {
 

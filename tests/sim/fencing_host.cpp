@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordination/recover/recovery.h"
+#include "core/state/commands.h"
 #include "fencing_fenced_process.h"
 #include "fencing_raft_process.h"
-#include "recover/recovery.h"
 #include "report.h"
-#include "state/commands.h"
 
 namespace dkron::sim {
 

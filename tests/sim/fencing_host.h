@@ -11,9 +11,9 @@
 #include <optional>
 #include <string>
 
-#include "base/scratch.h"
+#include "coordination/recover/online/transition.h"
 #include "fencing_witness.h"
-#include "recover/online/transition.h"
+#include "lib/base/scratch.h"
 #include "sim_network.h"
 
 namespace dkron::sim {

@@ -1,7 +1,7 @@
 #include "fencing_process.h"
 
-#include "recover/online/online_plan.h"
-#include "recover/online/recovery_service.h"
+#include "coordination/recover/online/online_plan.h"
+#include "coordination/recover/online/recovery_service.h"
 
 namespace dkron::sim {
 namespace {

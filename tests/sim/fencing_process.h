@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "coordination/recover/online/survey.h"
 #include "fencing_host.h"
-#include "recover/online/survey.h"
 
 namespace dkron::sim {
 

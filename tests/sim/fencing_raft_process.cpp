@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/membership.h"
-#include "leader/leader.h"
+#include "coordination/cluster/membership.h"
+#include "coordination/rpc/client/fake_client.h"
 #include "report.h"
-#include "rpc/fake_client.h"
+#include "roles/leader/leader.h"
 
 namespace dkron::sim {
 

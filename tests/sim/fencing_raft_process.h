@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/group_keeper.h"
+#include "coordination/cluster/group_keeper.h"
+#include "coordination/recover/online/epoch_guard.h"
 #include "fencing_process.h"
-#include "recover/online/epoch_guard.h"
 #include "sim_raft.h"
 
 namespace dkron::sim {

@@ -3,7 +3,7 @@
 //
 // Servers then crash and return, links are cut, and an operator recovers again, undoes a recovery
 // or lets fenced servers rejoin, all at random. Raft is the real one, and so are the decisions in
-// src/recover/online. Gossip, the daemons' wiring and the rewriting of a data directory are models.
+// recover/online. Gossip, the daemons' wiring and the rewriting of a data directory are models.
 //
 //   1. No write that the latest epoch acknowledged is lost. A recovery keeps every write that one
 //      of its survivors knew to be committed.

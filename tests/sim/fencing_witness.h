@@ -9,8 +9,8 @@
 #include <set>
 #include <string>
 
+#include "coordination/rpc/recovery_calls.h"
 #include "fencing_data.h"
-#include "rpc/recovery_calls.h"
 
 namespace dkron::sim {
 

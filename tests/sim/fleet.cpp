@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "coordination/rpc/client/client.h"
 #include "report.h"
-#include "rpc/client.h"
 
 namespace dkron::sim {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "node/own_runs.h"
+#include "roles/node/own_runs.h"
 #include "sim_machine.h"
 #include "sim_network.h"
 

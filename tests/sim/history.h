@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "raft/node.h"
+#include "storage/raft/node.h"
 
 namespace dkron::sim {
 

@@ -17,9 +17,9 @@
 #include <cstring>
 #include <string>
 
-#include "base/log.h"
 #include "bootstrap_simulation.h"
 #include "fencing_simulation.h"
+#include "lib/base/log.h"
 #include "report.h"
 #include "simulation.h"
 

@@ -6,7 +6,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 namespace dkron::sim {
 

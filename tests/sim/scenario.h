@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/random.h"
+#include "lib/base/random.h"
 
 namespace dkron::sim {
 

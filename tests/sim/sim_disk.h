@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "raft/identity.h"
 #include "sim_time.h"
+#include "storage/raft/identity.h"
 
 namespace dkron::sim {
 

@@ -3,8 +3,8 @@
 #include <cstring>
 #include <utility>
 
-#include "raft/address.h"
 #include "report.h"
+#include "storage/raft/transport/address.h"
 
 namespace dkron::sim {
 namespace {

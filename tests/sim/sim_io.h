@@ -11,9 +11,9 @@
 #include <memory>
 #include <string>
 
-#include "raft/libraft.h"
 #include "sim_disk.h"
 #include "sim_network.h"
+#include "storage/raft/libraft.h"
 
 namespace dkron::sim {
 

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/disk.h"
+#include "roles/node/disk.h"
 #include "sim_time.h"
 
 namespace dkron::sim {

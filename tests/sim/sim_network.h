@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "raft/libraft.h"
 #include "sim_disk.h"
+#include "storage/raft/libraft.h"
 
 namespace dkron::sim {
 

@@ -1,6 +1,6 @@
 #include "sim_nodes.h"
 
-#include "runner/admission.h"
+#include "core/runner/admission.h"
 
 namespace dkron::sim {
 

@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "leader/remote_runs.h"
-#include "runner/services.h"
+#include "core/runner/services.h"
+#include "roles/leader/remote_runs.h"
 #include "sim_run_client.h"
 
 namespace dkron::sim {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "raft/snapshot_fetcher.h"
-#include "raft/snapshot_senders.h"
 #include "report.h"
+#include "storage/raft/snapshots/snapshot_fetcher.h"
+#include "storage/raft/snapshots/snapshot_senders.h"
 #include "store.pb.h"
 
 namespace dkron::sim {

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "raft/core_node.h"
 #include "sim_io.h"
-#include "store/memory_store.h"
+#include "storage/raft/consensus/core_node.h"
+#include "storage/store/memory_store.h"
 
 namespace dkron::sim {
 

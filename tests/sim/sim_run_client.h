@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
+#include "coordination/rpc/client/client.h"
 #include "fleet.h"
-#include "rpc/client.h"
 
 namespace dkron::sim {
 

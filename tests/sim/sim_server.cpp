@@ -2,8 +2,8 @@
 
 #include <cstdio>
 
-#include "raft/address.h"
 #include "report.h"
+#include "storage/raft/transport/address.h"
 
 namespace dkron::sim {
 

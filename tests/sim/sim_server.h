@@ -9,10 +9,10 @@
 #include <memory>
 #include <string>
 
-#include "leader/leader.h"
+#include "roles/leader/leader.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
-#include "store/memory_store.h"
+#include "storage/store/memory_store.h"
 #include "watched_machine.h"
 
 namespace dkron::sim {

@@ -12,9 +12,9 @@
 #include <memory>
 #include <utility>
 
-#include "base/clock.h"
-#include "base/random.h"
-#include "base/task_loop.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "lib/base/task_loop.h"
 
 namespace dkron::sim {
 

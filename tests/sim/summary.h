@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/time.h"
+#include "lib/base/time.h"
 
 namespace dkron::sim {
 

@@ -2,7 +2,7 @@
 
 #include <cstdio>
 
-#include "state/commands.h"
+#include "core/state/commands.h"
 
 namespace dkron::sim {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "base/time.h"
 #include "history.h"
+#include "lib/base/time.h"
 
 namespace dkron::sim {
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "state/machine.h"
-#include "store/memory_store.h"
+#include "core/state/machine.h"
+#include "storage/store/memory_store.h"
 #include "witness.h"
 
 namespace dkron::sim {

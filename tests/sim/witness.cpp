@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "model/rows.h"
+#include "core/state/commands.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "report.h"
-#include "state/commands.h"
-#include "state/views.h"
-#include "store/keys.h"
+#include "storage/store/keys.h"
 #include "trace.h"
 
 namespace dkron::sim {

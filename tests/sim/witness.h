@@ -22,11 +22,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/machine.h"
 #include "history.h"
 #include "sim_disk.h"
-#include "state/machine.h"
+#include "storage/store/memory_store.h"
 #include "store.pb.h"
-#include "store/memory_store.h"
 
 namespace dkron::sim {
 

@@ -1,7 +1,7 @@
 // What the witness knows of consensus: one history, and who may lead.
 #include <algorithm>
 
-#include "base/checksum.h"
+#include "lib/base/checksum.h"
 #include "report.h"
 #include "witness.h"
 

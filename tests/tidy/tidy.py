@@ -1,7 +1,6 @@
 """House rules that a machine can check, as an ordinary test: layers, lengths, banned words, includes, private names.
 
-The layer numbers are those of docs/internals/architecture.md; a folder includes only lower layers. Run by ctest as
-`tidy`; prints every violation and fails when there is one.
+Run by ctest as `tidy`; prints every violation and fails when there is one.
 """
 
 import pathlib
@@ -9,26 +8,9 @@ import re
 import sys
 
 import standard_headers
+import structure
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-
-LAYERS = {
-    "base": 0,
-    "codec": 1, "net": 1, "process": 1, "telemetry": 1, "cron": 1,
-    "model": 2, "config": 2,
-    "discovery": 3, "dkron4": 3, "gossip": 3, "raft": 3, "store": 3, "plugin": 3, "auth": 3, "secrets": 3,
-    "state": 4, "scheduler": 4, "executor": 4, "processor": 4, "notify": 4, "oidc": 4,
-    "archive": 5, "jobfile": 5, "migrate": 5, "rpc": 5, "runner": 5,
-    "recover": 6, "simulate": 6,
-    "api": 7, "cluster": 7,
-    "node": 8,
-    "leader": 9,
-    "server": 10,
-    "agent": 11,
-    "cli": 12,
-}
-# Folders of one layer that may see each other; the pairs are one-way.
-SAME_LAYER = {("processor", "notify"), ("process", "net")}
 
 FILE_LINES = 600
 LINE_COLUMNS = 100
@@ -83,37 +65,14 @@ def check_source(path, problems):
             problems.append(f"{relative}: uses what <{header}> declares, and does not include it")
 
 
-def check_layers(path, problems):
-    relative = path.relative_to(ROOT)
-    if relative.parts[0] != "src" or len(relative.parts) < 3:
-        return
-    folder = relative.parts[1]
-    if folder not in LAYERS:
-        problems.append(f"{relative}: the folder has no layer in tests/tidy")
-        return
-    for number, line in enumerate(path.read_text().splitlines(), 1):
-        match = re.match(r'#include "([a-z]+)/', line)
-        if not match or match.group(1) not in LAYERS or match.group(1) == folder:
-            continue
-        other = match.group(1)
-        if LAYERS[other] < LAYERS[folder] or (folder, other) in SAME_LAYER:
-            continue
-        problems.append(f"{relative}:{number}: {folder} must not include {other}")
-
-
-def library_of(path):
-    """Sub-folders are compiled with their parent."""
-    return path.relative_to(ROOT).parts[1]
-
-
 def check_private_names(problems):
     """A folder is compiled as one unit, where functions of two files would overload or hide each other without a word."""
     paths = [path for path in sources_below("src") if not re.search("test|fixture", path.name)]
-    owners = {(library_of(path), name): path for path in paths if path.suffix == ".h"
+    owners = {(structure.library_of(path.relative_to(ROOT / "src")), name): path for path in paths if path.suffix == ".h"
               for name in FUNCTION.findall(path.read_text())}
     for path in paths:
         for name in FUNCTION.findall("".join(UNNAMED_NAMESPACE.findall(path.read_text()))):
-            owner = owners.setdefault((library_of(path), name), path)
+            owner = owners.setdefault((structure.library_of(path.relative_to(ROOT / "src")), name), path)
             if owner != path:
                 problems.append(f"{path.relative_to(ROOT)}: {owner.name} has a function {name}() as well")
 
@@ -125,8 +84,8 @@ def main():
         problems.append(f"only {len(sources)} sources found in {ROOT}")
     for path in sources:
         check_source(path, problems)
-        check_layers(path, problems)
     check_private_names(problems)
+    problems += structure.find_problems(ROOT / "src")
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):

@@ -2,7 +2,7 @@
 function(dkron_upgrade_test name)
   add_test(NAME upgrade.${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
   set_tests_properties(upgrade.${name} PROPERTIES TIMEOUT 180 LABELS integration ENVIRONMENT
-    "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=180;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/integration")
+    "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=180;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/integration/support")
 endfunction()
 
 dkron_upgrade_test(interface)

@@ -1,4 +1,4 @@
-// Loopback addresses that belong to one test process, reserved as in tests/integration/addresses.py.
+// Loopback addresses that belong to one test process, reserved as in tests/integration/support/addresses.py.
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "gossip/memberlist/observer.h"
-#include "gossip/serf/serf.h"
-#include "telemetry/metrics.h"
+#include "coordination/gossip/memberlist/observer.h"
+#include "coordination/gossip/serf/serf.h"
+#include "lib/telemetry/metrics.h"
 
 namespace dkron::agent {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/clock.h"
-#include "base/log.h"
-#include "base/random.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/base/random.h"
 
 namespace dkron::agent {
 namespace {

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "api/router.h"
-#include "rpc/trace_exporter.h"
-#include "telemetry/metrics.h"
+#include "coordination/rpc/trace_exporter.h"
+#include "lib/telemetry/metrics.h"
+#include "roles/api/router.h"
 
 namespace dkron::agent {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "telemetry/timings.h"
+#include "lib/telemetry/timings.h"
 
 namespace dkron::agent {
 namespace {

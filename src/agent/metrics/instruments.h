@@ -9,10 +9,10 @@
 #include <string>
 
 #include "agent/metrics/raft_instruments.h"
-#include "raft/node.h"
-#include "runner/services.h"
-#include "state/changes.h"
-#include "telemetry/metrics.h"
+#include "core/runner/services.h"
+#include "core/state/changes.h"
+#include "lib/telemetry/metrics.h"
+#include "storage/raft/node.h"
 
 namespace dkron::agent {
 

@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "base/clock.h"
-#include "process/group_use.h"
+#include "lib/base/clock.h"
+#include "lib/process/group_use.h"
 
 namespace dkron::agent {
 namespace {

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "model/execution.h"
-#include "node/node_runs.h"
-#include "telemetry/metrics.h"
+#include "domain/model/execution.h"
+#include "lib/telemetry/metrics.h"
+#include "roles/node/node_runs.h"
 
 namespace dkron::agent {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/clock.h"
-#include "base/host_name.h"
-#include "telemetry/statsd.h"
-#include "telemetry/statsd_socket.h"
+#include "lib/base/clock.h"
+#include "lib/base/host_name.h"
+#include "lib/telemetry/statsd.h"
+#include "lib/telemetry/statsd_socket.h"
 
 namespace dkron::agent {
 namespace {

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "base/task_loop.h"
-#include "config/config.h"
-#include "net/worker_pool.h"
-#include "telemetry/metrics.h"
+#include "domain/config/config.h"
+#include "lib/base/task_loop.h"
+#include "lib/net/worker_pool.h"
+#include "lib/telemetry/metrics.h"
 
 namespace dkron::agent {
 

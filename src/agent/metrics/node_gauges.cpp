@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
-#include "net/certificate_check.h"
-#include "raft/disk_watch.h"
+#include "lib/net/tls/certificate_check.h"
+#include "storage/raft/log/disk_watch.h"
 
 namespace dkron::agent {
 namespace {

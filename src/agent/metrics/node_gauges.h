@@ -1,9 +1,9 @@
 // Gauges about what a node depends on: its disk, its certificate and its snapshot setting.
 #pragma once
 
-#include "config/config.h"
-#include "net/tls.h"
-#include "telemetry/metrics.h"
+#include "domain/config/config.h"
+#include "lib/net/tls/tls.h"
+#include "lib/telemetry/metrics.h"
 
 namespace dkron::agent {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "raft/observer.h"
-#include "telemetry/metrics.h"
+#include "lib/telemetry/metrics.h"
+#include "storage/raft/observer.h"
 
 namespace dkron::agent {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "api/cluster_health.h"
-#include "node/run_spans.h"
+#include "roles/api/cluster/cluster_health.h"
+#include "roles/node/run_spans.h"
 
 namespace dkron::agent {
 namespace {

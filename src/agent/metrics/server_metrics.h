@@ -8,10 +8,10 @@
 
 #include "agent/core.h"
 #include "agent/metrics/instruments.h"
-#include "api/backend.h"
-#include "leader/leader.h"
-#include "leader/snapshot_schedule.h"
-#include "server/replica.h"
+#include "roles/api/backend.h"
+#include "roles/leader/leader.h"
+#include "roles/leader/snapshot_schedule.h"
+#include "roles/server/replica.h"
 
 namespace dkron::agent {
 

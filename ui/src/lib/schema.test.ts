@@ -4,7 +4,7 @@ import { EMPTY_JOB } from './draft';
 import { findJobFaults } from './schema';
 
 const { schemas } = JSON.parse(
-  readFileSync(new URL('../../../src/api/openapi.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../src/roles/api/openapi.json', import.meta.url), 'utf8'),
 ).components;
 const faults = (job: object) => findJobFaults({ name: 'a', ...job }, schemas);
 

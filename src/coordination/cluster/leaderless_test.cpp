@@ -1,0 +1,90 @@
+#include "coordination/cluster/leaderless.h"
+
+#include "coordination/cluster/test_support.h"
+#include "lib/base/test_directory.h"
+
+namespace dkron::cluster {
+namespace {
+
+using namespace testing_support;
+
+class LeaderlessTest : public testing::Test {
+ protected:
+  LeaderlessTest() { peers_.apply(server("s1")); }
+  void know_group() {
+    for (const char* name : {"s1", "s2", "s3"})
+      group_.state.configuration.push_back({raft::server_id(name), name, std::string(name), true});
+  }
+
+  ManualClock clock_;
+  ManualLoop loop_{clock_};
+  PeerTable peers_{clock_, "global"};
+  FakeGroup group_;
+  std::vector<std::string> told_;
+  Leaderless leaderless_{{loop_, clock_, group_, peers_, "s1",
+                          [this](std::string why) { told_.push_back(std::move(why)); }}};
+};
+
+TEST_F(LeaderlessTest, a_server_that_finds_no_leader_behind_its_start_tells_it_once) {
+  know_group();
+  leaderless_.start();
+  loop_.pass(Leaderless::kTellAfter - seconds(1));
+  EXPECT_TRUE(told_.empty());
+  for (int i = 0; i < 10; ++i) loop_.pass(Leaderless::kTellAfter);
+  ASSERT_EQ(told_.size(), 1U);
+  EXPECT_TRUE(told_[0].starts_with("no leader: quorum lost (1 of 3 voters reachable, 2 required)"))
+      << told_[0];
+}
+
+TEST_F(LeaderlessTest, every_reason_mentions_quorum_and_names_a_command) {
+  std::set<std::string> reasons;
+  const auto collect = [&] { reasons.insert(leaderless_.why()); };
+  group_.state.role = raft::Status::Role::Outside;
+  collect();
+  peers_.apply(server("s2"));
+  collect();
+  group_.state.role = raft::Status::Role::Follower;
+  collect();
+  know_group();
+  EXPECT_TRUE(leaderless_.why().starts_with("no leader: quorum is available (2 of 3 voters"));
+  collect();
+  gossip::Member failed = server("s2");
+  failed.status = gossip::MemberStatus::Failed;
+  peers_.apply(failed);
+  loop_.pass(seconds(6));
+  EXPECT_EQ(leaderless_.why(),
+            "no leader: quorum lost (1 of 3 voters reachable, 2 required): s2 (s2) was marked as "
+            "failed 6s ago, "
+            "s3 (s3) has not been seen since this server started. Start the missing servers, or "
+            "run `dkron recover` if they are permanently lost");
+  collect();
+  group_.state.configuration.erase(group_.state.configuration.begin());
+  collect();
+  EXPECT_EQ(reasons.size(), 6U);
+  for (const std::string& reason : reasons) {
+    EXPECT_TRUE(reason.starts_with("no leader: ")) << reason;
+    EXPECT_NE(reason.find("quorum"), std::string::npos) << reason;
+    EXPECT_NE(reason.find("`dkron "), std::string::npos) << reason;
+  }
+}
+
+TEST_F(LeaderlessTest, the_log_says_why_every_thirty_seconds) {
+  know_group();
+  leaderless_.start();
+  for (int i = 0; i < 60; ++i) loop_.pass(seconds(1));
+  testing::internal::CaptureStderr();
+  for (int i = 0; i < 300; ++i) loop_.pass(seconds(1));
+  const std::string lines = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 10) << lines;
+  EXPECT_NE(lines.find("level=warning"), std::string::npos);
+  EXPECT_NE(lines.find("required): s2"), std::string::npos) << lines;
+}
+
+TEST_F(LeaderlessTest, a_server_that_waits_for_its_first_cluster_misses_nobody) {
+  leaderless_.start();
+  for (int i = 0; i < 10; ++i) loop_.pass(Leaderless::kTellAfter);
+  EXPECT_TRUE(told_.empty());
+}
+
+}  // namespace
+}  // namespace dkron::cluster

@@ -1,0 +1,181 @@
+// PeerTable: the nodes of the cluster as the rest of the program needs them: where they answer,
+// what they are, since when they are gone.
+//
+// Fed with the news of gossip; knows nodes of our region that say they are dkron's. A node is
+// `gone` from the moment it stops being alive, by whatever way. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordination/gossip/serf/member.h"
+#include "core/state/features.h"
+#include "domain/model/jobs/job.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+
+namespace dkron::cluster {
+
+// Tags beyond those of Dkron 4; server_tags.h says how gossip carries them. kLedgerTag: the id
+// of the node's run journal (node/): ordering a run again is safe, and the node delivers results by
+// itself.
+inline constexpr std::string_view kClusterIdTag = "dkron:cluster_id";
+// Of servers: which recovery their data come from; absent: none. See recover/.
+inline constexpr std::string_view kRecoveryEpochTag = "dkron:recovery_epoch";
+inline constexpr std::string_view kLedgerTag = "dkron:run_journal";
+// The node leaves for good, so it is to be taken out of the raft group.
+inline constexpr std::string_view kLeavingTag = "dkron:leaving";
+// The node is going down: it gets no new runs.
+inline constexpr std::string_view kDrainingTag = "dkron:draining";
+// It cannot write its run journal, so runs would wait there: others are chosen where there is a
+// choice.
+inline constexpr std::string_view kStalledTag = "dkron:stalled";
+// The highest cluster version that the node supports (state/features.h); absent: 1. It must stay
+// shorter in gossip than kStalledTag, whose space it uses (agent/addresses.cpp).
+inline constexpr std::string_view kMaxVersionTag = "dkron_cv";
+
+// The node's executors-allow setting, separated by commas, or "none"; absent: all.
+inline constexpr std::string_view kExecutorsTag = "dkron:executors";
+// The node's executor plugins, separated by commas. It is "*" if the list does not fit in the tags.
+inline constexpr std::string_view kPluginsTag = "dkron:plugins";
+// Present if the node requires authentication.
+inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
+
+state::ClusterVersion max_version_of(const gossip::Tags& tags);
+
+// Empty when there is no such tag.
+std::string tag_of(const gossip::Tags& tags, std::string_view key);
+
+struct ExecutorNeed {
+  std::string_view name{};
+  state::ClusterVersion since = state::kFirstClusterVersion;  // Of a built-in executor.
+  bool is_plugin = false;
+};
+
+struct Peer {
+  std::string name;
+  gossip::MemberStatus status = gossip::MemberStatus::None;
+  gossip::Tags tags;
+  std::string rpc_address;   // host:port
+  std::string told_address;  // The same as gossip tells it.
+  bool is_server = false;
+  std::uint64_t journal = 0;  // See kLedgerTag; 0: it keeps none.
+  bool leaves_for_good = false;
+  bool is_draining = false;
+  bool is_stalled = false;
+  int expect = 0;          // Its bootstrap-expect.
+  std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
+  std::string recovery_epoch;
+  state::ClusterVersion max_version = state::kFirstClusterVersion;
+  Duration gone_since{0};  // Steady time; only while it is not alive.
+
+  Duration first_seen{0};  // Steady time.
+
+  bool is_dkron4_server() const { return is_server && !has_journal(); }
+  bool allows(std::string_view executor) const;
+  // A Dkron 4 node does not report its plugins, so it may have any executor.
+  bool may_have(const ExecutorNeed& executor) const;
+  bool has_journal() const { return journal != 0; }
+  bool is_alive() const { return status == gossip::MemberStatus::Alive; }
+};
+
+// How soon a node would begin another run; the best first.
+enum class Fitness { Ready, Behind, Stuck };
+
+class PeerTable {
+ public:
+  PeerTable(const Clock& clock, std::string region) : clock_(clock), region_(std::move(region)) {}
+  PeerTable(const PeerTable&) = delete;
+  PeerTable& operator=(const PeerTable&) = delete;
+
+  void apply(const gossip::MemberEvent& event);
+  void apply(const gossip::Member& member);
+  // The node itself says where it answers. Holds until gossip has news: that may speak of the
+  // address before a crash for as long as it takes to give that one up.
+  void heard_from(const std::string& name, const std::string& rpc_address);
+
+  // The nodes that an operator has drained, from the replicated state. They need not be members.
+  void set_drained(std::set<std::string> names);
+  bool is_drained(const std::string& name) const { return drained_.contains(name); }
+  // Whether select() leaves out a node for these tags only because it is drained.
+  bool matches_drained_node(const std::optional<model::StringMap>& tags) const;
+
+  // What keeps each member from running a job with these tags, for a select() that found none.
+  const std::string& explain_no_match(const model::StringMap& tags,
+                                      const ExecutorNeed& executor = {}) const;
+
+  // Grows with each change, for who keeps what follows from the table.
+  std::uint64_t revision() const { return revision_; }
+  const Peer* find(const std::string& name) const;
+  bool is_alive(const std::string& name) const;
+  bool is_alive_server(const std::string& name) const;
+  // Where the node answers now; `known_address` when it does not tell.
+  std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;
+  const std::map<std::string, Peer>& all() const { return peers_; }
+  std::vector<const Peer*> alive_servers() const;
+  // Whether no live server has a name that sorts before this one: one server acts for all.
+  bool is_first_server(const std::string& name) const;
+  // Whether a server that has gone through this recovery, or a later one, is alive.
+  bool has_epoch(std::uint64_t recovery_epoch) const;
+
+  // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
+  // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
+  // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
+  // all nodes. Nodes that do not support `min_version` or cannot run `executor` are never drawn.
+  std::vector<std::string> select(
+      const std::optional<model::StringMap>& tags, Random& random,
+      const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
+      state::ClusterVersion min_version = state::kFirstClusterVersion,
+      const ExecutorNeed& executor = {}) const;
+  // For a run that can wait: the matching members that have failed or shut down, most recent first,
+  // as many as the smallest count says. Dkron 4 agents and drained nodes are left out.
+  std::vector<const Peer*> select_absent(const model::StringMap& tags,
+                                         const ExecutorNeed& executor) const;
+
+  // These three are thread-safe, unlike the rest.
+  // Whether any member reports the plugin, even one that is not alive.
+  bool knows_plugin(std::string_view name) const;
+  // Whether a live member with these tags has the plugin, or may have it without reporting it.
+  bool has_plugin(const model::StringMap& tags, std::string_view name) const;
+  // A live Dkron 4 agent with these tags; empty if there is none.
+  std::string find_dkron4_agent(const model::StringMap& tags) const;
+
+ private:
+  static constexpr std::size_t kKeptMatches = 4'096;
+
+  struct Match {
+    std::vector<const Peer*> peers;
+    std::size_t count = 0;  // How many of them a run takes.
+    bool has_drained = false;
+    std::map<std::string, std::string> explanations;  // By executor, once requested.
+  };
+
+  // The members of one pool that is merged into ours all appear within this time.
+  static constexpr Duration kMergeWindow = seconds(2);
+
+  void on_change();
+  void erase(const std::string& name);
+  // When the first of the live Dkron 4 servers appeared; nullopt if there is none.
+  std::optional<Duration> dkron4_cluster_since() const;
+  Match& match_of(const model::StringMap& tags) const;
+
+  const Clock& clock_;
+  const std::string region_;
+  std::map<std::string, Peer> peers_;
+  std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
+  mutable std::mutex hosts_mutex_;
+  std::map<std::string, Peer> plugin_hosts_;  // Copies of the peers that may have plugins.
+  std::set<std::string> drained_;
+  std::uint64_t revision_ = 0;
+  mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.
+};
+
+}  // namespace dkron::cluster

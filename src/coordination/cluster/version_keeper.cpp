@@ -1,0 +1,79 @@
+#include "coordination/cluster/version_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/commands.h"
+#include "lib/base/log.h"
+
+namespace dkron::cluster {
+
+VersionKeeper::VersionKeeper(Services services)
+    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
+
+void VersionKeeper::start() {
+  check();
+}
+
+// The next leadership begins with a barrier, after which the fate of the proposal is known.
+void VersionKeeper::stop() {
+  ++round_;
+  timer_->cancel();
+  proposed_ = state::kFirstClusterVersion;
+}
+
+state::ClusterVersion VersionKeeper::required_to_join() const {
+  return std::max(services_.gate.committed(), proposed_);
+}
+
+state::ClusterVersion VersionKeeper::supported_by_all() const {
+  state::ClusterVersion lowest = state::kMaxClusterVersion;
+  for (const model::NodeVersion& server : services_.gate.deciding_servers())
+    lowest = std::min(lowest, server.is_alive ? server.max_cluster_version : 0);
+  return lowest;
+}
+
+void VersionKeeper::check() {
+  if (services_.gate.committed() >= state::kMaxClusterVersion) return;
+  const state::ClusterVersion target = supported_by_all();
+  if (target <= services_.gate.committed()) return check_later();
+  unconfirmed_ = 1;
+  for (const model::NodeVersion& server : services_.gate.deciding_servers()) {
+    if (server.name == services_.node_name) continue;
+    ++unconfirmed_;
+    services_.client.standing(
+        services_.peers.rpc_address(server.name), {},
+        [this, target, name = server.name, round = round_](const Result<rpc::Standing>& response) {
+          if (round != round_) return;
+          on_confirmation(target, response && response->node_name == name &&
+                                      response->max_cluster_version >= target);
+        });
+  }
+  on_confirmation(target, true);
+}
+
+void VersionKeeper::on_confirmation(state::ClusterVersion target, bool is_confirmed) {
+  if (!is_confirmed) return check_later();
+  if (--unconfirmed_ > 0) return;
+  if (supported_by_all() < target) return check_later();  // An older server has appeared.
+  const state::ClusterVersion before = std::exchange(proposed_, target);
+  store::SetClusterVersionCommand command;
+  command.set_version(target);
+  services_.propose(state::make_command(state::Kind::SetClusterVersion, command),
+                    [this, before, round = round_](const auto& outcomes) {
+                      if (round != round_) return;
+                      if (!outcomes) {
+                        if (outcomes.error().code != ErrorCode::OutcomeUnknown) proposed_ = before;
+                        log::warning("dkron: Could not raise the cluster version; retrying",
+                                     {{"error", outcomes.error()}});
+                      }
+                      check_later();
+                    });
+}
+
+void VersionKeeper::check_later() {
+  ++round_;
+  timer_->start(kCheckInterval, [this] { check(); });
+}
+
+}  // namespace dkron::cluster

@@ -1,0 +1,39 @@
+#include "coordination/recover/full_report.h"
+
+#include <memory>
+#include <string>
+
+#include "coordination/recover/committed_state.h"
+#include "coordination/recover/state_source.h"
+
+namespace dkron::recover {
+namespace {
+
+void add_outlook(const Result<std::unique_ptr<store::Reader>>& state, Instant now,
+                 Inspection* found) {
+  if (state) found->outlook = read_outlook(**state, found->configuration, now).value_or(Outlook());
+}
+
+}  // namespace
+
+Result<Inspection> report_on_directory(const Path& data_directory, Instant now) {
+  auto found = inspect(data_directory);
+  if (!found || !is_usable(*found)) return found;
+  std::string ignored;
+  add_outlook(read_stopped_state(data_directory, &ignored), now, &*found);
+  return found;
+}
+
+Result<Inspection> report_on_server(const store::Store& live, const Path& data_directory,
+                                    Instant now) {
+  const auto applied = read_applied_index(live.reader());
+  if (!applied) return fail(applied.error());
+  auto found = inspect(data_directory);
+  if (!found || !is_usable(*found)) return found;
+  // The store of a fenced server is a copy that also has the uncertain entries.
+  if (found->fenced_by == 0) take_applied(*applied, &*found);
+  add_outlook(read_committed_state(live, data_directory), now, &*found);
+  return found;
+}
+
+}  // namespace dkron::recover

@@ -1,0 +1,83 @@
+// Coordinator: carries out an operator's recovery requests, on whichever server receives them.
+//
+// It keeps no state between requests: each one starts with a survey of the servers. So any server
+// can coordinate, and one that crashes leaves nothing half done. The chosen survivor makes the
+// recovery by itself, and the others follow when they learn of its epoch (epoch_guard.h). Main
+// loop's thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordination/recover/online/job_diff.h"
+#include "coordination/recover/online/online_plan.h"
+#include "coordination/rpc/client/client.h"
+#include "lib/base/clock.h"
+#include "lib/base/task_loop.h"
+
+namespace dkron::recover {
+
+class Coordinator {
+ public:
+  struct Services {
+    TaskLoop& loop;
+    const Clock& clock;
+    std::function<Workers&()> workers;
+    rpc::Client& client;
+    rpc::RecoveryService& local;
+    std::function<rpc::Standing()> standing;
+    std::function<SurveyTargets()> targets;
+    std::function<std::vector<store::FencedServer>()> fenced_servers;
+    std::string last_error{};  // Why the last transition of this process failed.
+  };
+  explicit Coordinator(Services services) : services_(std::move(services)) {}
+
+  rpc::Standing standing() const { return services_.standing(); }
+  // That this server's cluster has fenced.
+  std::vector<store::FencedServer> fenced_servers() const { return services_.fenced_servers(); }
+  const std::string& last_error() const { return services_.last_error; }
+
+  using OnPlan = std::function<void(Result<OnlinePlan>)>;
+  // Changes nothing. Conflict: the recovery is refused.
+  void plan(OnPlan done) { plan(services_.targets(), std::move(done)); }
+
+  struct Confirmation {
+    // Conflict unless the plan is still this one. Optional, except to undo a recovery.
+    std::string plan_id;
+    bool is_paused = false;
+    std::string by;
+  };
+  // Responds when the chosen survivor has accepted the plan.
+  void apply(Confirmation confirmation, OnPlan done);
+
+  // In these, `server` names a fenced server. If it is empty, they use this server if it is fenced,
+  // and otherwise diff() and merge() use the reachable one with the most recent data.
+  void diff(const std::string& server, std::function<void(Result<JobDiff>)> done);
+  // Copies the fenced server's definitions of these jobs to the cluster, all of them or none.
+  // Responds with the name of that server.
+  using OnServer = std::function<void(Result<std::string>)>;
+  void merge(const std::string& server, std::vector<std::string> jobs, OnServer done);
+  void rejoin(const std::string& server, OnServer done);
+
+ private:
+  struct Sides {
+    rpc::Standing fenced;
+    std::string leader_address;  // Of the cluster that fenced it.
+  };
+  using OnJobs = std::function<void(Result<std::vector<model::Job>>)>;
+
+  void plan(SurveyTargets targets, OnPlan done);
+  void survey_servers(std::function<void(Survey)> done);
+  void inspect(Survey survey, const std::vector<rpc::Standing>& survivors, OnPlan done);
+  void find_sides(const std::string& server, std::function<void(Result<Sides>)> done);
+  void compare(const Sides& sides, std::function<void(Result<JobDiff>)> done);
+  void read_jobs(const std::string& address, std::string from, std::vector<model::Job> jobs,
+                 OnJobs done);
+  bool is_self(const std::string& address) const { return address == standing().address; }
+
+  const Services services_;
+};
+
+}  // namespace dkron::recover

@@ -1,0 +1,30 @@
+// The decisions of an online recovery, from a survey and the survivors' reports. Pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "coordination/recover/online/survey.h"
+#include "coordination/recover/plan.h"
+
+namespace dkron::recover {
+
+// The reachable servers that hold data of the cluster and epoch of the surveying server. If that
+// server is empty, the latest epoch that responded takes its place.
+// Conflict: a server has a leader, or the recovery cannot be made from here; the text says why.
+Result<std::vector<rpc::Standing>> find_survivors(const Survey& survey);
+
+struct OnlinePlan {
+  Plan plan;  // Its id stays the same for as long as the survivors and their logs do.
+  rpc::RecoveryOrder order;
+  std::string chosen_address;
+};
+
+// `reports` are those of find_survivors(survey). Errors as for make_plan().
+Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
+                                    Instant now);
+
+// The fields of a plan file, and "text" and "stale_seconds" for the operator.
+std::string to_json(const OnlinePlan& plan);
+
+}  // namespace dkron::recover

@@ -1,0 +1,60 @@
+#include "coordination/recover/online/transition.h"
+
+#include "coordination/recover/recovery.h"
+#include "lib/base/log.h"
+
+namespace dkron::recover {
+namespace {
+
+Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path& data,
+                                   const std::string& rpc_address) {
+  Order order;
+  order.data_directory = data;
+  order.node_name = request.node_name;
+  order.address = rpc_address;
+  order.way = "online plan " + request.plan_id;
+  order.by = request.by;
+  order.peers = {{raft::server_id(request.node_name), request.node_name, rpc_address, true}};
+  order.is_paused = request.is_paused;
+  order.expected_last_index = request.last_index;
+  order.followers = request.followers;
+  order.overruled_epoch = request.overruled_epoch;
+  order.overruled_servers = request.overruled_servers;
+  const auto report = prepare(order, system_clock());
+  if (!report) return fail(report.error());
+  if (auto decided = decide(data); !decided) return decided;
+  const auto backup = finish(data);
+  if (!backup) return fail(backup.error());
+  log::warning("recovery: Recovered the cluster from this server's data",
+               {{"last_index", report->last_index},
+                {"certain_index", report->certain_index},
+                {"recovery_epoch", report->epoch},
+                {"backup", backup->string()}});
+  return {};
+}
+
+}  // namespace
+
+Transition transition_for(const rpc::Standing& own, const rpc::Standing& later, Instant now) {
+  Fence fence{later.latest_epoch(), now, later.servers, own.address};
+  // A server of release 0.1.0, or one that has just joined, lists no servers.
+  if (fence.servers.empty() && later.fenced_by == 0)
+    fence.servers = {{0, later.node_name, later.address, true}};
+  if (later.resets_asker) return Reset{later.gossip_address, fence};
+  return fence;
+}
+
+Result<void> carry_out(const Transition& transition, const Path& data_directory,
+                       const std::string& rpc_address) {
+  if (const auto* order = std::get_if<rpc::RecoveryOrder>(&transition))
+    return recover_from_own_data(*order, data_directory, rpc_address);
+  const auto* wanted = std::get_if<Reset>(&transition);
+  if (wanted == nullptr) return {};
+  const auto backup = reset(data_directory, wanted->gossip_address, wanted->fence.epoch);
+  if (!backup) return fail(backup.error());
+  log::warning("recovery: Reset this server; it will resync from the recovered cluster",
+               {{"backup", backup->string()}});
+  return {};
+}
+
+}  // namespace dkron::recover

@@ -1,0 +1,21 @@
+// The TLS credentials of a channel to another node. Thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "coordination/rpc/client/client.h"
+
+namespace grpc {
+class ChannelCredentials;
+}
+
+namespace dkron::rpc {
+
+// gRPC verifies the certificate chain, and net::check_node() decides whether it is the right node.
+std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client::Options::Tls& tls,
+                                                                   const std::string& address,
+                                                                   bool needs_server,
+                                                                   const std::string& node_name);
+
+}  // namespace dkron::rpc

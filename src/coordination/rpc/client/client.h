@@ -1,0 +1,142 @@
+// Client: calls of this node to others, over a pool of channels, one per address.
+//
+// Every call has a deadline and answers on the main loop, never from inside the call. The family of
+// services (types.v1 or the older types) that works at an address is remembered. A peer's text is
+// the error's text, as it is. Unavailable: not reached, nothing was done; OutcomeUnknown: the
+// connection broke or the deadline passed while the call was under way. A RemoteRun may be
+// destroyed from inside its own handlers.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "coordination/rpc/calls.h"
+#include "coordination/rpc/recovery_calls.h"
+#include "lib/base/task_loop.h"
+
+namespace google::protobuf {
+class Message;
+}
+
+namespace dkron::rpc {
+
+// One AgentRun, at the side that ordered it.
+class RemoteRun {
+ public:
+  virtual ~RemoteRun() = default;  // Ends listening; the run itself goes on.
+};
+
+// The calls by which a leader has other nodes run something.
+class RunClient {
+ public:
+  virtual ~RunClient() = default;
+
+  struct RunHandlers {
+    std::function<void(model::Execution)> on_message;
+    // Once, last. Ok: the node ended the stream in order. Unavailable: not reached, or refused
+    // before anything was started (safe to order again). OutcomeUnknown: broken afterwards.
+    std::function<void(Result<void>)> on_end;
+    // The result, for the leader to commit. Needed only with RunRequest::uses_dispatch_stream.
+    std::function<void(model::Execution, OnDone)> on_result{};
+  };
+  virtual std::unique_ptr<RemoteRun> run(const std::string& address, RunRequest request,
+                                         RunHandlers handlers) = 0;
+
+  using OnStopped = std::function<void(Result<bool>)>;  // See NodeService::stop_run.
+  virtual void stop_run(const std::string& address, StopOrder order, OnStopped done) = 0;
+};
+
+class Client : public RunClient {
+ public:
+  static constexpr Duration kConnectLimit = seconds(10);
+  static constexpr Duration kCallLimit = seconds(30);  // Unless a call says otherwise.
+  // Of calls that are simply made again, to whoever leads then: a host that lost its power answers
+  // nothing, and must not hold them up.
+  static constexpr Duration kRepeatableLimit = seconds(4);
+  // A channel that nothing used for so long is closed.
+  static constexpr Duration kIdleLimit = minutes(5);
+
+  struct Options {
+    std::string node_name;
+    // Calls that only a leader can do are marked as passed on (x-dkron-forwarded): true on servers.
+    bool forwards = false;
+    // PEM texts; empty `trusted`: plain.
+    struct Tls {
+      std::string trusted;
+      std::string certificate;
+      std::string key;
+      std::string server_name;  // Expected in the peer's certificate; "": the address.
+      bool needs_role = false;  // Refuses a node whose certificate has none.
+      std::string revoked{};    // Revocation lists.
+    } tls;
+    std::string authorization{};  // Sent with every call, as the HTTP header is; empty: none.
+  };
+  static std::unique_ptr<Client> make(TaskLoop& loop, Options options);
+  ~Client() override = default;  // Calls under way are not answered any more.
+
+  virtual RecoveryClient& recovery() = 0;
+  virtual void set_tls(Options::Tls tls) = 0;  // For calls from now on.
+  // Inside a callback: up to where the server that answered had applied the log; 0: it did not say.
+  virtual std::uint64_t answered_index() const = 0;
+
+  // `address` is host:port, an IPv6 host in brackets.
+  virtual void set_job(const std::string& address, model::Job job, state::SetJobOptions options,
+                       state::OnJob done) = 0;
+  virtual void restore_jobs(const std::string& address, std::vector<model::Job> jobs,
+                            state::WriteOptions options, OnDone done) = 0;
+  virtual void delete_job(const std::string& address, std::string name, state::WriteOptions options,
+                          OnDone done) = 0;
+  virtual void toggle_job(const std::string& address, std::string name, state::ToggleWish wish,
+                          state::WriteOptions options, state::OnJob done) = 0;
+  virtual void delete_executions(const std::string& address, std::string name,
+                                 state::WriteOptions options, OnDone done) = 0;
+  virtual void submit(const std::string& address, state::Write write, state::OnWritten done) = 0;
+  // With options.wait there is no deadline.
+  virtual void run_job(const std::string& address, std::string name, state::RunOptions options,
+                       state::Control::OnRun done) = 0;
+
+  // There is no deadline: the last step takes as long as a look at the whole snapshot.
+  virtual void restore(const std::string& address, state::RestoreStep step, OnDone done) = 0;
+
+  virtual void deliver_result(const std::string& address, RunResult result,
+                              ServerService::OnResult done) = 0;
+  using OnExecutions = std::function<void(Result<ActiveRuns>)>;
+  virtual void active_executions(const std::string& address, Duration limit, OnExecutions done) = 0;
+  using OnConfiguration = std::function<void(Result<RaftConfiguration>)>;
+  virtual void raft_configuration(const std::string& address, OnConfiguration done) = 0;
+  virtual void remove_peer(const std::string& address, std::string id, bool force, OnDone done) = 0;
+  // Unsupported from a leader of release 0.1.0.
+  virtual void request_leave(const std::string& address, std::string node_name, OnDone done) = 0;
+  virtual void force_leave(const std::string& address, std::string node_name, bool force,
+                           OnDone done) = 0;
+  virtual void read_index(const std::string& address, ServerService::OnIndex done) = 0;
+  virtual void transfer_leadership(const std::string& address, std::string node_name,
+                                   OnDone done) = 0;
+  virtual void leave(const std::string& address, bool force, OnDone done) = 0;
+  virtual void adopt(const std::string& address, Adoption adoption, OnDone done) = 0;
+  virtual void promise(const std::string& address, Founding founding, OnDone done) = 0;
+  using OnStanding = std::function<void(Result<Standing>)>;
+  // `own` is what that server may know of who asks.
+  virtual void standing(const std::string& address, const Standing& own, OnStanding done) = 0;
+
+  virtual void cancel_runs(const std::string& address, state::CancelWish wish,
+                           state::Control::OnCount done) = 0;
+  virtual void read_output(const std::string& address, const model::RunKey& run,
+                           std::uint64_t offset, std::uint64_t newest_bytes,
+                           NodeService::OnOutput done) = 0;
+
+  virtual void find_unwanted(const std::string& address, std::string node_name,
+                             std::vector<model::RunKey> runs, ServerService::OnUnwanted done) = 0;
+  using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
+  virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
+
+  // A method of the DkronPro service. `response` is filled before `done`, and must live until then.
+  virtual void call_acl(const std::string& address, const char* method,
+                        const google::protobuf::Message& request,
+                        google::protobuf::Message* response, OnDone done) = 0;
+};
+
+}  // namespace dkron::rpc

@@ -1,0 +1,65 @@
+#include "coordination/rpc/dispatch/dispatch_messages.h"
+
+#include <string>
+
+#include "coordination/rpc/status.h"
+#include "domain/model/twin_messages.h"
+#include "domain/model/wire.h"
+
+namespace dkron::rpc {
+
+void set_run_request(const RunRequest& request, ::types::v1::AgentRunRequest* message) {
+  model::to_wire(request.job, message->mutable_job());
+  model::to_wire(request.execution, message->mutable_execution());
+  if (request.launch) {
+    auto* launch = message->mutable_launch();
+    launch->set_uid(request.launch->uid);
+    launch->set_required_version(request.launch->required_version);
+    launch->set_fence(request.launch->fence);
+    launch->set_target_number(request.launch->target_number);
+    launch->set_cluster_id(request.launch->cluster_id);
+    launch->set_journal(request.launch->journal);
+    launch->set_recovery_epoch(request.launch->recovery_epoch);
+    model::set_inputs(request.launch->inputs, launch);
+    const model::RunSecrets& secrets = request.launch->secrets;
+    launch->mutable_secret_values()->insert(secrets.values.begin(), secrets.values.end());
+    launch->set_secrets_error(secrets.error);
+    if (!request.launch->scheduled_at.is_zero())
+      model::set_wire_time(launch->mutable_scheduled_at(), request.launch->scheduled_at);
+  }
+}
+
+Result<RunRequest> read_run_request(const ::types::v1::AgentRunRequest& message) {
+  if (!message.has_job()) return fail(ErrorCode::InvalidArgument, "the job is missing");
+  if (!message.has_execution()) return fail(ErrorCode::InvalidArgument, "the execution is missing");
+  RunRequest request{model::from_wire(message.job()), model::from_wire(message.execution()), {}};
+  if (message.has_launch()) {
+    const ::types::v1::Launch& launch = message.launch();
+    request.launch = Launch{launch.uid(),
+                            launch.fence(),
+                            model::get_wire_time(launch.scheduled_at()),
+                            launch.cluster_id(),
+                            launch.journal(),
+                            launch.recovery_epoch(),
+                            model::get_inputs(launch),
+                            launch.required_version()};
+    request.launch->secrets = {
+        model::StringMap(launch.secret_values().begin(), launch.secret_values().end()),
+        launch.secrets_error()};
+    request.launch->target_number = launch.target_number();
+  }
+  return request;
+}
+
+void set_status(const Result<void>& status, v1::DispatchStatus* message) {
+  if (status) return;
+  message->set_error_code(std::string(to_string(status.error().code)));
+  message->set_error_text(status.error().message);
+}
+
+Result<void> read_status(const v1::DispatchStatus& message) {
+  if (message.error_code().empty()) return {};
+  return fail(parse_error_code(message.error_code()), message.error_text());
+}
+
+}  // namespace dkron::rpc

@@ -1,0 +1,120 @@
+#include "core/archive/meta.h"
+
+#include <boost/json.hpp>
+#include <charconv>
+
+#include "domain/model/jobs/job_json.h"
+
+namespace dkron::archive {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kServersLimit = 1'000;
+
+tl::unexpected<Error> unreadable(const std::string& why) {
+  return fail(ErrorCode::Corrupt, "meta.json " + why);
+}
+
+const json::value* member(const json::object& object, std::string_view name) {
+  return object.if_contains(name);
+}
+
+std::string text_of(const json::object& object, std::string_view name) {
+  const json::value* value = member(object, name);
+  return value != nullptr && value->is_string() ? std::string(value->as_string()) : "";
+}
+
+// Numbers above 2^53 are written as texts.
+bool read_number(const json::object& object, std::string_view name, std::uint64_t* number) {
+  const json::value* value = member(object, name);
+  if (value == nullptr) return false;
+  if (value->is_int64() && value->as_int64() >= 0) {
+    *number = static_cast<std::uint64_t>(value->as_int64());
+    return true;
+  }
+  if (!value->is_string()) return false;
+  const auto& text = value->as_string();
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), *number);
+  return error == std::errc() && end == text.end();
+}
+
+Result<std::vector<raft::Server>> read_servers(const json::object& object) {
+  const json::value* value = member(object, "servers");
+  if (value == nullptr || !value->is_array() || value->get_array().size() > kServersLimit) {
+    return unreadable("lists no servers");
+  }
+  std::vector<raft::Server> servers;
+  for (const json::value& item : value->get_array()) {
+    if (!item.is_object()) return unreadable("lists a server that is not a JSON object");
+    const json::object& entry = item.get_object();
+    raft::Server server;
+    server.node_name = text_of(entry, "id");
+    server.id = raft::server_id(server.node_name);
+    server.address = text_of(entry, "address");
+    const json::value* voter = member(entry, "voter");
+    server.is_voter = voter != nullptr && voter->is_bool() && voter->get_bool();
+    servers.push_back(std::move(server));
+  }
+  return servers;
+}
+
+}  // namespace
+
+std::string to_json(const Meta& meta) {
+  std::string body = "{\"format\":" + std::to_string(meta.format) + ",\"version\":";
+  model::append_json_string(&body, meta.version);
+  body += ",\"cluster_id\":\"" + std::to_string(meta.cluster_id) + "\",\"time\":\"" +
+          format_rfc3339(meta.time) + "\"";
+  const std::pair<const char*, std::uint64_t> numbers[] = {{"index", meta.index},
+                                                           {"term", meta.term},
+                                                           {"jobs", meta.jobs},
+                                                           {"executions", meta.executions}};
+  for (const auto& [name, number] : numbers) {
+    body += std::string(",\"") + name + "\":" + std::to_string(number);
+  }
+  body += ",\"servers\":[";
+  for (const raft::Server& server : meta.servers) {
+    if (body.back() == '}') body += ',';
+    body += "{\"id\":";
+    model::append_json_string(&body, server.node_name);
+    body += ",\"address\":";
+    model::append_json_string(&body, server.address);
+    body += server.is_voter ? ",\"voter\":true}" : ",\"voter\":false}";
+  }
+  return body + "]}";
+}
+
+Result<Meta> parse_meta(std::string_view text) {
+  json::error_code error;
+  const json::value value = json::parse(text, error);
+  if (error || !value.is_object()) return unreadable("is not a JSON object");
+  const json::object& object = value.get_object();
+  Meta meta;
+  std::uint64_t format = 0;
+  if (!read_number(object, "format", &format) || format == 0)
+    return unreadable("has no valid format field");
+  if (format > kFormat) {
+    return fail(ErrorCode::Unsupported, "the snapshot has format " + std::to_string(format) +
+                                            ", but this version of dkron reads format " +
+                                            std::to_string(kFormat) +
+                                            ". Use a newer version of dkron");
+  }
+  for (const auto& [name, number] :
+       {std::pair("cluster_id", &meta.cluster_id), std::pair("index", &meta.index),
+        std::pair("term", &meta.term), std::pair("jobs", &meta.jobs),
+        std::pair("executions", &meta.executions)}) {
+    if (!read_number(object, name, number))
+      return unreadable(std::string("has no valid ") + name + " field");
+  }
+  const auto time = parse_rfc3339(text_of(object, "time"));
+  if (!time) return unreadable("has no valid time field");
+  meta.time = *time;
+  meta.version = text_of(object, "version");
+  auto servers = read_servers(object);
+  if (!servers) return fail(servers.error());
+  meta.servers = std::move(*servers);
+  return meta;
+}
+
+}  // namespace dkron::archive

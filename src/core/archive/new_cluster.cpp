@@ -1,0 +1,178 @@
+#include "core/archive/new_cluster.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/archive/pages.h"
+#include "core/state/check.h"
+#include "core/state/commands.h"
+#include "core/state/machine.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "storage/raft/identity.h"
+#include "storage/raft/log/offline_log.h"
+#include "storage/store/generations.h"
+
+namespace dkron::archive {
+namespace {
+
+using state::Kind;
+
+constexpr std::uint64_t kTerm = 1;
+// The only restore of this log.
+constexpr std::uint64_t kRestoreId = 1;
+// Nobody calls it there: the server tells its own address when it starts.
+constexpr const char* kAnyAddress = "127.0.0.1:6868";
+
+// The commands of a restore, applied one after the other as if they came from a log.
+class Replay {
+ public:
+  static Result<std::unique_ptr<Replay>> open(const Path& directory) {
+    auto store = store::Store::open(directory);
+    if (!store) return fail(store.error());
+    auto machine = state::Machine::open(**store, [](const state::Changes&, std::uint64_t) {});
+    if (!machine) return fail(machine.error());
+    return std::unique_ptr<Replay>(new Replay(std::move(*store), std::move(*machine)));
+  }
+
+  // The log goes on behind the archive's, since the fences of runs come from it and must grow.
+  void begin_behind(std::uint64_t index) { begin_ = index; }
+
+  template <class Message>
+  Result<std::string> apply(Kind kind, const Message& message) {
+    const raft::Command command = state::make_command(kind, message);
+    const raft::CommandView view{command.kind, command.version, 0, command.payload};
+    auto outcomes = machine_->apply(std::max(machine_->applied_index(), begin_) + 1, {&view, 1});
+    if (!outcomes) return fail(outcomes.error());
+    machine_->publish();
+    raft::Outcome& outcome = outcomes->front();
+    if (outcome.code != ErrorCode::Ok) return fail(outcome.code, std::move(outcome.message));
+    return std::move(outcome.payload);
+  }
+
+  Result<void> restore(const Path& archive, Instant now) {
+    store::BeginRestoreCommand begin;
+    begin.set_id(kRestoreId);
+    if (auto begun = apply(Kind::BeginRestore, begin); !begun) return fail(begun.error());
+    auto pages = send_pages(archive);
+    if (!pages) return fail(pages.error());
+    if (auto settled = settle(now); !settled) return settled;
+    if (auto checked = check(); !checked) return checked;
+    store::FinishRestoreCommand finish;
+    finish.set_id(kRestoreId);
+    finish.set_pages(*pages);
+    model::set_time(finish.mutable_decided_until(), now);
+    const auto finished = apply(Kind::FinishRestore, finish);
+    return finished ? Result<void>() : fail(finished.error());
+  }
+
+  Result<void> disable_jobs(Instant now) {
+    std::vector<std::string> names;
+    auto visited = state::visit_jobs(store_->reader(), [&names](const model::Job& job) {
+      if (!job.disabled) names.push_back(job.name);
+      return true;
+    });
+    if (!visited) return visited;
+    store::ToggleJobCommand command;
+    command.set_wish(store::ToggleJobCommand::DISABLE);
+    model::set_time(command.mutable_now(), now);
+    for (std::string& name : names) {
+      command.set_name(std::move(name));
+      if (auto done = apply(Kind::ToggleJob, command); !done) return fail(done.error());
+    }
+    return {};
+  }
+
+  // The snapshot that the log begins with.
+  Result<raft::LoggedSnapshot> snapshot(const std::string& node_name) {
+    auto manifest = machine_->take_snapshot();
+    if (!manifest) return fail(manifest.error());
+    raft::LoggedSnapshot snapshot;
+    snapshot.index = machine_->applied_index();
+    snapshot.term = kTerm;
+    snapshot.configuration_index = snapshot.index;
+    snapshot.configuration = {{raft::server_id(node_name), node_name, kAnyAddress, true}};
+    snapshot.manifest = std::move(*manifest);
+    return snapshot;
+  }
+
+ private:
+  Replay(std::unique_ptr<store::Store> store, std::unique_ptr<state::Machine> machine)
+      : store_(std::move(store)), machine_(std::move(machine)) {}
+
+  Result<std::uint64_t> send_pages(const Path& archive) {
+    auto pages = Pages::open(archive);
+    if (!pages) return fail(pages.error());
+    store::RestoreRowsCommand command;
+    command.set_id(kRestoreId);
+    while (true) {
+      const auto found = pages->next(command.mutable_rows());
+      if (!found) return fail(found.error());
+      if (!*found) return command.page();
+      command.set_page(command.page() + 1);
+      if (auto applied = apply(Kind::RestoreRows, command); !applied) return fail(applied.error());
+    }
+  }
+
+  Result<void> settle(Instant now) {
+    store::SettleRestoreCommand command;
+    command.set_id(kRestoreId);
+    model::set_time(command.mutable_now(), now);
+    store::ProgressAnswer answer;
+    while (!answer.is_done()) {
+      auto applied = apply(Kind::SettleRestore, command);
+      if (!applied) return fail(applied.error());
+      if (!answer.ParseFromString(*applied))
+        return fail(ErrorCode::Internal, "cannot decode the result of a restore step");
+    }
+    return {};
+  }
+
+  Result<void> check() {
+    const auto restore = state::read_restore(store_->reader());
+    if (!restore) return fail(restore.error());
+    const store::GenerationReader beside(store_->reader(), restore->generation());
+    const auto report = state::check_state(beside, TimeZone::local());
+    if (!report) return fail(report.error());
+    if (report->problems.empty()) return {};
+    return fail(ErrorCode::Corrupt, "the snapshot cannot be restored: " + report->problems.front());
+  }
+
+  const std::unique_ptr<store::Store> store_;
+  const std::unique_ptr<state::Machine> machine_;
+  std::uint64_t begin_ = 0;
+};
+
+Result<void> fill(const Path& archive, const Path& directory, const raft::Identity& identity,
+                  Instant now, Jobs jobs) {
+  auto replay = Replay::open(directory / "store");
+  if (!replay) return fail(replay.error());
+  const auto pages = Pages::open(archive);
+  if (!pages) return fail(pages.error());
+  (*replay)->begin_behind(pages->meta().index);
+  store::InitClusterCommand init;
+  init.set_cluster_id(identity.cluster_id);
+  if (auto begun = (*replay)->apply(Kind::InitCluster, init); !begun) return fail(begun.error());
+  if (auto restored = (*replay)->restore(archive, now); !restored) return restored;
+  auto disabled = jobs == Jobs::Disabled ? (*replay)->disable_jobs(now) : Result<void>();
+  if (!disabled) return disabled;
+  const auto snapshot = (*replay)->snapshot(identity.node_name);
+  if (!snapshot) return fail(snapshot.error());
+  if (auto written = raft::write_fresh_log(directory / "raft", kTerm, *snapshot); !written)
+    return written;
+  return raft::write_identity(directory / "raft", {identity, false});
+}
+
+}  // namespace
+
+Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
+                                   const std::string& node_name, const Clock& clock, Jobs jobs) {
+  if (auto made = make_directories(directory); !made) return fail(made.error());
+  const raft::Identity identity = raft::new_identity(node_name, 0);
+  if (auto filled = fill(archive, directory, identity, clock.wall(), jobs); !filled) {
+    return fail(filled.error());
+  }
+  return identity.cluster_id;
+}
+
+}  // namespace dkron::archive

@@ -1,0 +1,22 @@
+// make_cluster: an archive as the beginning of a new cluster of one server, without any server at
+// hand.
+//
+// The cluster has an id of its own, so nobody of the old one takes it for theirs. Blocks on the
+// disk.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/archive/archive.h"
+#include "lib/base/clock.h"
+
+namespace dkron::archive {
+
+enum class Jobs { AsTheyWere, Disabled };
+
+// Fills a new directory with raft/, store/ and identity.json, and gives the cluster's id.
+Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
+                                   const std::string& node_name, const Clock& clock, Jobs jobs);
+
+}  // namespace dkron::archive

@@ -1,0 +1,46 @@
+// S3Client: signed and retried requests to one bucket of Amazon S3 or a compatible store.
+//
+// Credentials, region and endpoint come from the environment, as for the AWS CLI. Blocking; for one
+// thread.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "extensions/discovery/aws_signature.h"
+#include "lib/net/http/http_session.h"
+
+namespace dkron::archive {
+
+struct S3Request {
+  std::string method;
+  std::string key;
+  std::map<std::string, std::string> query{};
+  std::string body{};
+  // If set, it is called before each try, and returns what receives that try's response body.
+  std::function<std::function<bool(std::string_view)>()> make_receiver{};
+};
+
+class S3Client {
+ public:
+  // `canceled` may be null. Otherwise it must outlive the client.
+  static Result<S3Client> open(std::string bucket, const std::atomic<bool>* canceled = nullptr);
+
+  // Every request must be safe to repeat. Any status but 2xx is an error.
+  Result<net::FetchResult> send(const S3Request& request);
+
+ private:
+  Result<net::FetchResult> send_once(const S3Request& request);
+
+  std::string bucket_;
+  std::string region_;
+  std::string endpoint_;  // Empty: Amazon's.
+  discovery::AwsCredentials credentials_;
+  const std::atomic<bool>* canceled_ = nullptr;
+  net::HttpSession session_;
+};
+
+}  // namespace dkron::archive

@@ -1,0 +1,129 @@
+#include "core/archive/verify.h"
+
+#include "lib/base/scratch.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+
+namespace dkron::archive {
+namespace {
+
+constexpr std::size_t kLoadBytes = std::size_t{4} * 1024 * 1024;
+
+using Visit = std::function<Result<void>(const Row&)>;
+
+struct Source {
+  Result<std::unique_ptr<Reader>> reader;
+  std::string name;  // Empty for bytes: who sent them knows what they are.
+  std::uint64_t size_bytes = 0;
+};
+
+Source open_source_at(const Path& path) {
+  std::error_code ignored;
+  return {Reader::open(path), path.string(), std::filesystem::file_size(path, ignored)};
+}
+
+tl::unexpected<Error> named(const std::string& name, const Error& error) {
+  const bool is_named = name.empty() || error.message.starts_with(name);
+  return fail(error.code, is_named ? error.message : name + ": " + error.message);
+}
+
+Result<Contents> read_all(const Source& source, const Visit& visit) {
+  const auto& [reader, name, size_bytes] = source;
+  if (!reader) return named(name, reader.error());
+  Contents contents;
+  contents.file_bytes = size_bytes;
+  contents.meta = (*reader)->meta();
+  Row row;
+  while (true) {
+    auto found = (*reader)->next(&row);
+    if (!found) return named(name, found.error());
+    if (!*found) break;
+    if (!state::is_readable_row(row.key, row.value)) {
+      return named(name, {ErrorCode::Corrupt, "the snapshot is damaged: a row cannot be decoded"});
+    }
+    Contents::Kind& kind = contents.kinds[row.key[0]];
+    ++kind.rows;
+    kind.bytes += row.key.size() + row.value.size();
+    if (auto visited = visit(row); !visited) return fail(visited.error());
+  }
+  if (contents.kinds['j'].rows != contents.meta.jobs ||
+      contents.kinds['x'].rows != contents.meta.executions) {
+    return named(name, {ErrorCode::Corrupt, "the rows in the snapshot do not match meta.json"});
+  }
+  return contents;
+}
+
+Result<Verified> verify_all(const Source& source, const Path& parent) {
+  const auto scratch = Scratch::make(parent);
+  if (!scratch) return fail(scratch.error());
+  auto store = store::Store::open((*scratch)->path());
+  if (!store) return fail(store.error());
+  std::size_t loaded = 0;
+  auto contents = read_all(source, [&](const Row& row) -> Result<void> {
+    (*store)->batch().put(row.key, row.value);
+    loaded += row.key.size() + row.value.size();
+    if (loaded < kLoadBytes) return {};
+    loaded = 0;
+    return (*store)->commit();
+  });
+  if (!contents) return fail(contents.error());
+  if (auto committed = (*store)->commit(); !committed) return fail(committed.error());
+  auto report = state::check_state((*store)->reader(), TimeZone::local());
+  if (!report) return fail(report.error());
+  return Verified{std::move(*contents), std::move(*report)};
+}
+
+}  // namespace
+
+Result<Contents> decode(const Path& path, const std::function<void(const Row&)>& on_row) {
+  return read_all(open_source_at(path), [&on_row](const Row& row) -> Result<void> {
+    if (on_row) on_row(row);
+    return {};
+  });
+}
+
+Result<Verified> verify(const Path& path, const Path& scratch) {
+  return verify_all(open_source_at(path), scratch);
+}
+
+Result<Verified> verify_bytes(std::string_view bytes, const Path& scratch) {
+  return verify_all({Reader::open_bytes(bytes), "", bytes.size()}, scratch);
+}
+
+std::string_view name_of_kind(char kind) {
+  switch (kind) {
+    case 'c': return "calendars";
+    case 'd': return "days of statistics";
+    case 'f': return "children to start";
+    case 'g': return "runs under way";
+    case 'h': return "earlier versions of jobs";
+    case 'j': return "jobs";
+    case 'k': return "keys of concurrency";
+    case 'l': return "outcomes of the ledger";
+    case 'o': return "outputs";
+    case 'p': return "runs that wait for further parents";
+    case 'x': return "executions";
+    default: return "";
+  }
+}
+
+std::string_view noun_of_kind(char kind) {
+  switch (kind) {
+    case 'c': return "calendar";
+    case 'd': return "daily statistics record";
+    case 'f': return "pending dependency trigger";
+    case 'g': return "unfinished run";
+    case 'h': return "earlier job version";
+    case 'j': return "job";
+    case 'k': return "concurrency key";
+    case 'l': return "ledger row";
+    case 'o': return "output";
+    case 'p': return "waiting multi-parent run";
+    case 'x': return "execution";
+    default: return "";
+  }
+}
+
+}  // namespace dkron::archive

@@ -1,0 +1,94 @@
+#include <functional>
+
+#include "core/archive/archive.h"
+#include "core/archive/meta.h"
+#include "core/archive/sha256.h"
+#include "core/archive/tar.h"
+#include "storage/store/keys.h"
+#include "storage/store/row_bytes.h"
+
+namespace dkron::archive {
+namespace {
+
+constexpr std::size_t kChunkBytes = std::size_t{256} * 1024;
+
+Result<void> visit_archived(
+    const store::Reader& state,
+    const std::function<Result<void>(std::string_view key, std::string_view value)>& visit) {
+  Result<void> visited;
+  auto scanned = state.scan("", "\xff", [&](std::string_view key, std::string_view value) {
+    if (!is_archived(key)) return true;
+    visited = visit(key, value);
+    return visited.has_value();
+  });
+  return scanned ? visited : scanned;
+}
+
+// The size of state.bin, which stands in front of it; and the counts.
+Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
+  auto applied = state.get(store::keys::kApplied);
+  if (!applied) return fail(applied.error());
+  meta->index = *applied ? store::keys::read_u64(**applied) : 0;
+  std::uint64_t size = 0;
+  meta->jobs = meta->executions = 0;
+  auto visited =
+      visit_archived(state, [&](std::string_view key, std::string_view value) -> Result<void> {
+        if (key.size() > kKeyLimitBytes || value.size() > kValueLimitBytes) {
+          return fail(ErrorCode::TooLarge, "a row of the state is too large for a snapshot");
+        }
+        size += store::kRowHeaderBytes + key.size() + value.size();
+        if (key.starts_with("j/")) ++meta->jobs;
+        if (key.starts_with("x/")) ++meta->executions;
+        return {};
+      });
+  if (!visited) return fail(visited.error());
+  return size;
+}
+
+// Its checksum.
+Result<std::string> write_state(const store::Reader& state, std::uint64_t size, Tar* tar) {
+  if (auto begun = tar->begin("state.bin", size); !begun) return fail(begun.error());
+  Sha256 sum;
+  std::string chunk;
+  const auto hand_over = [&]() -> Result<void> {
+    sum.add(chunk);
+    auto added = tar->add(chunk);
+    chunk.clear();
+    return added;
+  };
+  auto written =
+      visit_archived(state, [&](std::string_view key, std::string_view value) -> Result<void> {
+        store::append_row(&chunk, key, value);
+        return chunk.size() < kChunkBytes ? Result<void>() : hand_over();
+      });
+  if (written) written = hand_over();
+  if (!written) return fail(written.error());
+  return sum.hex();
+}
+
+}  // namespace
+
+bool is_archived(std::string_view key) {
+  static constexpr std::string_view kKinds = "bcdefghjklnopstuvx";
+  return key == store::keys::kCluster ||
+         (key.size() >= 2 && key[1] == '/' && kKinds.find(key[0]) != kKinds.npos);
+}
+
+Result<Meta> write(const store::Reader& state, Meta meta, int file, const Path& path) {
+  meta.format = kFormat;
+  auto size = measure(state, &meta);
+  if (!size) return fail(size.error());
+  Tar tar(file, meta.time, path.string());
+  const std::string description = to_json(meta) + "\n";
+  if (auto added = tar.add_member("meta.json", description); !added) return fail(added.error());
+  auto state_sum = write_state(state, *size, &tar);
+  if (!state_sum) return fail(state_sum.error());
+  Sha256 meta_sum;
+  meta_sum.add(description);
+  const std::string sums = meta_sum.hex() + "  meta.json\n" + *state_sum + "  state.bin\n";
+  if (auto added = tar.add_member("SHA256SUMS", sums); !added) return fail(added.error());
+  if (auto closed = tar.close(); !closed) return fail(closed.error());
+  return meta;
+}
+
+}  // namespace dkron::archive

@@ -1,0 +1,86 @@
+#include "core/runner/backfill_gap.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/scheduler/plan.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+
+namespace dkron::runner {
+namespace {
+
+constexpr std::size_t kRunsForEstimate = 10;
+// For committing the launch and the result.
+constexpr Duration kGapMargin = milliseconds(100);
+
+// The job, and the others with its concurrency_key.
+Result<std::vector<model::Job>> read_blocked_jobs(const store::Reader& reader,
+                                                  const model::Job& job) {
+  std::vector<model::Job> jobs{job};
+  if (job.concurrency_key.empty()) return jobs;
+  const auto keyed = state::read_keyed_jobs(reader, job.concurrency_key);
+  if (!keyed) return fail(keyed.error());
+  for (const std::uint64_t uid : keyed->uids()) {
+    auto other = state::find_job(reader, uid);
+    if (!other) return fail(other.error());
+    if (*other && uid != job.uid) jobs.push_back(std::move(**other));
+  }
+  return jobs;
+}
+
+// The longest of the recent runs and a quarter more. Nullopt: the job has not run yet.
+Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
+                                                    const model::Job& job) {
+  const auto runs = state::list_runs(reader, job.uid);
+  if (!runs) return fail(runs.error());
+  std::optional<Duration> longest;
+  std::size_t counted = 0;
+  for (auto run = runs->rbegin(); run != runs->rend() && counted < kRunsForEstimate; ++run) {
+    if (!run->has_node || run->length == Duration(0)) continue;
+    longest =
+        std::max(longest.value_or(Duration(0)), std::min<Duration>(run->length, hours(24 * 365)));
+    ++counted;
+  }
+  if (longest) *longest += *longest / 4 + kGapMargin;
+  return longest;
+}
+
+// Without an estimate, a run gets half of the schedule's period, but never more than an hour.
+Duration default_gap(const model::Job& job, const TimeZone& server_zone) {
+  const auto schedule = model::parse_schedule(job, server_zone);
+  const Instant following = schedule ? scheduler::following(*schedule, job.next) : Instant();
+  if (following.is_zero()) return hours(1);
+  return std::min<Duration>((following - job.next) / 2, hours(1));
+}
+
+}  // namespace
+
+Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
+                                           const TimeZone& server_zone, Instant now) {
+  const auto pause = state::read_scheduler_pause(reader);
+  if (!pause) return fail(pause.error());
+  if (*pause) return "the scheduler to be resumed";
+  if (job.concurrency.empty() || job.concurrency == "allow") return "";
+  const auto blocked = read_blocked_jobs(reader, job);
+  if (!blocked) return fail(blocked.error());
+  if (std::ranges::any_of(*blocked, [](const model::Job& one) { return one.open_groups > 0; }))
+    return "a run in progress to finish";
+  const auto length = estimate_run_length(reader, job);
+  if (!length) return fail(length.error());
+  for (const model::Job& one : *blocked) {
+    if (one.next.is_zero()) continue;
+    const Duration needed = *length ? **length : default_gap(one, server_zone);
+    if (one.next - now >= needed) continue;
+    const Duration shown =
+        needed < seconds(10) ? needed - needed % milliseconds(10) : needed - needed % seconds(1);
+    return "a gap of " + format_duration(shown) + " between regular runs; the next one is at " +
+           format_rfc3339(one.next);
+  }
+  return "";
+}
+
+}  // namespace dkron::runner

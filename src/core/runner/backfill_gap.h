@@ -1,0 +1,20 @@
+// Whether a backfill run may start without getting in the way of a regular run.
+//
+// Runs of a job with the concurrency `allow` never exclude each other. For the other policies a
+// backfill run starts only if it is expected to end before the next scheduled time of every job
+// that it would block. Reads the disk: worker threads only.
+#pragma once
+
+#include <string>
+
+#include "domain/model/jobs/job.h"
+#include "lib/base/time_zone.h"
+#include "storage/store/store.h"
+
+namespace dkron::runner {
+
+// What the backfill waits for, as it is shown to users. Empty: a run may start.
+Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
+                                           const TimeZone& server_zone, Instant now);
+
+}  // namespace dkron::runner

@@ -1,0 +1,153 @@
+#include "core/runner/backfiller.h"
+
+#include <utility>
+#include <vector>
+
+#include "core/runner/backfill_gap.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/commands.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/log.h"
+
+namespace dkron::runner {
+
+struct Backfiller::Next {
+  bool has_pending = false;
+  model::Job job{};
+  store::Backfill backfill{};
+  std::vector<Instant> times{};  // Those that may start now.
+};
+
+Backfiller::Backfiller(Services services, GroupIds& groups)
+    : services_(std::move(services)),
+      groups_(groups),
+      find_timer_(services_.loop.make_timer()),
+      poll_timer_(services_.loop.make_timer()) {}
+
+void Backfiller::start() {
+  is_running_ = true;
+  find_backfills();
+}
+
+void Backfiller::stop() {
+  is_running_ = false;
+  ++term_;
+  active_.clear();
+  find_timer_->cancel();
+  poll_timer_->cancel();
+}
+
+// Repeats until one attempt has succeeded.
+void Backfiller::find_backfills() {
+  find_timer_->start(seconds(1), [this] { find_backfills(); });
+  services_.workers.try_post(
+      [this, term = term_, reader = &services_.store.reader(), post = services_.loop.poster()] {
+        post([this, term, running = state::list_running_backfills(*reader)] {
+          if (term != term_) return;
+          if (!running)
+            return log::error("backfill: Cannot read backfills", {{"error", running.error()}});
+          find_timer_->cancel();
+          for (const store::Backfill& backfill : *running)
+            on_change(state::BackfillChanged{backfill.uid(), true});
+        });
+      });
+}
+
+// Only a step removes a backfill, so that at most one step is in progress for each job.
+void Backfiller::on_change(const state::BackfillChanged& change) {
+  if (!is_running_) return;
+  if (change.has_pending && active_.try_emplace(change.uid).second && active_.size() == 1)
+    poll_timer_->start(kPollInterval, [this] { poll(); });
+  step(change.uid);
+}
+
+void Backfiller::poll() {
+  for (const auto& [uid, progress] : active_) step(uid);
+  if (!active_.empty()) poll_timer_->start(kPollInterval, [this] { poll(); });
+}
+
+void Backfiller::step(std::uint64_t uid) {
+  const auto found = active_.find(uid);
+  if (found == active_.end()) return;
+  Progress& progress = found->second;
+  progress.has_changed = progress.is_stepping;
+  if (progress.is_stepping) return;
+  progress.is_stepping = services_.workers.try_post(
+      [this, uid, term = term_, &store = services_.store, zone = services_.server_zone,
+       now = services_.clock.wall(), post = services_.loop.poster()] {
+        post([this, uid, term, next = read_next(*store.snapshot(), uid, zone, now)] {
+          if (term == term_) propose(uid, next);
+        });
+      });
+}
+
+Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std::uint64_t uid,
+                                               const TimeZone& zone, Instant now) {
+  auto job = state::find_job(reader, uid);
+  if (!job) return fail(job.error());
+  auto backfill = state::find_backfill(reader, uid);
+  if (!backfill) return fail(backfill.error());
+  if (!*job || !*backfill || !state::has_pending(**backfill)) return Next{};
+  Next next{true, std::move(**job), std::move(**backfill)};
+  const bool may_overlap = next.job.concurrency.empty() || next.job.concurrency == "allow";
+  const std::uint32_t parallel = may_overlap ? next.backfill.request().parallel() : 1;
+  const std::uint32_t running = state::running_of(next.backfill);
+  if (running >= parallel) return next;
+  const auto obstacle = find_backfill_obstacle(reader, next.job, zone, now);
+  if (!obstacle) return fail(obstacle.error());
+  if (!obstacle->empty()) return next;
+  const auto times = state::read_backfill_times(reader, uid);
+  if (!times) return fail(times.error());
+  for (std::size_t i = next.backfill.launched();
+       i < times->size() && running + next.times.size() < parallel; ++i)
+    next.times.push_back((*times)[i]);
+  return next;
+}
+
+void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
+  const auto found = active_.find(uid);
+  if (found == active_.end()) return;
+  if (!next) {
+    log::error("backfill: Cannot read the next time", {{"error", next.error()}});
+    return end_step(uid);
+  }
+  if (!next->has_pending && !found->second.has_changed) {
+    active_.erase(found);
+    return;
+  }
+  std::vector<raft::Command> commands;
+  std::size_t runs = 0;
+  for (const Instant time : next->times) {
+    if (services_.nodes.waiting() + proposed_runs_ + runs >= kWaitingRunsLimit) break;
+    const auto targets = services_.nodes.select(next->job, next->job.tags);
+    if (targets.empty()) break;
+    store::BackfillRunCommand command;
+    command.set_uid(uid);
+    command.set_id(next->backfill.id());
+    command.set_position(next->backfill.launched() + static_cast<std::uint32_t>(commands.size()));
+    model::set_time(command.mutable_scheduled_at(), time);
+    command.set_group(groups_.next());
+    state::add_targets(&command, targets);
+    commands.push_back(state::make_command(state::Kind::BackfillRun, command));
+    runs += targets.size();
+  }
+  if (commands.empty()) return end_step(uid);
+  proposed_runs_ += runs;
+  services_.propose(
+      std::move(commands),
+      [this, uid, runs, term = term_](const Result<std::vector<raft::Outcome>>&) {
+        proposed_runs_ -= runs;
+        if (term == term_) end_step(uid);
+      },
+      false);
+}
+
+void Backfiller::end_step(std::uint64_t uid) {
+  const auto found = active_.find(uid);
+  if (found == active_.end()) return;
+  found->second.is_stepping = false;
+  if (found->second.has_changed) step(uid);
+}
+
+}  // namespace dkron::runner

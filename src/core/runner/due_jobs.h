@@ -1,0 +1,41 @@
+// Due jobs: what the scheduler would launch if it started now.
+//
+// Shown before a paused scheduler is resumed and before a recovery is applied. Reads every job, so
+// call it on a worker thread or on a store that was opened offline.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "lib/base/time.h"
+#include "lib/base/time_zone.h"
+#include "storage/store/store.h"
+
+namespace dkron::runner {
+
+struct DueJob {
+  std::string name;
+  Instant first_due;              // The oldest scheduled time that is waiting.
+  std::uint32_t due_count = 0;    // Counting stops at scheduler::kCountLimit.
+  bool count_is_minimum = false;  // The limit was reached.
+  std::uint32_t runs = 0;         // That the missed-run policy launches; 0: it skips them all.
+  bool is_one_off = false;        // Its schedule is @at or @after.
+};
+
+// The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose
+// queued run is ready to start; sorted by name. `runs` does not predict the job's concurrency
+// policy or whether a node matches.
+Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
+                                          const TimeZone& server_zone);
+
+// [{"name", "first_due", "due_count", "count_is_minimum", "runs", "one_off"}, ...]
+std::string due_jobs_json(const std::vector<DueJob>& jobs);
+
+inline constexpr std::size_t kDueJobLinesLimit = 20;
+// One indented line for each job, those that will run first, then "and N more" if the limit is
+// reached. Empty without jobs.
+std::string due_jobs_text(const std::vector<DueJob>& jobs);
+
+}  // namespace dkron::runner

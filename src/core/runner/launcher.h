@@ -1,0 +1,134 @@
+// Launcher: turns due instants into committed launches; the leader only.
+//
+// The scheduler says which jobs are due; the Launcher plans each (scheduler/plan.h) and proposes
+// all of a moment together. Nothing is dispatched here: a committed launch comes back as an
+// AttemptOpened Change. Admission comes before the proposal: a job whose nodes have no room is
+// held back (admission.h), and then follows its policy for missed runs. Main loop's thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "core/runner/admission.h"
+#include "core/runner/job_walk.h"
+#include "core/runner/planned_jobs.h"
+#include "core/runner/replay_pace.h"
+#include "core/runner/services.h"
+#include "core/scheduler/plan.h"
+#include "core/scheduler/scheduler.h"
+
+namespace dkron::runner {
+
+// Instants up to here may have run though the state does not tell: it was that of a snapshot, or
+// of a server that had not heard of all.
+struct Decided {
+  Instant until;                            // Of every job.
+  std::map<std::uint64_t, Instant> jobs{};  // Of single ones, by uid.
+};
+
+class Launcher {
+ public:
+  // Between two looks for room while jobs are held back. With each place that becomes free, every
+  // launch would be a proposal of its own.
+  static constexpr Duration kRoomPause = milliseconds(20);
+  // Jobs are edited, and nodes come and go: so often all that are held back choose their nodes
+  // anew; the more seldom the more they are, and the longer it took.
+  static constexpr Duration kReviewPause = seconds(1);
+  static constexpr Duration kReviewPauseOfJob = std::chrono::microseconds(500);
+  static constexpr int kReviewPauseOfCost = 20;
+  // Of one proposal, which raft applies without a heartbeat in between.
+  static constexpr std::size_t kBatchJobs = 256;
+  static constexpr std::size_t kCachedJobs = 20'000;
+  // Behind an outage nodes come back later than the leader. For so long an instant that was missed
+  // waits for one that matches.
+  static constexpr Duration kNodesGrace = seconds(30);
+  static constexpr Duration kRetryPause = milliseconds(100);
+
+  Launcher(Services services, GroupIds& groups, Duration recheck = scheduler::Scheduler::kRecheck);
+
+  // Takes office: every job of the index is scheduled. Instants that are decided are recorded as
+  // restored and not launched. Gives how many jobs were due while nobody led.
+  std::size_t start(const Decided& decided = {});
+  void stop();
+  // For nodes that report their runs only after start(): missed times are not launched for this
+  // long, and those that a node has already run never are.
+  void await_reports(Duration timeout);
+  void add_decided(const std::map<std::uint64_t, Instant>& jobs);
+
+  void on_change(const state::JobChanged& change);
+  void on_change(const state::JobDeleted& change);
+  // Due jobs wait while the scheduler is paused. A state older than the known one is ignored.
+  void on_change(const state::SchedulerChanged& change);
+
+  // Due jobs that are held back because too many runs wait.
+  std::size_t held_back() const { return admission_.held(); }
+  std::size_t scheduled() const { return scheduler_.size(); }
+  // The next due instant; now when what is due is being launched; nullopt when nothing will be due.
+  std::optional<Instant> next_due();
+
+ private:
+  using Loaded = std::vector<Planned>;
+  struct Pending {
+    std::uint64_t uid = 0;
+    bool is_launch = false;
+    bool late = false;
+    Admission::Targets targets{};
+  };
+
+  void on_due(const std::vector<scheduler::Due>& due);
+  void take_in_hand(std::vector<std::uint64_t> uids);
+  void put_off(std::uint64_t uid, Instant until);
+  void launch(const std::vector<std::uint64_t>& uids);
+  void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
+  void look_for_room();
+  void arm(std::uint64_t uid);
+  void arm_stale(std::uint64_t uid);
+  void add_commands(const state::JobSummary& summary, const Planned& planned,
+                    std::vector<raft::Command>* commands, std::vector<Pending>* pending);
+  std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
+                                                       const Planned& planned, Instant now) const;
+  Instant decided_until(std::uint64_t uid) const;
+  bool must_wait_its_turn(const state::JobSummary& summary, const model::Job& job,
+                          const scheduler::Step& step) const;
+  void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
+  void on_outcome(const std::vector<Pending>& pending,
+                  const Result<std::vector<raft::Outcome>>& outcomes);
+  void try_again();
+  void load(std::vector<std::uint64_t> uids);
+  void on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded);
+
+  Services services_;
+  GroupIds& groups_;
+  scheduler::Scheduler scheduler_;
+  Admission admission_;
+  ReplayPace replays_;
+  std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
+  std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
+  // Were held back since their last outcome; with their tickets.
+  std::unordered_map<std::uint64_t, std::uint64_t> held_;
+  std::uint64_t tickets_ = 0;
+  std::uint64_t term_ = 0;  // Counts stop(). A read from before it may have missed an edit.
+  std::unordered_map<std::uint64_t, Planned> cache_;
+  bool is_overloaded_ = false;  // And room_timer_ runs.
+  Duration next_review_{0};
+  std::deque<std::uint64_t> uncommitted_;  // In hand, and their proposal failed; retry_timer_ runs.
+  std::uint64_t proposals_ = 0;
+  bool failure_logged_ = false;
+  Decided decided_;
+  Duration reports_awaited_until_{0};  // Steady time.
+  store::SchedulerState pauses_;
+  Instant started_at_;
+  JobWalk renewal_;  // After the wall clock went far back.
+  std::unique_ptr<Timer> room_timer_;
+  std::unique_ptr<Timer> retry_timer_;
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,34 @@
+#include "core/runner/node_waits.h"
+
+#include <algorithm>
+
+namespace dkron::runner {
+
+std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
+                                                                Duration wait, bool has_node) {
+  // The wait does not count against the missed-run window. The policy still decides whether all of
+  // the times that have waited run, or only the latest.
+  const bool skips = input.missed.policy == model::MissedPolicy::Skip;
+  input.missed.window =
+      std::max(skips ? Duration(0) : input.missed.window, wait + scheduler::kOnTime);
+  if (skips) input.missed.policy = model::MissedPolicy::Latest;
+  const bool is_expired = !input.expires_at.is_zero() && input.due > input.expires_at;
+  if (has_node || is_expired) return scheduler::plan(input);
+
+  if (input.now - input.due < wait) return std::nullopt;
+  // The wait has just ended. A launch without a node records the failure.
+  if (input.now - input.due < wait + model::MissedRuns::kDefaultWindow) {
+    return std::vector<scheduler::Step>{{.is_launch = true,
+                                         .late = true,
+                                         .first = input.due,
+                                         .last = input.due,
+                                         .next = scheduler::following(input.schedule, input.due)}};
+  }
+  // After an outage, older times are missed, and the one that would run may still wait.
+  std::vector<scheduler::Step> steps = scheduler::plan(input);
+  if (steps.size() > 1 && steps.back().is_launch && input.now - steps.back().first < wait)
+    steps.pop_back();
+  return steps;
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,20 @@
+// The plan for the due times of a job with `wait_for_node`.
+//
+// Nothing is recorded while a time waits, and the plan depends only on its arguments. A new leader
+// therefore finds the time due and waits for the rest of the period. Pure, thread-safe.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "core/scheduler/plan.h"
+
+namespace dkron::runner {
+
+inline constexpr Duration kNodePollInterval = milliseconds(500);
+
+// Replaces scheduler::plan(). Nullopt: the oldest due time is waiting.
+std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
+                                                                Duration wait, bool has_node);
+
+}  // namespace dkron::runner

@@ -1,0 +1,93 @@
+#include "core/runner/planned_jobs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/scheduler/plan.h"
+#include "core/state/commands.h"
+#include "core/state/features.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/log.h"
+
+namespace dkron::runner {
+namespace {
+
+// No clock change is larger.
+constexpr Duration kLargestClockChange = hours(3);
+
+// An older leader would launch a run at the estimated time that a miss leaves behind.
+bool may_estimate(const store::Reader& reader) {
+  const auto cluster = state::read_cluster(reader);
+  return cluster && state::cluster_version_of(*cluster) >= 4;
+}
+
+}  // namespace
+
+std::vector<Planned> load_planned(const store::Reader& reader,
+                                  const std::vector<state::JobSummary>& jobs,
+                                  const TimeZone& zone) {
+  std::vector<Planned> loaded;
+  for (const state::JobSummary& summary : jobs) {
+    auto job = state::find_job_definition(reader, summary.name);
+    if (!job) log::error("scheduler: Cannot read job", {{"error", job.error()}});
+    if (!job || !*job || (*job)->uid != summary.uid) continue;
+    (*job)->next = summary.next;
+    auto schedule = model::parse_schedule(**job, zone);
+    const bool is_estimate = !schedule;
+    if (!schedule) {
+      log::error("scheduler: Cannot schedule job: invalid schedule",
+                 {{"job", (*job)->name}, {"error", schedule.error()}});
+      if (may_estimate(reader)) schedule = model::parse_or_estimate_schedule(**job, zone);
+    }
+    if (!schedule) continue;
+    loaded.push_back(
+        {std::make_shared<const model::Job>(std::move(**job)), std::move(*schedule), is_estimate});
+  }
+  return loaded;
+}
+
+std::optional<Instant> corrected_next(const state::JobSummary& summary, const Planned& planned) {
+  const cron::Schedule& schedule = planned.schedule;
+  // An edit, or a small backward clock step, can leave a time that already has an outcome.
+  if (summary.next <= summary.last_instant) {
+    return scheduler::following(
+        schedule, scheduler::newest_due(schedule, summary.next, summary.last_instant));
+  }
+  // A time that was estimated, or computed by other time zone rules, must not launch a run early.
+  const auto includes_next = [&summary](const cron::Schedule& one) {
+    return one.next_after(summary.next - nanoseconds(1)) == summary.next;
+  };
+  if (planned.is_estimate || schedule.zone().name() == "Local" ||
+      schedule.kind() != cron::Schedule::Kind::Fields || includes_next(schedule))
+    return std::nullopt;
+  // A time that was due when its calendar changed still gets its run.
+  model::Job on_any_day = *planned.job;
+  on_any_day.days = nullptr;
+  const auto unrestricted = model::parse_schedule(on_any_day, schedule.zone());
+  if (unrestricted && includes_next(*unrestricted)) return std::nullopt;
+  const Instant right = nearest_activation(schedule, summary.next, summary.last_instant);
+  if (!right.is_zero() && right < summary.next) return std::nullopt;
+  return right;
+}
+
+Instant nearest_activation(const cron::Schedule& schedule, Instant stored, Instant last_instant) {
+  const Instant later = schedule.next_after(stored - nanoseconds(1));
+  const Instant first = schedule.next_after(std::max(last_instant, stored - kLargestClockChange));
+  if (first.is_zero() || first >= stored) return later;
+  const Instant earlier = scheduler::newest_due(schedule, first, stored);
+  return later.is_zero() || stored - earlier < later - stored ? earlier : later;
+}
+
+raft::Command set_next_command(std::uint64_t uid, std::uint64_t schedule_revision, Instant next,
+                               Instant now, bool clock_went_back) {
+  store::SetNextCommand command;
+  command.set_uid(uid);
+  command.set_schedule_revision(schedule_revision);
+  command.set_clock_went_back(clock_went_back);
+  if (!next.is_zero()) model::set_time(command.mutable_next(), next);
+  model::set_time(command.mutable_now(), now);
+  return state::make_command(state::Kind::SetNext, command);
+}
+
+}  // namespace dkron::runner

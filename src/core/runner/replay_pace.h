@@ -1,0 +1,45 @@
+// ReplayPace: bounds how fast instants that were missed are made up for, over all jobs, so that a
+// replay does not crowd out what is due now. A token bucket with a line in front of it.
+//
+// Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <unordered_set>
+#include <vector>
+
+#include "lib/base/clock.h"
+#include "lib/base/task_loop.h"
+
+namespace dkron::runner {
+
+class ReplayPace {
+ public:
+  static constexpr double kPerSecond = 200;  // Also the largest burst.
+  static constexpr Duration kCallEvery = milliseconds(100);
+
+  // Calls up jobs that were refused, in their order; they ask again if they still need to.
+  using OnTurn = std::function<void(const std::vector<std::uint64_t>& uids)>;
+  ReplayPace(TaskLoop& loop, const Clock& clock, OnTurn on_turn);
+
+  // Whether the job may launch one instant now; else it stands in line.
+  bool take(std::uint64_t uid);
+  void clear();  // The line.
+
+ private:
+  void refill();
+  void call_up();
+
+  const Clock& clock_;
+  const OnTurn on_turn_;
+  double tokens_ = kPerSecond;
+  Duration filled_at_{0};
+  std::deque<std::uint64_t> line_;
+  std::unordered_set<std::uint64_t> in_line_;
+  std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,97 @@
+// Runner: what happens to a run after its launch was committed; the leader only.
+//
+// Lives on Changes: an opened attempt is handed to its node, a waiting retry gets its turn, the
+// children of a finished run are started. Everything that is still to do stands in the replicated
+// state, so a new leader's take_over() goes on where the old one stopped; nothing here is worth
+// keeping. Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/runner/services.h"
+#include "core/runner/time_limits.h"
+#include "core/state/views.h"
+
+namespace dkron::runner {
+
+class Runner {
+ public:
+  static constexpr Duration kAgain = seconds(1);  // Pause after a proposal that did not go through.
+  static constexpr std::size_t kPageRuns = 512;   // Taken over at a time.
+  // Runs of one dependent job that wait for a node. Further ones fail at once.
+  static constexpr std::size_t kNodeWaitsLimit = 100;
+
+  Runner(Services services, GroupIds& groups);
+
+  // From now on Changes are acted on; those of before are told by take_over().
+  void start();
+  // Goes on with `work`. Jobs are read on the workers, in pages; `done` is called when every run of
+  // it was handed to its node, or with the error that came in between: then take over anew, since
+  // doing a part twice is harmless. After stop() the rest is left out.
+  using OnTakenOver = std::function<void(const Result<void>&)>;
+  void take_over(state::OpenWork work, OnTakenOver done);
+  void stop();
+  // The attempt never came to its node, which is gone: another one that matches takes it. `stays`
+  // is called, maybe at once, when it is certain that none does.
+  void move(const state::AttemptOpened& attempt, Task stays);
+
+  void on_change(const state::AttemptOpened& change);
+  void on_change(const state::CancelOrdered& change);
+  void on_change(const state::RetryScheduled& change);
+  void on_change(const state::FollowUpOpened& change);
+  void on_change(const state::AttemptFinished& change);
+  void on_change(const state::AttemptMoved& change);
+  void on_change(const state::DeletedRunChanged& change);
+  void on_change(const state::SchedulerChanged& change);
+
+ private:
+  struct Retry {
+    std::uint64_t uid = 0;
+    std::int64_t group = 0;
+    std::string node;
+    std::uint32_t attempt = 0;
+    bool elsewhere = false;
+  };
+  void begin_limits(const model::Job& job, const TimeLimits::Key& run);
+  void arm_retries();
+  void propose_due_retries();
+  void propose_retry(const Retry& retry);
+  void propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others);
+  void propose_retry_later(const Retry& retry);
+  void start_children(const store::FollowUp& follow_up);
+  void start_children_later(const store::FollowUp& follow_up);
+  void propose_child(const store::FollowUp& follow_up, const std::string& name,
+                     const std::optional<model::Job>& child);
+  void start_child_later(store::FollowUp follow_up, const std::string& name);
+  bool waits_for_node(const store::FollowUp& follow_up, const model::Job& child);
+  struct TakeOver;
+  void take_over_page(const std::shared_ptr<TakeOver>& take_over);
+  void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job);
+
+  Services services_;
+  GroupIds& groups_;
+  bool running_ = false;
+  std::uint64_t term_ = 0;     // Grows with each stop().
+  TimeLimits allowed_times_;   // Behind which runs are ended,
+  TimeLimits expected_times_;  // and told.
+  std::multimap<Duration, Retry>
+      retries_;  // By monotonic time: steps of the wall clock delay none.
+  std::unique_ptr<Timer> retry_timer_;
+  std::vector<store::FollowUp> delayed_follow_ups_;  // Tried again when the timer ends.
+  std::unique_ptr<Timer> follow_up_timer_;
+  // Since when a child or a queued run has had no node, by steady time. The keys are the child's
+  // uid, and the follow-up's uid and group.
+  using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
+  std::map<std::uint64_t, NodeWaits> without_node_since_;
+  store::SchedulerState pauses_;
+  std::vector<store::FollowUp> paused_turns_;  // Queued scheduled runs, at most one for each job.
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,90 @@
+// What the leader's side of running jobs needs from the rest of the program.
+//
+// The runner declares these; agent/ implements them. All on the main loop's thread.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/changes.h"
+#include "core/state/index/job_index.h"
+#include "domain/model/jobs/job.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "lib/base/task_loop.h"
+#include "lib/telemetry/metrics.h"
+#include "storage/raft/node.h"
+#include "storage/store/store.h"
+
+namespace dkron::runner {
+
+// What waits for one node.
+struct Backlog {
+  std::size_t waiting = 0;       // Its part of Nodes::waiting().
+  bool is_unresponsive = false;  // It is alive, but has begun none of them for a long time.
+};
+
+// The nodes of the cluster, as the leader sees them.
+class Nodes {
+ public:
+  virtual ~Nodes() = default;
+  // The nodes that a job with these tags runs on now (spec engine 5.3); empty when none matches.
+  // Only nodes that are new enough for `job` are considered.
+  virtual std::vector<state::RunTarget> select(const model::Job& job,
+                                               const std::optional<model::StringMap>& tags) = 0;
+  virtual bool is_alive(const std::string& node) const = 0;
+  // select() leaves out drained nodes.
+  virtual bool is_drained(const std::string& /*node*/) const { return false; }
+  virtual bool matches_drained_node(const model::Job&) const { return false; }
+  // What excludes each node, for a job for which select() finds none.
+  virtual std::string explain_no_match(const model::Job&) const { return ""; }
+  // Of the node now, for its next attempt.
+  virtual std::uint64_t journal_of(const std::string& node) const = 0;
+  // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.
+  virtual void dispatch(const state::AttemptOpened& attempt) = 0;
+  // Has the node end a dispatched attempt. Idempotent.
+  virtual void cancel(const state::CancelOrdered& order) = 0;
+  // Attempts that were handed over and have no process yet, and those that this node has ended and
+  // whose result is not recorded yet.
+  virtual std::size_t waiting() const = 0;
+  virtual Backlog backlog(const std::string& node) const = 0;
+};
+
+// What the leader counts of its own work; the other counters belong to agent/.
+struct Counters {
+  telemetry::Counter launched;  // On time.
+  telemetry::Counter late;
+  telemetry::Counter retries;
+};
+
+struct Services {
+  TaskLoop& loop;
+  const Clock& clock;
+  Workers& workers;
+  store::Store& store;
+  const state::JobIndex& index;
+  Nodes& nodes;
+  // raft::Node::propose.
+  std::function<void(std::vector<raft::Command>, raft::ProposeCallback, bool may_linger)> propose;
+  TimeZone server_zone;
+  Random& random;
+  Counters counters;
+};
+
+// Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.
+class GroupIds {
+ public:
+  explicit GroupIds(const Clock& clock) : clock_(clock) {}
+  std::int64_t next() { return last_ = std::max(clock_.wall().unix_nanos(), last_ + 1); }
+
+ private:
+  const Clock& clock_;
+  std::int64_t last_ = 0;
+};
+
+}  // namespace dkron::runner

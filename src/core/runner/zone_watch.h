@@ -1,0 +1,27 @@
+// ZoneWatch: reschedules jobs after the host's time zone rules have changed. The leader only, on
+// the main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "core/runner/job_walk.h"
+
+namespace dkron::runner {
+
+class ZoneWatch {
+ public:
+  static constexpr Duration kInterval = seconds(5);
+
+  explicit ZoneWatch(const Services& services);
+
+  void start();
+  void stop();
+
+ private:
+  JobWalk walk_;
+  std::unique_ptr<Timer> timer_;
+  std::uint64_t known_changes_ = 0;
+};
+
+}  // namespace dkron::runner

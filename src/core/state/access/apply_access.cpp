@@ -1,0 +1,259 @@
+// Tokens and policies, and what becomes of them when a snapshot is restored.
+#include <algorithm>
+
+#include "core/state/access/access_rows.h"
+#include "core/state/applier.h"
+#include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/saved_text.h"
+#include "security.pb.h"
+#include "storage/store/generations.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+namespace {
+
+constexpr std::uint32_t kTokensLimit = 100'000;
+constexpr std::uint32_t kPoliciesLimit = 1'000;
+constexpr int kClusterIdsLimit = 64;
+// An expired token stays listed for this long, so that its holder gets a clear error.
+constexpr Duration kExpiredTokenRetention = hours(24);
+constexpr std::size_t kTokensPurgedAtOnce = 16;
+
+std::string access_key(std::string_view prefix, std::string_view name) {
+  return std::string(prefix).append(name);
+}
+
+std::string expiry_key(Instant expiry, std::string_view accessor) {
+  std::string key(kTokenExpiryRows);
+  store::keys::append_u64(
+      &key, static_cast<std::uint64_t>(expiry.unix_seconds() - Instant::kZeroSeconds));
+  return key.append(accessor);
+}
+
+bool is_plain_label(std::string_view text) {
+  return text.size() <= auth::Token::kNameLimitBytes && escape_control_characters(text) == text;
+}
+
+Result<void> check_token_policies(const store::Reader& reader, const store::AclToken& token) {
+  if (token.is_management() && !token.policies().empty())
+    return invalid("a management token may do everything, so it cannot have policies");
+  if (static_cast<std::size_t>(token.policies_size()) > auth::Token::kPoliciesLimit)
+    return invalid("a token can have at most 32 policies");
+  for (const std::string& name : token.policies()) {
+    if (auto valid = auth::check_policy_name(name); !valid) return valid;
+    // A user's other groups must keep working when the policy of one is missing.
+    if (token.is_session() || auth::builtin_policies().contains(name)) continue;
+    const auto row = reader.get(access_key(kPolicyRows, name));
+    if (!row) return fail(row.error());
+    if (!*row) return invalid("policy " + go::quote(name) + " does not exist");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<store::AclState> Applier::access_state() {
+  const auto own = cluster();
+  if (!own) return fail(own.error());
+  auto row = find<store::AclState>(std::string(kAccessStateKey));
+  if (!row) return fail(row.error());
+  store::AclState state = row->value_or(store::AclState());
+  auto& ids = *state.mutable_cluster_ids();
+  if (ids.empty() || *ids.rbegin() != own->cluster_id()) ids.Add(own->cluster_id());
+  while (ids.size() > kClusterIdsLimit) ids.erase(ids.begin());
+  return state;
+}
+
+// ---- Policies
+
+Result<void> Applier::prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* command) {
+  if (auto valid = auth::check_policy_name(command->policy().name()); !valid) return valid;
+  if (command->policy().name() == auth::kAdminPolicy)
+    return invalid("the built-in policy \"admin\" cannot be replaced");
+  return auth::parse_policy(command->policy().rules()).map([](const auth::Policy&) {});
+}
+
+Result<raft::Outcome> Applier::set_policy(const store::SetPolicyCommand& command) {
+  const std::string key = access_key(kPolicyRows, command.policy().name());
+  const auto stored = batch_.get(key);
+  if (!stored) return fail(stored.error());
+  auto state = access_state();
+  if (!state) return fail(state.error());
+  if (!*stored && state->policies() >= kPoliciesLimit)
+    return refuse(ErrorCode::Conflict, "there are already 1000 policies; delete unused ones");
+  if (!*stored) state->set_policies(state->policies() + 1);
+  put(key, command.policy());
+  put(std::string(kAccessStateKey), *state);
+  changes_.emplace_back(PolicyChanged{command.policy().name(), command.policy().rules()});
+  return Outcome{};
+}
+
+Result<raft::Outcome> Applier::delete_policy(const store::DeletePolicyCommand& command) {
+  const std::string key = access_key(kPolicyRows, command.name());
+  const auto stored = batch_.get(key);
+  if (!stored) return fail(stored.error());
+  if (!*stored) return refuse(ErrorCode::NotFound, "policy not found");
+  auto state = access_state();
+  if (!state) return fail(state.error());
+  state->set_policies(std::max(state->policies(), 1U) - 1);
+  batch_.erase(key);
+  put(std::string(kAccessStateKey), *state);
+  changes_.emplace_back(PolicyChanged{command.name(), ""});
+  return Outcome{};
+}
+
+// ---- Tokens
+
+Result<void> Applier::prepare_set_token(const PrepareContext& context,
+                                        store::SetTokenCommand* command) {
+  store::AclToken& token = *command->mutable_token();
+  if (!auth::check_policy_name(token.accessor()))
+    return invalid("an accessor must have 1 to 128 letters, digits or hyphens; use a UUID");
+  if (!is_plain_label(token.name()))
+    return invalid("a token's name must be at most 128 bytes of text without control characters");
+  if (!token.secret_hash().empty() && token.secret_hash().size() != auth::hash_secret("").size())
+    return invalid("the hash of the token's secret has the wrong length");
+  if (token.has_expires_at() && model::get_time(token.expires_at()) <= context.now)
+    return invalid("the token's expiry time is in the past");
+  model::set_time(token.mutable_created_at(), context.now);
+  token.set_created_by(context.by);
+  return check_token_policies(context.reader, token);
+}
+
+Result<raft::Outcome> Applier::set_token(const store::SetTokenCommand& command) {
+  store::AclToken token = command.token();
+  auto state = access_state();
+  if (!state) return fail(state.error());
+  if (command.has_earlier_bootstraps()) {
+    if (command.earlier_bootstraps() != state->bootstraps())
+      return refuse(ErrorCode::Forbidden, "the ACL system has already been bootstrapped");
+    state->set_bootstraps(state->bootstraps() + 1);
+  }
+  if (auto purged = purge_tokens(model::get_time(token.created_at()), &*state); !purged)
+    return fail(purged.error());
+  const auto stored = erase_token(token.accessor(), &*state);
+  if (!stored) return fail(stored.error());
+  if (*stored) {
+    if (token.secret_hash().empty()) token.set_secret_hash((*stored)->secret_hash());
+    *token.mutable_created_at() = (*stored)->created_at();
+    token.set_created_by((*stored)->created_by());
+  }
+  if (token.secret_hash().empty())
+    return refuse(ErrorCode::InvalidArgument, "a new token needs a secret");
+  const auto namesake = batch_.get(access_key(kTokenHashRows, token.secret_hash()));
+  if (!namesake) return fail(namesake.error());
+  if (*namesake) return refuse(ErrorCode::InvalidArgument, "another token has the same secret");
+  if (state->tokens() >= kTokensLimit && !command.has_earlier_bootstraps())
+    return refuse(ErrorCode::Conflict, "there are already 100000 tokens; delete unused ones");
+  put_token(token, &*state);
+  put(std::string(kAccessStateKey), *state);
+  return accept(token);
+}
+
+Result<raft::Outcome> Applier::delete_token(const store::DeleteTokenCommand& command) {
+  auto state = access_state();
+  if (!state) return fail(state.error());
+  const auto erased = erase_token(command.accessor(), &*state);
+  if (!erased) return fail(erased.error());
+  if (!*erased) return refuse(ErrorCode::NotFound, "token not found");
+  put(std::string(kAccessStateKey), *state);
+  return Outcome{};
+}
+
+void Applier::put_token(const store::AclToken& token, store::AclState* state) {
+  put(access_key(kTokenRows, token.accessor()), token);
+  batch_.put(access_key(kTokenHashRows, token.secret_hash()), token.accessor());
+  if (token.has_expires_at())
+    batch_.put(expiry_key(model::get_time(token.expires_at()), token.accessor()), token.accessor());
+  state->set_tokens(state->tokens() + 1);
+  changes_.emplace_back(TokenChanged{
+      token.accessor(), std::make_shared<const store::AclToken>(token), state->bootstraps()});
+}
+
+Result<std::optional<store::AclToken>> Applier::erase_token(const std::string& accessor,
+                                                            store::AclState* state) {
+  auto stored = find<store::AclToken>(access_key(kTokenRows, accessor));
+  if (!stored || !*stored) return stored;
+  const store::AclToken& token = **stored;
+  batch_.erase(access_key(kTokenRows, accessor));
+  batch_.erase(access_key(kTokenHashRows, token.secret_hash()));
+  if (token.has_expires_at())
+    batch_.erase(expiry_key(model::get_time(token.expires_at()), accessor));
+  state->set_tokens(std::max(state->tokens(), 1U) - 1);
+  changes_.emplace_back(TokenChanged{accessor, nullptr});
+  return stored;
+}
+
+Result<void> Applier::purge_tokens(Instant now, store::AclState* state) {
+  std::vector<std::string> accessors;
+  auto scanned = batch_.scan(kTokenExpiryRows, expiry_key(now - kExpiredTokenRetention, ""),
+                             [&accessors](std::string_view, std::string_view accessor) {
+                               accessors.emplace_back(accessor);
+                               return accessors.size() < kTokensPurgedAtOnce;
+                             });
+  if (!scanned) return scanned;
+  for (const std::string& accessor : accessors) {
+    if (auto erased = erase_token(accessor, state); !erased) return fail(erased.error());
+  }
+  return {};
+}
+
+// ---- Restoring a snapshot
+
+// A restore must neither revive a revoked token nor lock the administrator out, so the current
+// tokens and policies are always kept. Those of the snapshot are added only if it comes from a
+// cluster whose tokens this one has never had, as after a disaster.
+Result<void> Applier::carry_over_access(std::uint32_t generation) {
+  const std::string state_key(kAccessStateKey);
+  const std::string end = store::keys::end_of(kAccessRows);
+  store::GenerationBatch beside(batch_, generation);
+  Changes unpublished;  // The table is loaded again after a restore.
+  Applier restored(beside, index_, unpublished);
+  auto current = find<store::AclState>(state_key);
+  if (!current || !*current) return current.map([](const auto&) {});
+  const auto archived = restored.find<store::AclState>(state_key);
+  if (!archived) return fail(archived.error());
+
+  store::AclState state = archived->value_or(store::AclState());
+  const auto& known = (*current)->cluster_ids();
+  if (state.cluster_ids().empty() || std::ranges::count(known, *state.cluster_ids().rbegin()) > 0) {
+    beside.erase_range(kAccessRows, end);
+    state.Clear();
+  }
+  state.mutable_cluster_ids()->Add(known.begin(), known.end());
+  state.set_bootstraps(std::max(state.bootstraps(), (*current)->bootstraps()));
+
+  std::vector<std::pair<std::string, std::string>> rows;
+  auto scanned = batch_.scan(kPolicyRows, end, [&](std::string_view key, std::string_view value) {
+    rows.emplace_back(key, value);
+    return true;
+  });
+  if (!scanned) return scanned;
+  for (const auto& [key, value] : rows) {
+    if (auto kept = restored.keep_access_row(key, value, &state); !kept) return kept;
+  }
+  restored.put(state_key, state);
+  return {};
+}
+
+Result<void> Applier::keep_access_row(const std::string& key, const std::string& value,
+                                      store::AclState* state) {
+  if (key.starts_with(kPolicyRows)) {
+    const auto replaced = batch_.get(key);
+    if (!replaced) return fail(replaced.error());
+    if (!*replaced) state->set_policies(state->policies() + 1);
+    batch_.put(key, value);
+  }
+  store::AclToken token;
+  if (!key.starts_with(kTokenRows) || !token.ParseFromString(value)) return {};
+  const auto namesake = batch_.get(access_key(kTokenHashRows, token.secret_hash()));
+  if (!namesake) return fail(namesake.error());
+  for (const std::string& accessor : {token.accessor(), namesake->value_or("")}) {
+    if (auto erased = erase_token(accessor, state); !erased) return fail(erased.error());
+  }
+  put_token(token, state);
+  return {};
+}
+
+}  // namespace dkron::state

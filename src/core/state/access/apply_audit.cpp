@@ -1,0 +1,74 @@
+// Appends records to the audit log, and drops the oldest ones of a series that is over its limit.
+#include <algorithm>
+#include <array>
+
+#include "core/state/access/audit_rows.h"
+#include "core/state/applier.h"
+#include "domain/auth/audit_log.h"
+
+namespace dkron::state {
+namespace {
+
+constexpr int kAuditSourcesLimit = 64;
+
+void remember_audit_source(const store::AuditRecord& record, store::AuditState* state) {
+  auto& sources = *state->mutable_sources();
+  if (sources.empty() || sources.rbegin()->id() != record.source()) {
+    const auto known = std::find_if(sources.begin(), sources.end(), [&record](const auto& source) {
+      return source.id() == record.source();
+    });
+    if (known != sources.end()) sources.erase(known);
+    if (sources.size() >= kAuditSourcesLimit) sources.erase(sources.begin());
+    sources.Add()->set_id(record.source());
+  }
+  sources.rbegin()->set_last_sequence(record.sequence());
+}
+
+}  // namespace
+
+Result<void> Applier::prepare_append_audit(const PrepareContext& context,
+                                           store::AuditBatch* batch) {
+  constexpr std::size_t kRecordLimitBytes = 4'096;
+  const auto is_too_large = [](const auto& one) { return one.ByteSizeLong() > kRecordLimitBytes; };
+  if (batch->records_size() > auth::AuditLog::kBatchLimit ||
+      std::ranges::any_of(batch->records(), is_too_large))
+    return invalid("the batch of audit records is too large");
+  batch->set_recorded_at_ns(context.now.unix_nanos());
+  return {};
+}
+
+Result<raft::Outcome> Applier::append_audit(const store::AuditBatch& command) {
+  auto row = find<store::AuditState>(std::string(kAuditStateKey));
+  if (!row) return fail(row.error());
+  store::AuditState state = row->value_or(store::AuditState());
+  std::array<store::AuditBatch, auth::kAuditRecordsKept.size()> batches;
+  while (state.series_size() < static_cast<int>(batches.size())) state.add_series();
+  for (const store::AuditRecord& record : command.records()) {
+    if (has_audit_record(state, record)) continue;
+    remember_audit_source(record, &state);
+    *batches.at(static_cast<std::size_t>(auth::series_of(record))).add_records() = record;
+  }
+  for (std::size_t i = 0; i < batches.size(); ++i) {
+    store::AuditBatch& batch = batches.at(i);
+    if (batch.records().empty()) continue;
+    store::AuditState::Series& series = *state.mutable_series(static_cast<int>(i));
+    batch.set_recorded_at_ns(command.recorded_at_ns());
+    put(audit_batch_key(i, series.next_batch()), batch);
+    series.set_next_batch(series.next_batch() + 1);
+    series.set_records(series.records() + static_cast<std::uint64_t>(batch.records_size()));
+    while (series.records() > auth::kAuditRecordsKept.at(i) &&
+           series.first_batch() < series.next_batch()) {
+      const std::string key = audit_batch_key(i, series.first_batch());
+      const auto oldest = find<store::AuditBatch>(key);
+      if (!oldest) return fail(oldest.error());
+      const auto count = static_cast<std::uint64_t>(*oldest ? (*oldest)->records_size() : 0);
+      batch_.erase(key);
+      series.set_records(series.records() - count);
+      series.set_first_batch(series.first_batch() + 1);
+    }
+  }
+  put(std::string(kAuditStateKey), state);
+  return Outcome{};
+}
+
+}  // namespace dkron::state

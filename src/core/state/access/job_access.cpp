@@ -1,0 +1,145 @@
+#include "core/state/access/job_access.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/state/views.h"
+#include "lib/base/text/go_text.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+namespace {
+
+using auth::Capability;
+
+Result<bool> may_write_key_holders(const store::Reader& reader, const auth::Principal& principal,
+                                   const std::string& key) {
+  const auto holders = read_keyed_jobs(reader, key);
+  if (!holders) return fail(holders.error());
+  for (const std::uint64_t uid : holders->uids()) {
+    const auto name = reader.get(store::keys::name_of(uid));
+    if (!name) return fail(name.error());
+    if (*name && !auth::may(principal, Capability::Write, **name)) return false;
+  }
+  return true;
+}
+
+// The name of the key is checked too, or a team could take a key before its owner uses it.
+Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant,
+                           const model::Job& job) {
+  const std::string& key = job.concurrency_key;
+  if (grant.lists_concurrency_key(key)) return {};
+  const auth::Principal& principal = grant.principal();
+  if (auth::may(principal, Capability::Write, key)) {
+    const auto is_own = may_write_key_holders(reader, principal, key);
+    if (!is_own || *is_own) return is_own.map([](bool) {});
+  }
+  return auth::deny(principal, "may not use the concurrency key " + go::quote(key) +
+                                   ". A key must be named like the jobs that it may write, and no "
+                                   "other job may have it");
+}
+
+}  // namespace
+
+bool needs_store(const auth::Grant& grant, const model::Job& job) {
+  return !grant.principal().is_admin && (job.is_child() || !job.concurrency_key.empty());
+}
+
+Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
+                            const model::Job& job) {
+  if (auto allowed = grant.check_definition(job); !allowed || !needs_store(grant, job))
+    return allowed;
+  const auto found = find_job(reader, job.name);
+  if (!found) return fail(found.error());
+  const model::Job stored = found->value_or(model::Job());
+  const std::vector<std::string> earlier_parents = stored.all_parents();
+  for (const std::string& parent : job.all_parents()) {
+    if (std::ranges::count(earlier_parents, parent) == 0 &&
+        !auth::may(grant.principal(), Capability::Write, parent)) {
+      return auth::deny(grant.principal(), "needs the \"write\" capability on job " +
+                                               go::quote(parent) + " to make it a parent");
+    }
+  }
+  // With "replace", a run would cancel those of the other jobs.
+  const bool keeps_key =
+      job.concurrency_key == stored.concurrency_key && job.concurrency == stored.concurrency;
+  if (job.concurrency_key.empty() || keeps_key) return {};
+  return authorize_key(reader, grant, job);
+}
+
+bool needs_store(const auth::Grant& grant, const model::RunInputsPtr& inputs) {
+  return !grant.principal().is_admin && inputs != nullptr && !inputs->is_empty();
+}
+
+Result<void> authorize_inputs(const store::Reader& reader, const auth::Grant& grant,
+                              const std::string& job, const model::RunInputsPtr& inputs) {
+  if (!needs_store(grant, inputs)) return {};
+  const auto stored = find_job(reader, job);
+  if (!stored) return fail(stored.error());
+  if (!*stored) return fail(ErrorCode::NotFound, "job " + job + " not found");
+  if (!(*stored)->inputs.empty()) return model::check_run((*stored)->inputs, inputs);
+  if (grant.check_definition(**stored)) return {};
+  return auth::deny(grant.principal(), "may pass only the inputs that job " + go::quote(job) +
+                                           " declares, and it declares none");
+}
+
+void set_default_owner(const auth::Principal& principal, model::Job* job) {
+  using Caller = auth::Principal::Kind;
+  if (!job->owner.empty()) return;
+  if (principal.kind == Caller::Token) job->owner = principal.accessor;
+  if (principal.kind == Caller::Session || principal.kind == Caller::Jwt)
+    job->owner = principal.name;
+}
+
+std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& job) {
+  const auto is_hidden = [&grant](const std::string& name) {
+    return !auth::may(grant.principal(), Capability::Read, name) &&
+           !grant.allows_all(Capability::Read);
+  };
+  if (is_hidden(job.name) && !grant.allows(Capability::Write, job.name)) {
+    model::Job results;
+    results.name = job.name;
+    results.disabled = job.disabled;
+    results.revision = job.revision;
+    results.status = job.status;
+    results.success_count = job.success_count;
+    results.error_count = job.error_count;
+    results.last_success = job.last_success;
+    results.last_error = job.last_error;
+    return results;
+  }
+  if (std::ranges::none_of(job.dependent_jobs, is_hidden)) return std::nullopt;
+  model::Job visible = job;
+  std::erase_if(visible.dependent_jobs, is_hidden);
+  return visible;
+}
+
+// Literal names and prefixes become ranges, so that a page costs no more than an unfiltered one.
+void confine(const auth::Grant& grant, auth::Capability capability, IndexQuery* query) {
+  using Shape = auth::Glob::Alternative::Kind;
+  if (grant.allows_all(capability)) return;
+  std::vector<NameRange> ranges;
+  bool are_ranges_exact = true;
+  for (const auth::Glob* pattern : grant.patterns(capability)) {
+    for (const auth::Glob::Alternative& one : pattern->alternatives()) {
+      ranges.push_back({one.prefix, one.prefix + (one.kind == Shape::Literal ? '\0' : '\xff')});
+      are_ranges_exact = are_ranges_exact && one.kind != Shape::General;
+    }
+  }
+  std::ranges::sort(ranges, {}, &NameRange::from);
+  std::vector<NameRange>& merged = query->ranges.emplace();
+  for (NameRange& range : ranges) {
+    if (merged.empty() || merged.back().to < range.from) {
+      merged.push_back(std::move(range));
+    } else {
+      merged.back().to = std::max(merged.back().to, range.to);
+    }
+  }
+  if (are_ranges_exact) return;
+  query->filter = [grant, capability, other = std::move(query->filter)](const JobSummary& job) {
+    return grant.allows(capability, job.name) && (!other || other(job));
+  };
+}
+
+}  // namespace dkron::state

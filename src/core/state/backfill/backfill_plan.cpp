@@ -1,0 +1,168 @@
+#include "core/state/backfill/backfill_plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/jobs/job_versions.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using model::get_time;
+
+std::string times_text(std::size_t count) {
+  return std::to_string(count) + (count == 1 ? " time" : " times");
+}
+
+Result<void> check_backfill_request(const model::Job& job, const store::BackfillRequest& request) {
+  if (job.is_child())
+    return invalid("job " + job.name + " runs after its parent and has no scheduled times");
+  if (job.ephemeral) {
+    return invalid("job " + job.name +
+                   " is ephemeral and would be deleted after the first run; use `dkron job run`");
+  }
+  if (request.parallel() < 1 || request.parallel() > kBackfillParallelLimit)
+    return invalid("parallel must be between 1 and " + std::to_string(kBackfillParallelLimit));
+  if (get_time(request.from()) < Instant::from_unix(1))
+    return invalid("from must be later than 1970-01-01T00:00:00Z");
+  if (get_time(request.to()) < get_time(request.from())) return invalid("to is before from");
+  return {};
+}
+
+// An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
+Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule) {
+  using Kind = cron::Schedule::Kind;
+  if (schedule.kind() == Kind::At || schedule.kind() == Kind::After)
+    return schedule.instant() >= from ? schedule.instant() : Instant();
+  if (schedule.kind() != Kind::Every) return schedule.next_after(from - nanoseconds(1));
+  const Instant known = job.next.is_zero() ? job.last_instant : job.next;
+  if (known.is_zero()) return from;
+  const Duration offset = (known - from) % schedule.interval();
+  return from + (offset < Duration(0) ? offset + schedule.interval() : offset);
+}
+
+Instant time_after(Instant time, const cron::Schedule& schedule) {
+  if (schedule.kind() == cron::Schedule::Kind::Every) return time + schedule.interval();
+  return schedule.kind() == cron::Schedule::Kind::Fields ? schedule.next_after(time) : Instant();
+}
+
+Result<std::vector<Instant>> list_times(const model::Job& job, const cron::Schedule& schedule,
+                                        const store::BackfillRequest& request, Instant now) {
+  const Instant from = get_time(request.from());
+  if (from > now) return invalid("from is in the future; a backfill runs only past times");
+  std::vector<Instant> times;
+  for (Instant time = first_time_from(from, job, schedule);
+       !time.is_zero() && time <= get_time(request.to()); time = time_after(time, schedule)) {
+    if (time > now) {
+      return invalid("the range includes " + format_rfc3339(time) +
+                     ", which is in the future; a backfill runs only past times");
+    }
+    if (times.size() == kBackfillTimesLimit) {
+      return invalid("the range has more than " + std::to_string(kBackfillTimesLimit) +
+                     " scheduled times, which is the limit for one backfill; end it at " +
+                     format_rfc3339(times.back()) + " or earlier");
+    }
+    times.push_back(time);
+  }
+  return times;
+}
+
+// A queued time still gets its run, and the job itself excludes those outside its period.
+bool lacks_run(const store::LedgerRow& row) {
+  using Row = store::LedgerRow;
+  return (row.outcome() == Row::MISSED || row.outcome() == Row::SKIPPED) &&
+         row.reason() != Row::QUEUED && row.reason() != Row::NOT_STARTED_YET &&
+         row.reason() != Row::EXPIRED;
+}
+
+// A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was
+// created disabled does not count: during a migration, another cluster runs it.
+bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobVersion>& versions) {
+  auto version = std::ranges::find_if(
+      versions, [time](const JobVersion& one) { return one.changed_at < time; });
+  if (version == versions.end() || !version->job.disabled || version->changed_at.is_zero() ||
+      version->job.schedule != job.schedule || version->job.timezone != job.timezone)
+    return false;
+  return std::any_of(version, versions.end(),
+                     [](const JobVersion& one) { return !one.job.disabled; });
+}
+
+// A time without a record, or from before a restore, may have run, so it does not count as missed.
+Result<void> keep_missed_times(const store::Reader& reader, const model::Job& job,
+                               BackfillPlan* plan) {
+  const std::uint64_t uid = job.uid;
+  const auto versions = list_versions(reader, job.name);
+  if (!versions) return fail(versions.error());
+  const auto ledger = list_ledger(reader, uid, 0, UINT64_MAX);
+  if (!ledger) return fail(ledger.error());
+  const auto backfilled = list_backfilled_runs(reader, uid);
+  if (!backfilled) return fail(backfilled.error());
+  const auto runs = list_runs(reader, uid);
+  if (!runs) return fail(runs.error());
+  std::set<Instant> have_run;
+  for (const RunRecord& run : *runs) {
+    if (run.has_node) have_run.insert(run.scheduled_at);
+  }
+  std::size_t unrecorded = 0;
+  auto row = ledger->rows.rbegin();
+  std::vector<Instant> missed;
+  for (const Instant time : plan->times) {
+    while (row != ledger->rows.rend() && get_time(row->last()) < time) ++row;
+    const auto earlier = backfilled->find(time);
+    if (have_run.contains(time) ||
+        (earlier != backfilled->end() && earlier->second.result() != "cancelled"))
+      continue;
+    const bool has_row = row != ledger->rows.rend() && time >= get_time(row->first());
+    if (has_row ? row->reason() == store::LedgerRow::RESTORED
+                : !was_disabled_at(time, job, *versions)) {
+      ++unrecorded;
+    } else if (!has_row || lacks_run(*row)) {
+      missed.push_back(time);
+    }
+  }
+  plan->times = std::move(missed);
+  if (unrecorded == 0) return {};
+  plan->warnings.push_back("left out " + times_text(unrecorded) +
+                           " that may have run: the job did not exist or had another schedule, the "
+                           "ledger's rows have expired, or the cluster was restored");
+  return {};
+}
+
+}  // namespace
+
+Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
+                                   const store::BackfillRequest& request,
+                                   const TimeZone& server_zone, Instant now) {
+  if (auto valid = check_backfill_request(job, request); !valid) return fail(valid.error());
+  const auto schedule = model::parse_schedule(job, server_zone);
+  if (!schedule) return invalid(schedule.error().message);
+  if (schedule->kind() == cron::Schedule::Kind::Manually)
+    return invalid("job " + job.name + " has no scheduled times; use `dkron job run`");
+  auto times = list_times(job, *schedule, request, now);
+  if (!times) return fail(times.error());
+  BackfillPlan plan{std::move(*times), {}};
+  const std::size_t undecided = std::erase_if(
+      plan.times, [&job](Instant time) { return !job.next.is_zero() && time >= job.next; });
+  if (undecided > 0) {
+    plan.warnings.push_back("left out " + times_text(undecided) + " from " +
+                            format_rfc3339(job.next) + " on, which the scheduler may still run");
+  }
+  if (request.missed_only()) {
+    if (auto kept = keep_missed_times(reader, job, &plan); !kept) return fail(kept.error());
+  }
+  if (!job.dependent_jobs.empty())
+    plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");
+  if (request.parallel() > 1 && job.concurrency != "allow") {
+    plan.warnings.push_back("the job's concurrency is " + job.concurrency +
+                            ", so the backfill runs one time after another");
+  }
+  return plan;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,24 @@
+// Which scheduled times a backfill request covers. Reads the disk: worker threads only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "backfill.pb.h"
+#include "domain/model/jobs/job.h"
+#include "lib/base/time_zone.h"
+#include "storage/store/store.h"
+
+namespace dkron::state {
+
+struct BackfillPlan {
+  std::vector<Instant> times;  // Oldest first. May be empty.
+  std::vector<std::string> warnings;
+};
+
+// InvalidArgument for a request that is malformed or above the limits.
+Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
+                                   const store::BackfillRequest& request,
+                                   const TimeZone& server_zone, Instant now);
+
+}  // namespace dkron::state

@@ -1,0 +1,79 @@
+#include "core/state/backfill/backfill_rows.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/scan_rows.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+
+std::uint32_t running_of(const store::Backfill& backfill) {
+  return backfill.launched() -
+         std::min(backfill.launched(), backfill.succeeded() + backfill.failed());
+}
+
+bool has_pending(const store::Backfill& backfill) {
+  return backfill.status() == store::Backfill::RUNNING && backfill.launched() < backfill.total();
+}
+
+store::BackfillTimes encode_times(const std::vector<Instant>& times) {
+  store::BackfillTimes encoded;
+  Instant previous = Instant::from_unix(0);
+  for (const Instant time : times)
+    encoded.add_steps_ns((time - std::exchange(previous, time)).count());
+  return encoded;
+}
+
+Result<std::optional<store::Backfill>> find_backfill(const store::Reader& reader,
+                                                     std::uint64_t uid) {
+  std::optional<store::Backfill> found;
+  const auto visited = scan_prefix<store::Backfill>(
+      reader, store::keys::backfill(uid), [&found](std::string_view, store::Backfill row) {
+        found = std::move(row);
+        return true;
+      });
+  if (!visited) return fail(visited.error());
+  return found;
+}
+
+Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader& reader) {
+  std::vector<store::Backfill> running;
+  const auto visited =
+      scan_prefix<store::Backfill>(reader, "b/", [&running](std::string_view, store::Backfill row) {
+        if (row.status() == store::Backfill::RUNNING) running.push_back(std::move(row));
+        return true;
+      });
+  if (!visited) return fail(visited.error());
+  return running;
+}
+
+Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, std::uint64_t uid) {
+  std::vector<Instant> times;
+  const auto visited = scan_prefix<store::BackfillTimes>(
+      reader, store::keys::backfill_times(uid),
+      [&times](std::string_view, const store::BackfillTimes& row) {
+        Instant time = Instant::from_unix(0);
+        for (const std::int64_t step : row.steps_ns())
+          times.push_back(time = time + Duration(step));
+        return true;
+      });
+  if (!visited) return fail(visited.error());
+  return times;
+}
+
+Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid) {
+  BackfilledRuns runs;
+  const auto visited = scan_prefix<store::BackfilledRun>(
+      reader, store::keys::backfilled_of(uid),
+      [&runs](std::string_view key, store::BackfilledRun row) {
+        runs.emplace(store::keys::ledger_instant(key), std::move(row));
+        return true;
+      });
+  if (!visited) return fail(visited.error());
+  return runs;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,154 @@
+#include "core/state/calendars/calendars.h"
+
+#include <algorithm>
+
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+
+namespace keys = store::keys;
+using model::set_time;
+
+namespace {
+
+tl::unexpected<Error> unreadable(std::string_view name) {
+  return fail(ErrorCode::Corrupt, "store: unreadable calendar " + std::string(name));
+}
+
+bool contains(const std::vector<std::string>& names, const std::string& name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+void set_contents(const CalendarChange& change, store::Calendar* calendar) {
+  const cron::Days days = change.days.value_or(cron::Days());
+  for (const cron::DayRange& range : days.ranges()) {
+    auto* added = calendar->add_days();
+    added->set_first(range.first);
+    added->set_last(range.last);
+  }
+  calendar->set_revision(change.only_if_revision);
+  if (!change.recurrence) return;
+  calendar->mutable_recurrence()->set_events(change.recurrence->events);
+  calendar->mutable_recurrence()->set_timezone(change.recurrence->timezone);
+  calendar->mutable_recurrence()->set_expanded_until(change.recurrence->expanded_until);
+}
+
+}  // namespace
+
+Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
+                                                     const std::string& name) {
+  const auto row = reader.get(keys::calendar(name));
+  if (!row) return fail(row.error());
+  if (!*row) return std::nullopt;
+  store::Calendar calendar;
+  if (!calendar.ParseFromString(**row)) return unreadable(name);
+  return calendar;
+}
+
+Result<void> visit_calendars(
+    const store::Reader& reader,
+    const std::function<void(const std::string& name, const store::Calendar&)>& visit) {
+  const std::string prefix = keys::calendar("");
+  std::string damaged;
+  auto scanned =
+      reader.scan(prefix, keys::end_of(prefix), [&](std::string_view key, std::string_view value) {
+        const std::string name(key.substr(prefix.size()));
+        store::Calendar calendar;
+        if (!calendar.ParseFromArray(value.data(), static_cast<int>(value.size()))) {
+          damaged = name;
+          return false;
+        }
+        visit(name, calendar);
+        return true;
+      });
+  if (!scanned) return scanned;
+  if (!damaged.empty()) return unreadable(damaged);
+  return {};
+}
+
+cron::Days get_days(const store::Calendar& calendar) {
+  std::vector<cron::DayRange> ranges;
+  for (const auto& range : calendar.days()) ranges.push_back({range.first(), range.last()});
+  return cron::Days(std::move(ranges));
+}
+
+std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar) {
+  if (!calendar.has_recurrence()) return std::nullopt;
+  const auto& stored = calendar.recurrence();
+  return model::Recurrence{stored.events(), stored.timezone(), stored.expanded_until()};
+}
+
+bool uses_calendar(const model::Job& job, const std::string& name) {
+  return contains(job.only_on, name) || contains(job.not_on, name);
+}
+
+Result<void> read_days(const store::Reader& reader, model::Job* job, const CalendarChange* change) {
+  if (job->only_on.empty() && job->not_on.empty()) return {};
+  const auto join = [&](const std::vector<std::string>& names) -> Result<cron::Days> {
+    cron::Days all;
+    for (const std::string& name : names) {
+      if (change != nullptr && change->name == name) {
+        all = all.with(change->days.value_or(cron::Days()));
+        continue;
+      }
+      const auto calendar = find_calendar(reader, name);
+      if (!calendar) return fail(calendar.error());
+      if (!*calendar) continue;
+      all = all.with(get_days(**calendar));
+      job->calendars_revision = std::max(job->calendars_revision, (*calendar)->revision());
+    }
+    return all;
+  };
+  job->calendars_revision = 0;
+  auto only = join(job->only_on);
+  const auto never = join(job->not_on);
+  if (!only || !never) return fail(!only ? only.error() : never.error());
+  if (job->only_on.empty()) only = cron::Days::all();
+  job->days = std::make_shared<const cron::Days>(only->without(*never));
+  return {};
+}
+
+Write to_write(const CalendarChange& change) {
+  if (change.days) {
+    store::SetCalendarCommand command;
+    command.set_name(change.name);
+    set_contents(change, command.mutable_calendar());
+    return make_write(Kind::SetCalendar, command, change.by);
+  }
+  store::DeleteCalendarCommand command;
+  command.set_name(change.name);
+  Write write = make_write(Kind::DeleteCalendar, command, change.by);
+  write.may_resend = false;  // A second deletion would report that the calendar does not exist.
+  return write;
+}
+
+Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
+                                              const CalendarChange& change,
+                                              const TimeZone& server_zone, Instant now) {
+  store::SetCalendarCommand command;
+  command.set_name(change.name);
+  set_contents(change, command.mutable_calendar());
+  set_time(command.mutable_calendar()->mutable_changed_at(), now);
+  command.mutable_calendar()->set_changed_by(change.by);
+  const auto stored = find_calendar(reader, change.name);
+  if (!stored) return fail(stored.error());
+  if (!*stored || (*stored)->jobs() == 0) return command;
+  Result<void> read;
+  auto visited = visit_jobs(reader, [&](model::Job job) {
+    if (!uses_calendar(job, change.name)) return true;
+    if (read = read_days(reader, &job, &change); !read) return false;
+    auto* move = command.add_moves();
+    move->set_uid(job.uid);
+    move->set_schedule_revision(job.schedule_revision);
+    const auto schedule = model::parse_or_estimate_schedule(job, server_zone);
+    const Instant next = schedule ? model::next_activation(job, *schedule, now) : Instant();
+    if (!next.is_zero()) set_time(move->mutable_next(), next);
+    return true;
+  });
+  if (!visited || !read) return fail(!visited ? visited.error() : read.error());
+  return command;
+}
+
+}  // namespace dkron::state

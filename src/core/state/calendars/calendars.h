@@ -1,0 +1,56 @@
+// Calendars as the store has them, and what they come to for a job.
+//
+// Every call reads the store: worker threads only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "core/state/write.h"
+#include "domain/model/calendars/calendar.h"
+#include "domain/model/jobs/job.h"
+#include "lib/cron/days.h"
+#include "storage/store/store.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+// Each change of one moves the activations of its jobs in a single command.
+inline constexpr std::uint32_t kCalendarJobsLimit = 10'000;
+
+// What somebody wants of a calendar.
+struct CalendarChange {
+  std::string name;
+  std::optional<cron::Days> days;  // Absent: it is deleted.
+  std::string by{};                // For the record; see caller_text().
+  std::optional<model::Recurrence> recurrence{};
+  std::uint64_t only_if_revision = 0;  // 0: any.
+};
+
+Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
+                                                     const std::string& name);
+// In the order of names.
+Result<void> visit_calendars(
+    const store::Reader& reader,
+    const std::function<void(const std::string& name, const store::Calendar&)>& visit);
+
+cron::Days get_days(const store::Calendar& calendar);
+std::optional<model::Recurrence> get_recurrence(const store::Calendar& calendar);
+
+bool uses_calendar(const model::Job& job, const std::string& name);
+// Sets what the job's schedule needs of its calendars, as they would be behind `change` (null: as
+// they are). One that does not exist has no days.
+Result<void> read_days(const store::Reader& reader, model::Job* job,
+                       const CalendarChange* change = nullptr);
+
+// The write that asks for the change.
+Write to_write(const CalendarChange& change);
+
+// For the leader: the change with the activations of all jobs that it moves.
+Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
+                                              const CalendarChange& change,
+                                              const TimeZone& server_zone, Instant now);
+
+}  // namespace dkron::state

@@ -1,0 +1,75 @@
+#include "core/state/changes.h"
+
+#include "domain/model/news.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+
+std::string_view to_string(Status status) {
+  switch (status) {
+    case Status::None: return "";
+    case Status::Success: return "success";
+    case Status::Failed: return "failed";
+    case Status::PartiallyFailed: return "partially_failed";
+  }
+  return "";
+}
+
+Status parse_status(std::string_view text) {
+  if (text == "success") return Status::Success;
+  if (text == "failed") return Status::Failed;
+  if (text == "partially_failed") return Status::PartiallyFailed;
+  return Status::None;
+}
+
+void summarize_definition(const store::JobDefinition& definition, JobSummary* summary) {
+  summary->uid = definition.uid();
+  summary->schedule_revision = definition.schedule_revision();
+  summary->name = definition.name();
+  summary->displayname = definition.displayname();
+  summary->disabled = definition.disabled();
+  summary->has_parent = !model::parents_of(definition).empty();
+  summary->has_processors = definition.processors_size() > 0;
+  summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
+}
+
+JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state) {
+  JobSummary summary;
+  summarize_definition(definition, &summary);
+  summary.version = state.version();
+  summary.next = model::get_time(state.next());
+  summary.last_instant = model::get_time(state.last_instant());
+  summary.last_success = model::get_time(state.last_success());
+  summary.last_error = model::get_time(state.last_error());
+  summary.last_missed = model::get_time(state.last_missed());
+  if (state.has_success_deadline())
+    summary.success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
+  summary.success_count = state.success_count();
+  summary.error_count = state.error_count();
+  summary.status = parse_status(state.status());
+  summary.is_running = state.open_groups() > 0;
+  return summary;
+}
+
+std::string_view reason_name(store::LedgerRow::Reason reason) {
+  switch (reason) {
+    case store::LedgerRow::CONCURRENCY: return "concurrency";
+    case store::LedgerRow::DISABLED: return "disabled";
+    case store::LedgerRow::NOT_STARTED_YET: return "not started yet";
+    case store::LedgerRow::EXPIRED: return "expired";
+    case store::LedgerRow::NO_TARGET: return "no target";
+    case store::LedgerRow::OUTSIDE_WINDOW: return "outside window";
+    case store::LedgerRow::SUPERSEDED: return "superseded";
+    case store::LedgerRow::POLICY_SKIP: return "policy skip";
+    case store::LedgerRow::OVERLOAD: return "overload";
+    case store::LedgerRow::EDITED: return "edited";
+    case store::LedgerRow::QUEUED: return "queued";
+    case store::LedgerRow::RESTORED: return "restored";
+    case store::LedgerRow::PAUSED: return "paused";
+    case store::LedgerRow::DRAINED: return "drained";
+    case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";
+    default: return "";
+  }
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,250 @@
+// Change: what applying the log changed, told to the rest of the program.
+//
+// The machine collects the Changes of an entry on the raft thread and hands them over once per
+// entry, in order, before anybody learns the outcome of its command. The leader's scheduler and
+// runner, the job index and the event stream live on nothing else. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/state/index/job_terms.h"
+#include "domain/model/execution.h"
+#include "domain/model/jobs/job.h"
+#include "store.pb.h"
+
+namespace dkron::store {
+class AclToken;
+}
+
+namespace dkron::state {
+
+enum class Status : std::uint8_t { None, Success, Failed, PartiallyFailed };
+std::string_view to_string(Status status);  // "" for None.
+Status parse_status(std::string_view text);
+
+// What lists, totals and the scheduler need to know about a job; at most 200 bytes.
+struct JobSummary {
+  std::uint64_t uid = 0;
+  std::uint64_t version = 0;  // Grows with every change of the job or its state.
+  std::uint64_t schedule_revision = 0;
+  std::string name;
+  std::string displayname;
+  Instant next;
+  Instant last_instant;  // Newest instant with an outcome.
+  Instant last_success;
+  Instant last_error;
+  Instant last_missed;
+  std::int64_t success_deadline_ns = 0;  // Since 1970; 0: none. See store::JobState.
+  std::int32_t success_count = 0;
+  std::int32_t error_count = 0;
+  Status status = Status::None;
+  bool disabled = false;
+  bool has_parent = false;
+  bool has_processors = false;
+  bool has_webhook = false;  // Of its own, see notify/notifications.h.
+  bool is_running = false;   // A run is under way, or waits for its retry.
+  friend bool operator==(const JobSummary&, const JobSummary&) = default;
+};
+
+struct JobChanged {
+  JobSummary summary;
+  bool definition_changed = false;
+  std::shared_ptr<const Terms> terms{};  // Null unless the definition changed.
+};
+
+struct JobDeleted {
+  std::uint64_t uid = 0;
+  std::string name;
+};
+
+// One target of a run may start its attempt now: the run is committed.
+// A node that was chosen for a run, and the run journal that it had then. The run is only ever
+// started by a node with that journal: one that lost its data may have run it before. 0: the node
+// told of none.
+struct RunTarget {
+  std::string node;
+  std::uint64_t journal = 0;
+  friend auto operator<=>(const RunTarget&, const RunTarget&) = default;
+};
+
+struct AttemptOpened {
+  std::shared_ptr<const model::Job> job;  // Its definition. Its state fields may be unset.
+  std::int64_t group = 0;
+  std::string node;
+  std::uint32_t attempt = 1;
+  std::uint64_t fence = 0;
+  Instant scheduled_at;
+  std::uint64_t journal = 0;  // See RunTarget.
+  model::RunInputsPtr inputs{};
+  bool is_first_order = false;  // No leader before can have ordered it.
+  bool is_repetition = false;   // It has the due time of an earlier run.
+  Instant started_at{};         // Not zero: an earlier leader recorded that it has started.
+  // The position among the run's targets, from 1. It stays the same when a retry changes the node.
+  std::uint32_t target_number = 0;
+};
+
+// Another node has it now: an AttemptOpened follows.
+struct AttemptMoved {
+  std::uint64_t uid = 0;
+  std::int64_t group = 0;
+  std::string node;  // That never got it.
+  std::uint32_t attempt = 1;
+};
+
+// Its node is to end an open attempt early; the end comes as ever.
+struct CancelOrdered {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  std::int64_t group = 0;
+  std::string node;
+  std::uint32_t attempt = 1;
+  std::string by;
+};
+
+// An open attempt lasts long enough to be shown; see StartedCommand.
+struct AttemptStarted {
+  std::uint64_t uid = 0;
+  model::Execution execution;
+};
+
+// The run lasts longer on a node than its job expects; told once.
+struct RunTooLong {
+  std::uint64_t uid = 0;
+  model::Execution execution;
+};
+
+struct RetryScheduled {
+  std::uint64_t uid = 0;
+  std::int64_t group = 0;
+  std::string node;
+  std::uint32_t attempt = 2;
+  Instant due;
+  Duration pause{0};       // Before `due`.
+  bool elsewhere = false;  // On another node than the attempt before, if there is one.
+};
+
+struct AttemptFinished {
+  std::uint64_t uid = 0;
+  model::Execution execution;  // Without the output.
+  bool run_complete = false;   // No target is open and no retry waits.
+  // Was told before: as lost and failed, and this is its real end; or with a retry, which was
+  // canceled.
+  bool was_told = false;
+  bool has_retry = false;    // Another attempt of its node follows.
+  bool is_recovery = false;  // The job's first success behind a failure.
+  // The ephemeral job that this end has deleted; the execution has its output then.
+  std::shared_ptr<const model::Job> last_of{};
+};
+
+// An attempt has outlived its job, or such an attempt has ended.
+struct DeletedRunChanged {
+  store::DeletedRun run;
+  bool is_open = false;
+};
+
+struct FollowUpOpened {
+  store::FollowUp follow_up;
+};
+
+struct InstantsSkipped {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  store::LedgerRow::Reason reason = store::LedgerRow::NONE;
+  std::uint32_t count = 0;
+  Instant first;  // The oldest and the newest one; zero for a run that has no due time.
+  Instant last;
+};
+
+// The job reached its failure limit.
+struct JobAutoDisabled {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  std::string reason;
+  Instant at;
+};
+
+// The job has not succeeded within its expect_success_within. Published once until it succeeds.
+struct SuccessOverdue {
+  std::uint64_t uid = 0;
+  std::string job_name;
+  Duration within{0};
+  Instant deadline;
+  Instant last_success;
+};
+
+// A backfill has started, launched or finished a run, or ended.
+struct BackfillChanged {
+  std::uint64_t uid = 0;
+  bool has_pending = false;  // Times remain to be launched.
+};
+
+struct PauseChanged {
+  bool paused = false;
+};
+
+// The scheduler was paused or resumed.
+struct SchedulerChanged {
+  store::SchedulerState state;
+};
+
+// A node was drained or undrained.
+struct DrainChanged {
+  store::DrainedNodes nodes;  // All that are drained now.
+};
+
+struct ClusterVersionRaised {
+  std::uint64_t version = 0;
+};
+
+// A token was saved or deleted.
+struct TokenChanged {
+  std::string accessor;
+  std::shared_ptr<const store::AclToken> token;  // Null: deleted.
+  std::uint64_t bootstraps = 0;                  // Of the cluster so far.
+};
+
+// A policy was saved or deleted.
+struct PolicyChanged {
+  std::string name;
+  std::string rules;  // Empty: deleted.
+};
+
+// A secret was saved or deleted.
+struct SecretChanged {
+  std::string name;
+  std::string row;  // A store::Secret, so the value is encrypted. Empty: deleted.
+};
+
+// A snapshot replaced everything: read the store anew.
+struct StateReplaced {};
+
+using Change =
+    std::variant<JobChanged, JobDeleted, AttemptOpened, AttemptMoved, AttemptStarted, CancelOrdered,
+                 RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
+                 InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
+                 SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
+                 SecretChanged, StateReplaced>;
+using Changes = std::vector<Change>;
+
+// Passes the change to the subscriber's on_change(), if it has an overload for that kind.
+template <class Subscriber, class Kind>
+void notify(Subscriber& subscriber, const Kind& change) {
+  if constexpr (requires { subscriber.on_change(change); }) subscriber.on_change(change);
+}
+template <class Subscriber>
+void notify(Subscriber& subscriber, const Change& change) {
+  std::visit([&subscriber](const auto& kind) { notify(subscriber, kind); }, change);
+}
+
+// The word for a reason in the API and in metrics ("overload"); "" for NONE.
+std::string_view reason_name(store::LedgerRow::Reason reason);
+
+// Sets the fields that follow from the definition alone.
+void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);
+JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state);
+
+}  // namespace dkron::state

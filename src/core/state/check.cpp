@@ -1,0 +1,167 @@
+#include "core/state/check.h"
+
+#include "backfill.pb.h"
+#include "core/state/access/access_rows.h"
+#include "core/state/secrets/secret_rows.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+namespace keys = store::keys;
+
+namespace {
+
+template <class Message>
+bool parses(std::string_view value) {
+  Message message;
+  return message.ParseFromArray(value.data(), static_cast<int>(value.size()));
+}
+
+// A key whose instant lies outside the calendar would be looked for under another one.
+bool is_ledger_key(std::string_view key) {
+  return key.size() == 2 + 8 + 12 &&
+         keys::ledger(keys::read_u64(key.substr(2)), keys::ledger_instant(key)).substr(1) ==
+             key.substr(1);
+}
+
+bool is_backfill_of(std::uint64_t uid, std::string_view value) {
+  store::Backfill backfill;
+  return backfill.ParseFromArray(value.data(), static_cast<int>(value.size())) &&
+         backfill.uid() == uid;
+}
+
+class Check {
+ public:
+  Check(const store::Reader& reader, const TimeZone& zone) : reader_(reader), zone_(zone) {}
+
+  Result<CheckReport> run() {
+    auto scanned = reader_.scan("", "\xff", [this](std::string_view key, std::string_view value) {
+      auto looked = look(key, value);
+      if (!looked) failure_ = looked.error();
+      return looked.has_value() && report_.problems.size() < CheckReport::kProblemsLimit;
+    });
+    if (!scanned) return fail(scanned.error());
+    if (failure_) return fail(*failure_);
+    return std::move(report_);
+  }
+
+ private:
+  void complain(std::string problem) { report_.problems.push_back(std::move(problem)); }
+
+  Result<void> look(std::string_view key, std::string_view value) {
+    if (!is_readable_row(key, value)) {
+      complain("a row of kind " + std::string(key.substr(0, 1)) + " cannot be decoded");
+      return {};
+    }
+    switch (key[0]) {
+      case 'j': return look_at_job(key.substr(2), value);
+      case 's': return look_at_state(keys::read_u64(key.substr(2)), value);
+      case 'x': ++report_.executions; [[fallthrough]];
+      case 'b':
+      case 'e':
+      case 'g':
+      case 'h':
+      case 'l':
+      case 'n':
+      case 'o':
+      case 'p': return look_at_owner(key);
+      default: return {};
+    }
+  }
+
+  Result<void> look_at_job(std::string_view name, std::string_view value) {
+    ++report_.jobs;
+    store::JobDefinition definition;
+    definition.ParseFromArray(value.data(), static_cast<int>(value.size()));
+    const std::string job = "job " + std::string(name);
+    if (definition.name() != name) complain(job + " is stored under another name");
+    const auto state = reader_.get(keys::state(definition.uid()));
+    const auto by_uid = reader_.get(keys::name_of(definition.uid()));
+    if (!state || !by_uid) return fail(!state ? state.error() : by_uid.error());
+    if (!*state || by_uid->value_or("") != name) complain(job + " has no state");
+    for (const std::string& parent : model::parents_of(definition)) {
+      const auto row = reader_.get(keys::definition(parent));
+      if (!row) return fail(row.error());
+      if (!*row) complain(job + " has the parent " + parent + ", which does not exist");
+    }
+    model::Job decoded;
+    model::read_definition(definition, &decoded);
+    const bool runs_behind_others = decoded.schedule.empty() && decoded.is_child();
+    if (runs_behind_others) return {};
+    const auto schedule = model::parse_schedule(decoded, zone_);
+    if (!schedule && report_.warnings.size() < CheckReport::kProblemsLimit) {
+      report_.warnings.push_back(job + ": " + schedule.error().message);
+    }
+    return {};
+  }
+
+  Result<void> look_at_state(std::uint64_t uid, std::string_view value) {
+    store::JobState state;
+    state.ParseFromArray(value.data(), static_cast<int>(value.size()));
+    const auto row = reader_.get(keys::definition(state.name()));
+    if (!row) return fail(row.error());
+    store::JobDefinition definition;
+    const bool fits =
+        *row && definition.ParseFromString(**row) && definition.uid() == uid && state.uid() == uid;
+    if (!fits) complain("the state of job " + state.name() + " belongs to no job");
+    return {};
+  }
+
+  // Rows of one job follow each other, so its state is looked up once a kind.
+  Result<void> look_at_owner(std::string_view key) {
+    const std::uint64_t uid = keys::read_u64(key.substr(2));
+    if (uid == known_owner_) return {};
+    const auto state = reader_.get(keys::state(uid));
+    if (!state) return fail(state.error());
+    if (*state) {
+      known_owner_ = uid;
+    } else {
+      static constexpr const char* kWhat = "executions, outputs, runs, outcomes or versions";
+      complain("there are " + std::string(kWhat) + " of a job that does not exist (uid " +
+               std::to_string(uid) + ")");
+    }
+    return {};
+  }
+
+  const store::Reader& reader_;
+  const TimeZone& zone_;
+  CheckReport report_;
+  std::optional<Error> failure_;
+  std::uint64_t known_owner_ = 0;
+};
+
+}  // namespace
+
+bool is_readable_row(std::string_view key, std::string_view value) {
+  constexpr std::size_t kUidKey = 2 + 8;
+  if (key.size() < 3 || key[1] != '/') return false;
+  switch (key[0]) {
+    case 'b': return key.size() == kUidKey && is_backfill_of(keys::read_u64(key.substr(2)), value);
+    case 'c': return parses<store::Calendar>(value);
+    case 'd': return parses<store::DailyStatistics>(value);
+    case 'e': return is_ledger_key(key) && parses<store::BackfilledRun>(value);
+    case 'f': return key.size() == kUidKey + 8 && parses<store::FollowUp>(value);
+    case 'g': return key.size() == kUidKey + 8 && parses<store::OpenGroup>(value);
+    case 'h': return key.size() == kUidKey + 8 && parses<store::JobDefinition>(value);
+    case 'j': return parses<store::JobDefinition>(value);
+    case 'k': return parses<store::KeyedJobs>(value);
+    case 'l': return is_ledger_key(key) && parses<store::LedgerRow>(value);
+    case 'n': return key.size() == kUidKey && parses<store::BackfillTimes>(value);
+    case 'o': return key.size() > kUidKey + 8;
+    case 'p': return key.size() == kUidKey + 16 && parses<store::Gathering>(value);
+    case 's': return key.size() == kUidKey && parses<store::JobState>(value);
+    case 't': return is_readable_access_row(key, value);
+    case 'u': return key.size() == kUidKey;
+    case 'v': return is_readable_secret_row(key, value);
+    case 'x': return key.size() > kUidKey + 8 && parses<store::Execution>(value);
+    default: return key[0] == 'm' || key[0] == 'q' || key[0] == 'r';
+  }
+}
+
+Result<CheckReport> check_state(const store::Reader& reader, const TimeZone& server_zone) {
+  return Check(reader, server_zone).run();
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,130 @@
+// What the cluster records about single nodes: which are drained, and which servers are fenced.
+#include <algorithm>
+
+#include "core/state/applier.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+namespace {
+
+constexpr int kDrainedNodesLimit = 1'024;
+constexpr int kFencedServersLimit = 32;
+constexpr std::size_t kNodeTextLimitBytes = 512;
+
+Result<void> check_node_name(const std::string& name) {
+  if (!name.empty() && name.size() <= kNodeTextLimitBytes) return {};
+  return invalid("a node name must be 1 to " + std::to_string(kNodeTextLimitBytes) + " bytes long");
+}
+
+}  // namespace
+
+Result<void> Applier::prepare_set_node_drain(const PrepareContext& context,
+                                             store::SetNodeDrainCommand* command) {
+  model::set_time(command->mutable_node()->mutable_since(), context.now);
+  command->mutable_node()->set_by(context.by);
+  return check_node_name(command->node().name());
+}
+
+Result<raft::Outcome> Applier::set_node_drain(const store::SetNodeDrainCommand& command) {
+  auto nodes = read_drained_nodes(batch_);
+  if (!nodes) return fail(nodes.error());
+  const std::string& name = command.node().name();
+  const auto active_runs = count_active_runs(batch_, name);
+  if (!active_runs) return fail(active_runs.error());
+  auto& list = *nodes->mutable_list();
+  const auto found = std::find_if(list.begin(), list.end(),
+                                  [&name](const auto& node) { return node.name() == name; });
+  const bool was_drained = found != list.end();
+
+  store::NodeDrainAnswer answer;
+  answer.set_changed(was_drained != command.drained());
+  answer.set_active_runs(*active_runs);
+  if (command.drained()) *answer.mutable_node() = was_drained ? *found : command.node();
+  if (!answer.changed()) return accept(answer);
+
+  if (was_drained) {
+    list.erase(found);
+  } else if (list.size() >= kDrainedNodesLimit) {
+    return refuse(ErrorCode::Overloaded, "cannot drain more than " +
+                                             std::to_string(kDrainedNodesLimit) +
+                                             " nodes; undrain the nodes that no longer exist");
+  } else {
+    *list.Add() = command.node();
+    std::sort(list.begin(), list.end(),
+              [](const auto& a, const auto& b) { return a.name() < b.name(); });
+  }
+  put(std::string(store::keys::kDrained), *nodes);
+  changes_.emplace_back(DrainChanged{std::move(*nodes)});
+  return accept(answer);
+}
+
+bool Applier::is_drained(const store::DrainedNodes& nodes, const std::string& name) {
+  return std::any_of(nodes.list().begin(), nodes.list().end(),
+                     [&name](const store::DrainedNode& node) { return node.name() == name; });
+}
+
+Result<raft::Outcome> Applier::check_not_drained(const std::vector<RunTarget>& targets,
+                                                 const std::vector<RunTarget>& others) {
+  const auto nodes = read_drained_nodes(batch_);
+  if (!nodes) return fail(nodes.error());
+  for (const auto* chosen : {&targets, &others}) {
+    for (const RunTarget& target : *chosen) {
+      if (!is_drained(*nodes, target.node)) continue;
+      return refuse(ErrorCode::Unavailable,
+                    "node " + target.node + " was drained at the same time; try again");
+    }
+  }
+  return Outcome{};
+}
+
+Result<raft::Outcome> Applier::refuse_without_target(const std::string& job_name) {
+  const auto nodes = read_drained_nodes(batch_);
+  if (!nodes) return fail(nodes.error());
+  std::string message = "no target nodes found to run job " + job_name;
+  if (nodes->list_size() > 0) message += "; drained nodes get no new runs (see `dkron members`)";
+  return refuse(ErrorCode::Conflict, std::move(message));
+}
+
+Result<void> Applier::prepare_set_fenced_server(const PrepareContext& context,
+                                                store::SetFencedServerCommand* command) {
+  if (command->server().address().size() > kNodeTextLimitBytes) {
+    return invalid("a server address must be at most " + std::to_string(kNodeTextLimitBytes) +
+                   " bytes long");
+  }
+  model::set_time(command->mutable_server()->mutable_since(), context.now);
+  return check_node_name(command->server().name());
+}
+
+Result<raft::Outcome> Applier::set_fenced_server(const store::SetFencedServerCommand& command) {
+  const std::string key(store::keys::kFenced);
+  auto row = find<store::FencedServers>(key);
+  if (!row) return fail(row.error());
+  store::FencedServers servers = row->value_or(store::FencedServers());
+  auto& list = *servers.mutable_list();
+  const store::FencedServer& server = command.server();
+  const bool is_any_address = command.forget() && server.address().empty();
+  const auto is_meant = [&](const store::FencedServer& other) {
+    return other.name() == server.name() && (is_any_address || other.address() == server.address());
+  };
+  const auto found = std::find_if(list.begin(), list.end(), is_meant);
+
+  if (command.forget()) {
+    if (found == list.end())
+      return refuse(ErrorCode::NotFound, "server " + server.name() + " is not listed as fenced");
+    list.erase(std::remove_if(found, list.end(), is_meant), list.end());
+  } else if (found != list.end()) {
+    found->set_recovery_epoch(server.recovery_epoch());
+  } else if (list.size() >= kFencedServersLimit) {
+    return refuse(ErrorCode::Overloaded,
+                  "cannot list more than " + std::to_string(kFencedServersLimit) +
+                      " fenced servers; rejoin or forget those that are listed");
+  } else {
+    *list.Add() = server;
+  }
+  put(key, servers);
+  return Outcome{};
+}
+
+}  // namespace dkron::state

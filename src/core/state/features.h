@@ -1,0 +1,80 @@
+// The cluster version, and the version that each feature needs.
+//
+// Every node advertises the highest cluster version that it supports. The leader commits the
+// minimum over all Raft members, and the committed version never decreases. Three rules keep a
+// cluster of mixed builds consistent:
+//
+//   1. A command is proposed only from the version listed for it in command_table.cpp.
+//   2. A job field is accepted only from the version listed for it in features.cpp.
+//   3. An apply rule that changes branches on the committed version, never on the build.
+//
+//   version  adds
+//   1        everything in release 0.1.0, which advertises no version
+//   2        the cluster version itself, and the Submit RPC
+//   3        the scheduler pause, drained nodes and fenced servers
+//   4        recurring calendars, extended schedule syntax, and runs that outlive an edit or a
+//            deletion of their job
+//   5        tokens, policies, secrets and the audit log
+//   6        plugins, the executors beyond shell and http, and imported history
+//   7        backfills, failure limits, expect_success_within and wait_for_node
+//   8        the dispatch stream, less frequent ledger trimming, and canceled retries that do not
+//            count as failures
+//
+// Pure functions, thread-safe.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "domain/model/jobs/job.h"
+#include "lib/base/error.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+using ClusterVersion = std::uint64_t;
+
+inline constexpr ClusterVersion kFirstClusterVersion = 1;
+// The highest version that this build supports.
+inline constexpr ClusterVersion kMaxClusterVersion = 8;
+// A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
+inline constexpr ClusterVersion kDispatchStreamVersion = 8;
+
+// The version that a request needs, and the feature of it that needs that version.
+struct Requirement {
+  ClusterVersion version = kFirstClusterVersion;
+  std::string feature{};  // Completes "... requires cluster version N".
+
+  void raise_to(Requirement other) {
+    if (other.version > version) *this = std::move(other);
+  }
+};
+
+inline ClusterVersion cluster_version_of(const store::ClusterState& cluster) {
+  return std::max(cluster.cluster_version(), kFirstClusterVersion);
+}
+
+// Unsupported, with advice, when this build is too old for the version.
+Result<void> check_supported(ClusterVersion version);
+
+// A job field that was added after version 1.
+struct JobField {
+  std::string_view name;  // As in store::JobDefinition, without a unit such as "_ns".
+  ClusterVersion since = kFirstClusterVersion;
+  bool is_read_by_nodes = false;  // A node that does not know it would run the job wrongly.
+  bool (*is_set)(const model::Job& job) = nullptr;
+};
+std::span<const JobField> added_job_fields();
+
+// What saving the job needs of the cluster.
+Requirement requirement_to_save(const model::Job& job,
+                                std::span<const JobField> fields = added_job_fields());
+// What the job's fields need of the node that runs it.
+Requirement requirement_to_run(const model::Job& job,
+                               std::span<const JobField> fields = added_job_fields());
+
+}  // namespace dkron::state

@@ -1,0 +1,133 @@
+#include "core/state/index/filter_sets.h"
+
+#include <algorithm>
+#include <span>
+
+namespace dkron::state {
+namespace {
+
+std::span<const std::uint32_t> set_ids_of(const IndexedJob& job) {
+  if (!job.set_ids) return {};
+  std::size_t count = 0;
+  while (job.set_ids[count] != 0) ++count;
+  return {job.set_ids.get(), count};
+}
+
+bool has_set_id(std::span<const std::uint32_t> ids, std::uint32_t id) {
+  return std::ranges::find(ids, id) != ids.end();
+}
+
+}  // namespace
+
+bool FilterSets::Selection::contains(const JobSummary& job) const {
+  if ((status && job.status != *status) || (disabled && job.disabled != *disabled)) return false;
+  return std::ranges::all_of(set_ids, [&job](std::uint32_t id) {
+    return has_set_id(set_ids_of(static_cast<const IndexedJob&>(job)), id);
+  });
+}
+
+void FilterSets::update(IndexedJob* job, const JobSummary& summary, const Terms* terms) {
+  const Status old_status = job->status;
+  const bool was_disabled = job->disabled;
+  static_cast<JobSummary&>(*job) = summary;
+  const auto move = [job](NameOrder& from, NameOrder& to) {
+    if (&from == &to) return;
+    from.erase(job->name);
+    to.insert(job);
+  };
+  if (job->set_ids) {
+    move(status_set(old_status), status_set(job->status));
+    move(disabled_set(was_disabled), disabled_set(job->disabled));
+  } else if (terms != nullptr) {
+    status_set(job->status).insert(job);
+    disabled_set(job->disabled).insert(job);
+  }
+  if (terms != nullptr) set_terms(job, *terms);
+}
+
+void FilterSets::remove(IndexedJob* job) {
+  if (!job->set_ids) return;
+  status_set(job->status).erase(job->name);
+  disabled_set(job->disabled).erase(job->name);
+  for (const std::uint32_t id : set_ids_of(*job)) leave_set(id, *job);
+  job->set_ids.reset();
+}
+
+FilterSets::Selection FilterSets::select(const JobConditions& conditions,
+                                         const NameOrder& all) const {
+  Selection selection{&all, true, {}, conditions.status, conditions.disabled};
+  const auto consider = [&](const NameOrder& set) {
+    if (set.size() <= selection.smallest->size()) selection.smallest = &set;
+  };
+  if (conditions.status) consider(by_status_[static_cast<std::size_t>(*conditions.status)]);
+  if (conditions.disabled) consider(by_disabled_[*conditions.disabled ? 1 : 0]);
+  for (const Term& term : conditions.terms) {
+    const std::uint32_t id = find_set(term);
+    if (id == 0) return {};
+    consider(sets_[id - 1]->jobs);
+    selection.is_exact = selection.is_exact && sets_[id - 1]->text != nullptr;
+    selection.set_ids.push_back(id);
+  }
+  std::erase_if(selection.set_ids,
+                [&](std::uint32_t id) { return &sets_[id - 1]->jobs == selection.smallest; });
+  return selection;
+}
+
+void FilterSets::set_terms(IndexedJob* job, const Terms& terms) {
+  const std::span<const std::uint32_t> old_ids = set_ids_of(*job);
+  auto ids = std::make_unique<std::uint32_t[]>(terms.size() + 1);
+  std::size_t count = 0;
+  for (const Term& term : terms) {
+    std::uint32_t id = find_set(term);
+    if (id == 0) id = make_set(term);
+    if (has_set_id({ids.get(), count}, id)) continue;
+    ids[count++] = id;
+    if (!has_set_id(old_ids, id)) sets_[id - 1]->jobs.insert(job);
+  }
+  for (const std::uint32_t id : old_ids) {
+    if (!has_set_id({ids.get(), count}, id)) leave_set(id, *job);
+  }
+  job->set_ids = std::move(ids);
+}
+
+std::uint32_t FilterSets::find_set(const Term& term) const {
+  if (const auto own = by_text_.find(term.text); own != by_text_.end()) return own->second;
+  const auto shared = by_bucket_.find(term.bucket);
+  return shared == by_bucket_.end() ? 0 : shared->second;
+}
+
+std::uint32_t FilterSets::make_set(const Term& term) {
+  if (free_ids_.empty()) {
+    sets_.emplace_back();
+    free_ids_.push_back(static_cast<std::uint32_t>(sets_.size()));
+  }
+  const std::uint32_t id = free_ids_.back();
+  free_ids_.pop_back();
+  auto set = std::make_unique<TermSet>();
+  set->bucket = term.bucket;
+  const std::uint32_t group = term.bucket / kBucketsPerGroup;
+  if (!term.text.empty() && exact_sets_[group] < kExactSetsPerGroup) {
+    ++exact_sets_[group];
+    set->text = &by_text_.emplace(term.text, id).first->first;
+  } else {
+    by_bucket_.emplace(term.bucket, id);
+  }
+  sets_[id - 1] = std::move(set);
+  return id;
+}
+
+void FilterSets::leave_set(std::uint32_t id, const IndexedJob& job) {
+  TermSet& set = *sets_[id - 1];
+  set.jobs.erase(job.name);
+  if (set.jobs.size() > 0) return;
+  if (set.text != nullptr) {
+    --exact_sets_[set.bucket / kBucketsPerGroup];
+    by_text_.erase(by_text_.find(*set.text));
+  } else {
+    by_bucket_.erase(set.bucket);
+  }
+  sets_[id - 1].reset();
+  free_ids_.push_back(id);
+}
+
+}  // namespace dkron::state

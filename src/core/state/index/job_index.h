@@ -1,0 +1,128 @@
+// JobIndex: a summary of every job in memory, for lists, totals and look-ups without the disk.
+//
+// Fed with Changes on the main loop's thread; asked from any thread. Long scans give up the lock
+// every kSliceJobs, so that neither side waits for longer than a slice (well below a millisecond);
+// a scan that jobs come into or leave may show or miss those, never anything else. Changes that the
+// loaded content holds already may be applied once more, as after a start: the newest state wins.
+// A job costs a summary of at most 200 bytes and its memberships in the FilterSets.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/state/changes.h"
+#include "core/state/index/filter_sets.h"
+#include "core/state/index/name_order.h"
+#include "storage/store/store.h"
+
+namespace dkron::state {
+
+struct JobRef {
+  std::uint64_t uid = 0;
+  std::uint64_t version = 0;
+  std::string name;
+};
+
+enum class SortField {
+  Name,
+  Displayname,
+  SuccessCount,
+  ErrorCount,
+  LastSuccess,
+  LastError,
+  LastMissed,
+  Next,
+  Due,  // The same, and jobs without a next run come last.
+  Status,
+  Disabled
+};
+
+// The names from `from` up to, and not including, `to`.
+struct NameRange {
+  std::string from;
+  std::string to;
+};
+
+struct IndexQuery {
+  SortField sort = SortField::Name;
+  bool descending = false;
+  std::uint64_t start = 0;
+  std::uint64_t end = UINT64_MAX;
+  std::string text;  // Part of name or displayname, without regard to case; "": all.
+  std::function<bool(const JobSummary&)> filter;  // Null: all.
+  std::optional<std::vector<NameRange>> ranges;   // Sorted and disjoint; nullopt: all names.
+  JobConditions conditions;
+  // The jobs from JobIndex::undecided() whose definitions have the terms, in name order.
+  std::vector<JobRef> confirmed;
+
+  // True if the matches are the members of one set, in their order or its reverse.
+  bool is_plain() const {
+    return sort == SortField::Name && text.empty() && !filter && conditions.size() <= 1 &&
+           confirmed.empty();
+  }
+};
+
+struct IndexPage {
+  std::vector<JobRef> jobs;
+  std::uint64_t total = 0;  // Matches before paging.
+};
+
+class JobIndex {
+ public:
+  void apply(const JobChanged& change);
+  void apply(const JobDeleted& change);
+  void clear();
+
+  std::size_t size() const;
+  bool find(const std::string& name, JobRef* ref) const;
+  bool find(std::uint64_t uid, JobSummary* summary) const;
+  // The jobs that match the query except that only their definitions can show whether they have
+  // its terms, in name order. list() omits them unless they are in the query's `confirmed`.
+  std::vector<JobRef> undecided(const IndexQuery& query) const;
+  // A plain query visits only its page. Any other visits the smallest set among its conditions.
+  IndexPage list(const IndexQuery& query) const;
+  // Counts by the given predicate, in slices.
+  void visit(const std::function<void(const JobSummary&)>& visit) const;
+
+ private:
+  static constexpr std::size_t kSliceJobs = 4096;
+
+  using Visit = std::function<void(const JobSummary&)>;
+  using Jobs = std::unordered_map<std::uint64_t, std::unique_ptr<IndexedJob>>;
+
+  // Which selections a scan accepts: those without a bucket, or those with one.
+  enum class Certainty { Exact, Candidate };
+  struct Scan {
+    const JobConditions& conditions;
+    Certainty certainty = Certainty::Exact;
+    std::string from{};                // The smallest name to visit.
+    std::uint64_t limit = UINT64_MAX;  // The number of jobs to examine.
+  };
+
+  void erase(Jobs::iterator job);
+  // Visits the jobs in the query's ranges that meet the scan's conditions, in name order.
+  void scan(const IndexQuery& query, Scan scan, const Visit& visit) const;
+  // Visits those of the jobs that still exist.
+  void visit_uids(const std::vector<std::uint64_t>& uids, const Visit& visit) const;
+  // Visits all matches, including the confirmed ones, in name order.
+  void visit_matches(const IndexQuery& query, const Visit& visit) const;
+  IndexPage list_in_name_order(const IndexQuery& query) const;
+
+  mutable std::mutex mutex_;
+  Jobs jobs_;
+  NameOrder names_;
+  FilterSets sets_;
+};
+
+// Replaces the index's content by what the store holds: two sequential scans, 2-3 s for a million
+// jobs. Blocking.
+Result<void> load_index(const store::Reader& reader, JobIndex* index);
+
+}  // namespace dkron::state

@@ -1,0 +1,109 @@
+// The job options that watch a job's results: the failure limit and expect_success_within.
+//
+// Jobs without these options get no new fields in their rows, so the rules need no check of the
+// cluster version.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/state/applier.h"
+#include "core/state/jobs/job_versions.h"
+#include "domain/model/rows.h"
+#include "domain/model/run_limit.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+namespace {
+
+std::uint32_t failure_limit_of(const store::JobDefinition& definition) {
+  return definition.stop_on_failure() ? 1 : definition.disable_after_failures();
+}
+
+// A run that a user canceled says nothing about the job. One that exceeded max_run_time does.
+bool is_canceled_by_user(const store::OpenGroup& group) {
+  return std::ranges::any_of(group.targets(), [](const store::Target& target) {
+    return !target.canceled_by().empty() && !target.canceled_by().starts_with(model::kRunLimitText);
+  });
+}
+
+void expect_success(const store::JobDefinition& definition, Instant since, store::JobState* state) {
+  state->clear_is_success_overdue();
+  state->clear_success_deadline();
+  if (definition.expect_success_within_ns() <= 0) return;
+  // The deadline is kept in nanoseconds since 1970, and a node's clock can be anywhere.
+  const Instant bounded =
+      std::clamp(since, Instant::from_unix(0), Instant::from_unix(std::int64_t{1} << 32));
+  model::set_time(state->mutable_success_deadline(),
+                  bounded + Duration(definition.expect_success_within_ns()));
+}
+
+}  // namespace
+
+void Applier::count_run(const store::JobDefinition& definition, const store::OpenGroup& group,
+                        bool has_succeeded, store::JobState* state) {
+  if (has_succeeded) return count_success(definition, state);
+  const std::uint32_t limit = failure_limit_of(definition);
+  if (limit == 0 || definition.disabled() || is_canceled_by_user(group)) return;
+  state->set_consecutive_failures(state->consecutive_failures() + 1);
+  if (state->consecutive_failures() >= limit) failing_jobs_.push_back(definition.uid());
+}
+
+void Applier::count_success(const store::JobDefinition& definition, store::JobState* state) {
+  state->clear_consecutive_failures();
+  expect_success(definition, model::get_time(state->last_success()), state);
+}
+
+void Applier::adopt_failure_options(const store::JobDefinition& before,
+                                    const store::JobDefinition& after, Instant now,
+                                    store::JobState* state) {
+  if (!after.disabled()) state->clear_disabled_reason();
+  if (failure_limit_of(after) == 0 || (before.disabled() && !after.disabled()))
+    state->clear_consecutive_failures();
+  if (before.expect_success_within_ns() == after.expect_success_within_ns()) return;
+  expect_success(after, state->has_last_success() ? model::get_time(state->last_success()) : now,
+                 state);
+}
+
+Result<void> Applier::disable_failing_jobs() {
+  for (const std::uint64_t uid : std::exchange(failing_jobs_, {})) {
+    auto found = find_job(uid);
+    if (!found) return fail(found.error());
+    if (!*found || (*found)->definition.disabled()) continue;
+    auto& [definition, state] = **found;
+    if (auto kept = keep_version(definition, &batch_); !kept) return kept;
+    const std::uint32_t failures = state.consecutive_failures();
+    state.set_disabled_reason(
+        failures == 1 ? "a run failed" : std::to_string(failures) + " consecutive runs failed");
+    state.clear_next();
+    definition.set_disabled(true);
+    definition.set_revision(index_);
+    definition.set_schedule_revision(index_);
+    *definition.mutable_changed_at() = state.last_error();
+    definition.set_changed_by(definition.stop_on_failure() ? "stop_on_failure"
+                                                           : "disable_after_failures");
+    put(store::keys::definition(definition.name()), definition);
+    put_state(definition, &state, true);
+    changes_.emplace_back(JobAutoDisabled{uid, definition.name(), state.disabled_reason(),
+                                          model::get_time(state.last_error())});
+  }
+  return {};
+}
+
+Result<raft::Outcome> Applier::success_overdue(const store::SuccessOverdueCommand& command) {
+  auto found = find_job(command.uid());
+  if (!found) return fail(found.error());
+  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  auto& [definition, state] = **found;
+  const Instant deadline = model::get_time(command.deadline());
+  if (!state.has_success_deadline() || model::get_time(state.success_deadline()) != deadline)
+    return refuse(ErrorCode::Conflict, "the job has succeeded, or was already reported");
+  state.clear_success_deadline();
+  state.set_is_success_overdue(true);
+  put_state(definition, &state);
+  changes_.emplace_back(SuccessOverdue{command.uid(), definition.name(),
+                                       Duration(definition.expect_success_within_ns()), deadline,
+                                       model::get_time(state.last_success())});
+  return Outcome{};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,484 @@
+// Commands that start runs or record why none was started (spec engine 5.1, 5.2; the launch
+// ledger).
+//
+// A run may be dispatched only after one of these commands has committed: the AttemptOpened Change
+// is the permission. Each command is idempotent by its own nature, so a proposer whose outcome is
+// unknown may simply propose again.
+#include <algorithm>
+#include <optional>
+
+#include "core/state/applier.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "domain/model/twin_messages.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+
+namespace keys = store::keys;
+using model::get_time;
+using model::set_time;
+using store::LedgerRow;
+
+namespace {
+
+store::LaunchAnswer launch_answer(LedgerRow::Reason reason, std::int64_t group) {
+  store::LaunchAnswer answer;
+  answer.set_launched(reason == LedgerRow::NONE);
+  answer.set_reason(reason);
+  answer.set_group(group);
+  return answer;
+}
+
+bool lacks_node(LedgerRow::Reason reason) {
+  return reason == LedgerRow::NO_TARGET || reason == LedgerRow::DRAINED;
+}
+
+void move_on(store::JobState* state, const store::Time& last_instant, const store::Time& next,
+             bool has_next) {
+  *state->mutable_last_instant() = last_instant;
+  if (has_next) {
+    *state->mutable_next() = next;
+  } else {
+    state->clear_next();
+  }
+}
+
+model::Execution running(const store::JobState& state, const store::OpenGroup& group,
+                         const store::Target& target) {
+  model::Execution execution;
+  execution.job_name = state.name();
+  execution.started_at = get_time(target.started_at());
+  execution.node_name = target.node();
+  execution.group = group.group();
+  execution.attempt = target.attempt();
+  execution.scheduled_at = get_time(group.scheduled_at());
+  execution.is_backfill = group.kind() == store::OpenGroup::BACKFILL;
+  return execution;
+}
+
+bool is_repetition(const store::OpenGroup& group) {
+  return !group.repeats().empty() || group.kind() == store::OpenGroup::BACKFILL;
+}
+
+// What a run is not given has the job's default, and is recorded with it.
+void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group) {
+  for (const auto& [name, input] : definition.inputs()) {
+    if (input.has_default_value() && !group->inputs().env().contains(name))
+      (*group->mutable_inputs()->mutable_env())[name] = input.default_value();
+  }
+}
+
+}  // namespace
+
+// For whoever writes somewhere else: of two attempts of a job, the later one has the higher number.
+std::uint64_t Applier::next_fence(store::JobState* state) const {
+  state->set_last_fence(std::max(index_, state->last_fence() + 1));
+  return state->last_fence();
+}
+
+store::LedgerRow Applier::row_of(const Admission& admission, const store::Time& instant,
+                                 const store::Time& now) {
+  LedgerRow row;
+  *row.mutable_first() = instant;
+  *row.mutable_last() = instant;
+  *row.mutable_recorded_at() = now;
+  row.set_count(1);
+  row.set_reason(admission.reason);
+  row.set_blocked_by(admission.holder.group);
+  row.set_blocked_by_job(admission.holder.job_name);
+  return row;
+}
+
+Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
+  auto found = find_runnable_job(command.uid());
+  if (!found) return fail(found.error());
+  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const store::JobDefinition& definition = (*found)->parsed->definition;
+  store::JobState& state = (*found)->state;
+  if (definition.schedule_revision() != command.schedule_revision()) {
+    return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
+  }
+  const Instant instant = get_time(command.instant());
+  // The state row, not the ledger, prevents a second launch: ledger rows are trimmed.
+  if (state.has_last_instant() && instant <= get_time(state.last_instant())) {
+    return refuse(ErrorCode::Conflict, "the scheduled time already has an outcome");
+  }
+  // A proposer with an old view of the job would leave out what lies between.
+  if (instant != get_time(state.next()))
+    return refuse(ErrorCode::Conflict, "the scheduled time is not the job's next one");
+  const auto gate = gate_of(command.instant(), command.now());
+  if (!gate) return fail(gate.error());
+  if (*gate != Gate::Open) return refuse(ErrorCode::Conflict, "the scheduler was paused");
+  std::vector<RunTarget> targets = targets_of(command);
+  const std::vector<RunTarget> others = others_of(command);
+  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
+    return usable;
+  auto admission = admit(definition, state, instant, others, &targets);
+  if (!admission) return fail(admission.error());
+  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
+  const LedgerRow::Reason reason = admission->reason;
+
+  LedgerRow row = row_of(*admission, command.instant(), command.now());
+  move_on(&state, command.instant(), command.next(), command.has_next());
+  if (reason == LedgerRow::NONE) {
+    row.set_outcome(command.late() ? LedgerRow::LATE : LedgerRow::LAUNCHED);
+    if (command.was_paused()) row.set_reason(LedgerRow::PAUSED);
+    row.set_group(command.group());
+    store::OpenGroup group;
+    group.set_group(command.group());
+    group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
+    *group.mutable_scheduled_at() = command.instant();
+    const auto& parsed = (*found)->parsed;
+    auto opened = open_group(definition, &state, std::move(group), std::move(targets), true,
+                             {parsed, &parsed->job});
+    if (!opened || opened->code != ErrorCode::Ok) return opened;
+  } else {
+    row.set_outcome(LedgerRow::SKIPPED);
+    if (reason == LedgerRow::QUEUED) wait_for_turn(command.instant(), std::nullopt, &state);
+    if (lacks_node(reason)) {
+      if (auto recorded = record_without_node(command.group(), &command.instant(), command.now(),
+                                              definition, reason, command.why_no_target(), &state);
+          !recorded)
+        return fail(recorded.error());
+    }
+    changes_.push_back(
+        InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
+  }
+  if (auto added = add_ledger_row(&state, row); !added) return fail(added.error());
+  put_state(definition, &state);
+  return accept(launch_answer(reason, command.group()));
+}
+
+Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
+  auto found = find_runnable_job(command.uid());
+  if (!found) return fail(found.error());
+  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const store::JobDefinition& definition = (*found)->parsed->definition;
+  store::JobState& state = (*found)->state;
+  if (definition.schedule_revision() != command.schedule_revision()) {
+    return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
+  }
+  if (state.has_last_instant() && get_time(command.first()) <= get_time(state.last_instant())) {
+    return refuse(ErrorCode::Conflict, "the scheduled times already have an outcome");
+  }
+  if (get_time(command.first()) != get_time(state.next())) {
+    return refuse(ErrorCode::Conflict, "the scheduled times are not the job's next ones");
+  }
+  if (get_time(command.last()) < get_time(command.first()) || command.count() == 0) {
+    return refuse(ErrorCode::InvalidArgument, "the range of missed times is empty");
+  }
+  LedgerRow row;
+  row.set_outcome(LedgerRow::MISSED);
+  const bool is_expired =
+      definition.has_expires_at() && get_time(command.first()) > get_time(definition.expires_at());
+  row.set_reason(is_expired ? LedgerRow::EXPIRED : command.reason());
+  *row.mutable_first() = command.first();
+  *row.mutable_last() = command.last();
+  *row.mutable_recorded_at() = command.now();
+  row.set_count(command.count());
+  row.set_count_is_minimum(command.count_is_minimum());
+  move_on(&state, command.last(), command.next(), command.has_next());
+  if (auto added = add_ledger_row(&state, row); !added) return fail(added.error());
+  changes_.push_back(InstantsSkipped{state.uid(), definition.name(), row.reason(), row.count(),
+                                     get_time(row.first()), get_time(row.last())});
+  put_state(definition, &state);
+  return Outcome{};
+}
+
+Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command) {
+  auto found = find_job(command.name());
+  if (!found) return fail(found.error());
+  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  auto& [definition, state] = **found;
+  if (command.targets_size() == 0) return refuse_without_target(command.name());
+  std::vector<RunTarget> targets = targets_of(command);
+  if (!command.is_recalled()) {
+    auto usable = check_not_drained(targets, others_of(command));
+    if (!usable || usable->code != ErrorCode::Ok) return usable;
+  }
+  if (command.respect_concurrency()) {
+    const auto holder = find_holder(definition, state, others_of(command), &targets);
+    if (!holder) return fail(holder.error());
+    if (*holder) {
+      const std::string& running = (*holder)->job_name;
+      return refuse(ErrorCode::Conflict, "job " + (running.empty() ? command.name() : running) +
+                                             " is already running, concurrency policy forbids "
+                                             "another run");
+    }
+  }
+  store::OpenGroup group;
+  group.set_group(command.group());
+  group.set_kind(store::OpenGroup::MANUAL);
+  if (command.has_inputs()) *group.mutable_inputs() = command.inputs();
+  group.set_repeats(command.repeats());
+  if (command.has_scheduled_at()) *group.mutable_scheduled_at() = command.scheduled_at();
+  auto opened = open_group(definition, &state, std::move(group), std::move(targets),
+                           command.respect_concurrency());
+  if (!opened || opened->code != ErrorCode::Ok) return opened;
+  put_state(definition, &state);
+  return accept(launch_answer(LedgerRow::NONE, command.group()));
+}
+
+// A child has no due instants; what kept it from running stands under the time of its run, which is
+// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
+// set back.
+Result<void> Applier::add_skipped_child(const store::DependentRunCommand& command,
+                                        const Admission& admission, store::JobState* state) {
+  const Instant time = std::min(Instant::from_unix_nanos(command.group()), get_time(command.now()));
+  const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
+  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
+  LedgerRow row = row_of(admission, state->last_instant(), command.now());
+  row.set_outcome(LedgerRow::SKIPPED);
+  return add_ledger_row(state, row);
+}
+
+// Starts one child of a finished run and strikes it off the parent's list, in one step.
+Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& command) {
+  const std::string list_key = keys::follow_up(command.parent_uid(), command.parent_group());
+  auto list = find<store::FollowUp>(list_key);
+  if (!list) return fail(list.error());
+  if (!*list) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
+  auto& names = *(*list)->mutable_children();
+  const auto name = std::find(names.begin(), names.end(), command.name());
+  if (name == names.end())
+    return refuse(ErrorCode::Conflict, "the dependent job has already been started");
+  names.erase(name);
+  // The run that waited for this one; all others have no due time.
+  const bool waited = command.name() == (*list)->job_name();
+  std::optional<store::Time> instant;
+  if (waited && (*list)->has_queued_instant()) instant = (*list)->queued_instant();
+  std::optional<store::Root> root;
+  if (waited && (*list)->has_queued_root()) root = (*list)->queued_root();
+  if (!waited && (*list)->has_root()) root = (*list)->root();
+  if (names.empty()) {
+    batch_.erase(list_key);
+  } else {
+    put(list_key, **list);
+  }
+
+  auto found = find_job(command.name());
+  if (!found) return fail(found.error());
+  if (!*found) return accept(launch_answer(LedgerRow::DISABLED, 0));
+  auto& [definition, state] = **found;
+  std::vector<RunTarget> targets = targets_of(command);
+  const std::vector<RunTarget> others = others_of(command);
+  // A queued run is the launch of a scheduled time, so it waits for the end of a pause.
+  const auto gate = instant ? gate_of(*instant, command.now()) : Result<Gate>(Gate::Open);
+  if (!gate) return fail(gate.error());
+  if (*gate == Gate::Paused) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
+  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
+    return usable;
+  auto admission =
+      admit(definition, state, get_time(instant.value_or(command.now())), others, &targets);
+  if (!admission) return fail(admission.error());
+  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
+  if (*gate == Gate::Skipped) *admission = Admission{LedgerRow::PAUSED, {}};
+  const LedgerRow::Reason reason = admission->reason;
+  if (instant) {
+    auto settled = settle_queued(state.uid(), *instant, reason,
+                                 reason == LedgerRow::NONE ? command.group() : 0);
+    if (!settled) return fail(settled.error());
+  }
+  if (reason != LedgerRow::NONE) {
+    if (reason == LedgerRow::QUEUED) wait_for_turn(instant, root, &state);
+    if (lacks_node(reason)) {
+      auto recorded =
+          record_without_node(command.group(), instant ? &*instant : nullptr, command.now(),
+                              definition, reason, command.why_no_target(), &state);
+      if (!recorded) return fail(recorded.error());
+    }
+    if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
+      put_state(definition, &state);
+      return accept(launch_answer(reason, 0));
+    }
+    // One that got a schedule since has due instants, whose rows stand in order.
+    if (!waited && reason != LedgerRow::QUEUED && !state.has_next()) {
+      if (auto added = add_skipped_child(command, *admission, &state); !added)
+        return fail(added.error());
+    }
+    // A turn that is not taken is the next one's.
+    if (auto given = waited ? give_turns(definition, &state) : Result<void>(); !given)
+      return fail(given.error());
+    put_state(definition, &state);
+    const Instant due = instant ? get_time(*instant) : Instant();
+    changes_.push_back(InstantsSkipped{state.uid(), definition.name(), reason, 1, due, due});
+    return accept(launch_answer(reason, 0));
+  }
+  store::OpenGroup group;
+  group.set_group(command.group());
+  group.set_kind(instant ? store::OpenGroup::LATE : store::OpenGroup::DEPENDENT);
+  if (instant) *group.mutable_scheduled_at() = *instant;
+  if (root) *group.mutable_root() = *root;
+  auto opened = open_group(definition, &state, std::move(group), std::move(targets), true);
+  if (!opened || opened->code != ErrorCode::Ok) return opened;
+  put_state(definition, &state);
+  return accept(launch_answer(LedgerRow::NONE, command.group()));
+}
+
+namespace {
+
+// An attempt whose pause is over, or one that its node never got.
+bool is_to_begin(const store::Target& target, const store::RetryCommand& command) {
+  if (!command.is_move()) {
+    return target.phase() == store::Target::RETRY_PENDING &&
+           target.attempt() + 1 == command.attempt();
+  }
+  return target.phase() == store::Target::OPEN && target.attempt() == command.attempt() &&
+         !target.has_started_at() && target.canceled_by().empty();
+}
+
+}  // namespace
+
+Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
+  const std::string group_key = keys::group(command.uid(), command.group());
+  auto group = find<store::OpenGroup>(group_key);
+  if (!group) return fail(group.error());
+  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
+  auto found = find_job(command.uid());
+  if (!found) return fail(found.error());
+  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  auto& [definition, state] = **found;
+  std::uint32_t target_number = 0;
+  for (store::Target& target : *(*group)->mutable_targets()) {
+    ++target_number;
+    if (target.node() != command.node()) continue;
+    if (!is_to_begin(target, command)) break;
+    target.set_phase(store::Target::OPEN);
+    target.set_journal(command.journal());
+    target.clear_started_at();
+    target.clear_retry_at();
+    const auto taken = find_taken(definition, state);
+    if (!taken) return fail(taken.error());
+    if (auto placed = place_retry(command, *taken, **group, &target); !placed)
+      return fail(placed.error());
+    if (command.is_move()) {
+      if (target.node() == command.node())
+        return refuse(ErrorCode::Conflict, "no other node is available");
+      changes_.push_back(
+          AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
+    }
+    target.set_fence(next_fence(&state));
+    put(group_key, **group);
+    put_state(definition, &state);
+    changes_.push_back(AttemptOpened{
+        std::make_shared<const model::Job>(model::to_job(definition, state)), command.group(),
+        target.node(), target.attempt(), target.fence(), get_time((*group)->scheduled_at()),
+        target.journal(), model::get_inputs(**group), true, is_repetition(**group), Instant(),
+        target_number});
+    return accept(launch_answer(LedgerRow::NONE, command.group()));
+  }
+  return refuse(ErrorCode::Conflict, "the retry has already been started");
+}
+
+// On the first of the proposed nodes on which the run is not yet; else the target stays where it
+// is. A node knows an attempt by its number, and another target of the run may have been there
+// before.
+Result<void> Applier::place_retry(const store::RetryCommand& command, const Taken& taken,
+                                  const store::OpenGroup& group, store::Target* target) {
+  const auto drained = read_drained_nodes(batch_);
+  if (!drained) return fail(drained.error());
+  for (const RunTarget& other : others_of(command)) {
+    const bool is_there = std::any_of(group.targets().begin(), group.targets().end(),
+                                      [&other](const auto& t) { return t.node() == other.node; });
+    if (is_there || taken.nodes.count(other.node) != 0 || is_drained(*drained, other.node))
+      continue;
+    target->set_node(other.node);
+    target->set_journal(other.journal);
+    break;
+  }
+  for (target->set_attempt(command.attempt());; target->set_attempt(target->attempt() + 1)) {
+    auto present = batch_.get(
+        keys::execution(command.uid(), command.group(), target->node(), target->attempt()));
+    if (!present) return fail(present.error());
+    if (!present->has_value()) return {};
+    target->set_skipped_attempts(target->skipped_attempts() + 1);
+  }
+}
+
+Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
+  const auto group = edit_group(command.uid(), command.group());
+  if (!group) return fail(group.error());
+  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
+  auto state = find<store::JobState>(keys::state(command.uid()));
+  if (!state) return fail(state.error());
+  if (!*state) return refuse(ErrorCode::NotFound, "the job was deleted");
+  for (store::Target& target : *(*group)->mutable_targets()) {
+    const bool meant = target.node() == command.node() && target.attempt() == command.attempt() &&
+                       target.phase() == store::Target::OPEN;
+    if (!meant) continue;
+    // The leader may report a start twice: at once, and when the run has lasted a while.
+    if (target.has_started_at() && get_time(target.started_at()) == get_time(command.started_at()))
+      return Outcome{};
+    *target.mutable_started_at() = command.started_at();
+    put_group(**group);
+    changes_.push_back(AttemptStarted{command.uid(), running(**state, **group, target)});
+    return Outcome{};
+  }
+  return refuse(ErrorCode::Conflict, "the attempt has already finished");
+}
+
+Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
+  const std::string group_key = keys::group(command.uid(), command.group());
+  auto group = find<store::OpenGroup>(group_key);
+  if (!group) return fail(group.error());
+  auto state = find<store::JobState>(keys::state(command.uid()));
+  if (!state) return fail(state.error());
+  if (!*group || !*state) return refuse(ErrorCode::NotFound, "the run has already finished");
+  for (store::Target& target : *(*group)->mutable_targets()) {
+    if (target.node() != command.node() || target.phase() == store::Target::FINAL ||
+        target.is_too_long())
+      continue;
+    target.set_is_too_long(true);
+    put(group_key, **group);
+    changes_.push_back(RunTooLong{command.uid(), running(**state, **group, target)});
+    return Outcome{};
+  }
+  return refuse(ErrorCode::Conflict,
+                "the run has finished on that node, or was already reported as running too long");
+}
+
+// Refused when a run with that group ID is in progress: its row would be lost and the job count it
+// for ever.
+Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition,
+                                          store::JobState* state, store::OpenGroup group,
+                                          std::vector<RunTarget> targets, bool may_replace,
+                                          std::shared_ptr<const model::Job> job) {
+  const std::string key = keys::group(definition.uid(), group.group());
+  if (state->open_groups() > 0) {
+    auto present = batch_.get(key);
+    if (!present) return fail(present.error());
+    if (present->has_value())
+      return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
+  }
+  std::sort(targets.begin(), targets.end());
+  const auto same_node = [](const RunTarget& a, const RunTarget& b) { return a.node == b.node; };
+  targets.erase(std::unique(targets.begin(), targets.end(), same_node), targets.end());
+
+  group.set_uid(definition.uid());
+  if (may_replace && definition.concurrency() == "replace" && state->open_groups() > 0) {
+    if (auto replaced = replace_runs(definition, state); !replaced) return fail(replaced.error());
+  }
+  if (may_replace && definition.concurrency() == "replace") {
+    if (auto replaced = replace_deleted_runs(definition); !replaced) return fail(replaced.error());
+  }
+  add_defaults(definition, &group);
+  const model::RunInputsPtr inputs = model::get_inputs(group);
+  if (job == nullptr) job = std::make_shared<const model::Job>(model::to_job(definition, *state));
+  for (const RunTarget& chosen : targets) {
+    store::Target* target = group.add_targets();
+    target->set_node(chosen.node);
+    target->set_journal(chosen.journal);
+    target->set_attempt(1);
+    target->set_fence(next_fence(state));
+    changes_.push_back(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
+                                     get_time(group.scheduled_at()), chosen.journal, inputs, true,
+                                     is_repetition(group), Instant(),
+                                     static_cast<std::uint32_t>(group.targets_size())});
+  }
+  state->set_open_groups(state->open_groups() + 1);
+  put(key, group);
+  return Outcome{};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,40 @@
+#include "core/state/secrets/secret_rows.h"
+
+#include <string>
+
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+
+bool is_readable_secret_row(std::string_view key, std::string_view value) {
+  const int size = static_cast<int>(value.size());
+  if (key == kSecretUsageKey) return store::SecretUsage().ParseFromArray(value.data(), size);
+  store::Secret secret;
+  return model::check_secret_name(key.substr(kSecretRows.size())) &&
+         secret.ParseFromArray(value.data(), size) && secrets::plain_size_of(secret.value());
+}
+
+// A row that cannot be decoded is kept without a value, so that it fails only its own runs.
+Result<secrets::SecretTable> load_secret_table(const store::Reader& reader) {
+  secrets::SecretTable table;
+  const auto scanned =
+      reader.scan(kSecretRows, store::keys::end_of(kSecretRows),
+                  [&table](std::string_view key, std::string_view value) {
+                    if (key == kSecretUsageKey) return true;
+                    update_secret_table(
+                        {std::string(key.substr(kSecretRows.size())), std::string(value)}, &table);
+                    return true;
+                  });
+  if (!scanned) return fail(scanned.error());
+  return table;
+}
+
+void update_secret_table(const SecretChanged& change, secrets::SecretTable* table) {
+  if (change.row.empty()) {
+    table->erase(change.name);
+  } else if (store::Secret& secret = (*table)[change.name]; !secret.ParseFromString(change.row)) {
+    secret.Clear();
+  }
+}
+
+}  // namespace dkron::state

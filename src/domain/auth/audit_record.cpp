@@ -1,0 +1,76 @@
+#include "domain/auth/audit_record.h"
+
+#include "domain/auth/rate_limit.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/unicode.h"
+#include "security.pb.h"
+
+namespace dkron::auth {
+namespace {
+
+std::string audit_text(std::string_view text) {
+  return std::string(model::whole_characters(
+      model::to_valid_utf8(text.substr(0, kAuditTextLimitBytes)).substr(0, kAuditTextLimitBytes)));
+}
+
+// A newer server may have recorded a value that this one does not know.
+template <class Names>
+std::string_view audit_name(const Names& names, int value) {
+  return static_cast<std::size_t>(value) < names.size() ? names[static_cast<std::size_t>(value)]
+                                                        : "other";
+}
+
+}  // namespace
+
+AuditOutcome outcome_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::Ok: return AuditOutcome::Succeeded;
+    case ErrorCode::Unauthenticated:
+    case ErrorCode::Forbidden:
+    case ErrorCode::RateLimited: return AuditOutcome::Denied;
+    case ErrorCode::OutcomeUnknown: return AuditOutcome::Unknown;
+    default: return AuditOutcome::Failed;
+  }
+}
+
+AuditSeries series_of(const store::AuditRecord& record) {
+  using Record = store::AuditRecord;
+  if (record.outcome() == Record::DENIED || record.outcome() == Record::FAILED)
+    return AuditSeries::Failures;
+  if (record.kind() == Record::RUN || record.kind() == Record::EXPORT) return AuditSeries::Runs;
+  return record.kind() == Record::LOGIN ? AuditSeries::Logins : AuditSeries::Changes;
+}
+
+void fill_record(const AuditEvent& event, store::AuditRecord* record) {
+  record->set_kind(static_cast<store::AuditRecord::Kind>(event.kind));
+  record->set_caller(audit_text(event.caller->describe()));
+  record->set_accessor(event.caller->accessor);
+  record->set_address(audit_text(host_of(event.address)));
+  record->set_action(audit_text(event.action));
+  record->set_target(audit_text(event.target));
+  record->set_outcome(static_cast<store::AuditRecord::Outcome>(event.outcome));
+  record->set_status(static_cast<std::uint32_t>(event.status));
+  record->set_detail(audit_text(event.detail));
+}
+
+void append_audit_json(std::string* out, const store::AuditRecord& record) {
+  const auto add_unless_empty = [out](const char* name, const std::string& text) {
+    if (!text.empty()) model::append_json_member(out, name, text);
+  };
+  *out += '{';
+  model::append_json_member(out, "time",
+                            format_rfc3339(Instant::from_unix_nanos(record.time_ns())));
+  model::append_json_member(out, "kind", audit_name(kAuditKindNames, record.kind()));
+  model::append_json_member(out, "caller", record.caller());
+  add_unless_empty("accessor", record.accessor());
+  model::append_json_member(out, "address", record.address());
+  model::append_json_member(out, "server", record.server());
+  model::append_json_member(out, "action", record.action());
+  add_unless_empty("target", record.target());
+  model::append_json_member(out, "result", audit_name(kAuditOutcomeNames, record.outcome()));
+  if (record.status() != 0) *out += ",\"status\":" + std::to_string(record.status());
+  add_unless_empty("detail", record.detail());
+  *out += '}';
+}
+
+}  // namespace dkron::auth

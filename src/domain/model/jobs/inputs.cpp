@@ -1,0 +1,67 @@
+#include "domain/model/jobs/inputs.h"
+
+#include <algorithm>
+
+#include "lib/base/text/go_text.h"
+
+namespace dkron::model {
+namespace {
+
+template <class Texts, class ToText>
+std::string join(const Texts& texts, ToText to_text) {
+  std::string all;
+  for (const auto& text : texts) all += (all.empty() ? "" : ", ") + to_text(text);
+  return all;
+}
+
+Result<void> check_value(const std::string& name, const DeclaredInput& input,
+                         const std::string& value) {
+  const auto& options = input.options;
+  if (options.empty() || std::find(options.begin(), options.end(), value) != options.end())
+    return {};
+  return invalid("input " + name + " must be one of " +
+                 join(options, [](const std::string& option) { return go::quote(option); }) +
+                 ", not " + go::quote(value));
+}
+
+}  // namespace
+
+Result<void> validate(const DeclaredInputs& declared, bool runs_by_itself) {
+  if (declared.size() > kDeclaredInputsLimit)
+    return invalid("a job can have at most " + std::to_string(kDeclaredInputsLimit) + " inputs");
+  for (const auto& [name, input] : declared) {
+    if (input.default_value) {
+      if (auto fits = check_value(name, input, *input.default_value); !fits)
+        return invalid("the default of " + fits.error().message);
+    } else if (input.is_required && runs_by_itself) {
+      return invalid(
+          "input " + name +
+          " is required and must have a default, because the job also runs automatically");
+    }
+  }
+  return {};
+}
+
+Result<void> check_run(const DeclaredInputs& declared, const RunInputsPtr& inputs) {
+  if (declared.empty()) return {};
+  static const RunInputs kNone;
+  const RunInputs& given = inputs != nullptr ? *inputs : kNone;
+  const auto names = [&declared] {
+    return join(declared, [](const auto& entry) { return entry.first; });
+  };
+  if (!given.args.empty() || given.payload)
+    return invalid("the job does not accept args or a payload; its inputs are " + names());
+  for (const auto& [name, value] : given.env) {
+    const auto input = declared.find(name);
+    if (input == declared.end())
+      return invalid("unknown input " + go::quote(name) + "; the job's inputs are " + names());
+    if (auto fits = check_value(name, input->second, value); !fits) return fits;
+  }
+  for (const auto& [name, input] : declared) {
+    if (input.is_required && !input.default_value && given.env.count(name) == 0)
+      return invalid("missing required input " + name);
+  }
+  return {};
+}
+
+}  // namespace dkron::model

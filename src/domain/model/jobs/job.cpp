@@ -1,0 +1,263 @@
+#include "domain/model/jobs/job.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+
+#include "domain/model/news.h"
+#include "domain/model/secrets.h"
+#include "domain/model/unicode.h"
+#include "lib/base/checksum.h"
+
+namespace dkron::model {
+namespace {
+
+Result<void> validate_failure_options(const Job& job) {
+  if (job.stop_on_failure && job.disable_after_failures != 0) {
+    return invalid(
+        "stop_on_failure and disable_after_failures cannot be combined; stop_on_failure is the "
+        "same as disable_after_failures: 1");
+  }
+  if (job.disable_after_failures > Job::kFailuresLimit)
+    return invalid("disable_after_failures must not exceed " + std::to_string(Job::kFailuresLimit));
+  const Duration within = job.expect_success_within;
+  if (within != Duration(0) && (within < seconds(1) || within > Job::kExpectSuccessLimit))
+    return invalid("expect_success_within must be between 1s and 1830d");
+  if (job.wait_for_node < Duration(0) || job.wait_for_node > Job::kWaitForNodeLimit)
+    return invalid("wait_for_node must be between 0s and 7d");
+  return {};
+}
+
+Result<void> validate_tags(const Job& job) {
+  if (!job.tags) return {};
+  for (const auto& [key, value] : *job.tags) {
+    if (auto filter = parse_tag_filter(value); !filter) {
+      return invalid("tag " + key + ": " + filter.error().message);
+    }
+  }
+  return {};
+}
+
+Result<void> validate_parents(const Job& job) {
+  const std::vector<std::string>& parents = job.parents;
+  if (job.parent_job == job.name ||
+      std::find(parents.begin(), parents.end(), job.name) != parents.end())
+    return invalid("the job can not have itself as parent");
+  if (!job.parent_job.empty() && !parents.empty())
+    return invalid("parent_job and parents cannot both be set");
+  if (parents.size() > Job::kParentsLimit)
+    return invalid("a job can have at most " + std::to_string(Job::kParentsLimit) + " parents");
+  if (std::set<std::string>(parents.begin(), parents.end()).size() != parents.size())
+    return invalid("parents lists the same job more than once");
+  static constexpr std::string_view kNeeded[] = {"", "all", "any"};
+  if (std::find(std::begin(kNeeded), std::end(kNeeded), job.parents_needed) == std::end(kNeeded))
+    return invalid("parents_needed must be \"all\" or \"any\"");
+  return {};
+}
+
+// `kind` of its schedule; absent: it has none.
+Result<void> validate_calendars(const Job& job, std::optional<cron::Schedule::Kind> kind) {
+  std::set<std::string> names(job.only_on.begin(), job.only_on.end());
+  names.insert(job.not_on.begin(), job.not_on.end());
+  if (names.empty()) return {};
+  if (names.size() != job.only_on.size() + job.not_on.size())
+    return invalid("a calendar can be listed only once in only_on and not_on");
+  if (names.size() > Job::kCalendarsLimit)
+    return invalid("a job can use at most " + std::to_string(Job::kCalendarsLimit) + " calendars");
+  // @every has no days to leave out: its next activation hangs on the last one.
+  if (kind != cron::Schedule::Kind::Fields)
+    return invalid("only_on and not_on require a cron expression as the schedule");
+  return {};
+}
+
+Result<void> validate_concurrency(const Job& job) {
+  static constexpr std::string_view kPolicies[] = {"", "allow", "forbid", "queue", "replace"};
+  const std::string& policy = job.concurrency;
+  if (std::find(std::begin(kPolicies), std::end(kPolicies), policy) == std::end(kPolicies))
+    return invalid("invalid concurrency policy value, use \"allow\" or \"forbid\"");
+  const std::string& scope = job.concurrency_scope;
+  if (!scope.empty() && scope != "cluster" && scope != "node")
+    return invalid("concurrency_scope must be \"cluster\" or \"node\"");
+  if (!job.concurrency_key.empty()) {
+    if (auto key = validate_name(job.concurrency_key); !key)
+      return invalid("concurrency_key: " + key.error().message);
+  }
+  // `replace` would end the runs of other jobs, `allow` keeps nobody out.
+  const bool counts_others = scope == "node" || !job.concurrency_key.empty();
+  if (counts_others && policy != "forbid" && policy != "queue") {
+    return invalid(
+        "concurrency_key and concurrency_scope \"node\" require concurrency \"forbid\" or "
+        "\"queue\"");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> validate_name(const std::string& name) {
+  if (name.empty()) return invalid("name cannot be empty");
+  std::string_view rest = name;
+  while (!rest.empty()) {
+    const std::string_view character = next_character(&rest);
+    const bool ascii_ok = character.size() == 1 && ((character[0] >= '0' && character[0] <= '9') ||
+                                                    character[0] == '_' || character[0] == '-');
+    if (!ascii_ok && !is_lower_case_letter(character)) {
+      return invalid("name contains illegal character '" + std::string(character) + "'");
+    }
+  }
+  if (name.size() > kNameLimitBytes) {
+    return invalid("name is too long (" + std::to_string(name.size()) + " bytes, limit " +
+                   std::to_string(kNameLimitBytes) + ")");
+  }
+  return {};
+}
+
+std::string_view to_string(MissedPolicy policy) {
+  switch (policy) {
+    case MissedPolicy::Latest: return "latest";
+    case MissedPolicy::Skip: return "skip";
+    case MissedPolicy::All: return "all";
+  }
+  return "latest";
+}
+
+Result<TagFilter> parse_tag_filter(const std::string& value) {
+  const auto colon = value.find(':');
+  if (colon == std::string::npos) return TagFilter{value, std::nullopt};
+  TagFilter filter{value.substr(0, colon), std::nullopt};
+  const std::string_view rest = std::string_view(value).substr(colon + 1);
+  if (rest.find(':') != rest.npos) return filter;  // Three parts: the count is not looked at.
+  std::uint32_t count = 0;
+  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), count);
+  if (error != std::errc() || end != rest.data() + rest.size()) {
+    return invalid("improper cardinality specified: " + value);
+  }
+  filter.count = count;
+  return filter;
+}
+
+Result<void> validate(const Job& job, const TimeZone& server_zone) {
+  if (auto name = validate_name(job.name); !name) return name;
+  if (auto parents = validate_parents(job); !parents) return parents;
+  const auto policy = cron::parse_dst_policy(job.dst_policy);
+  std::optional<cron::Schedule::Kind> kind;
+  if (!job.schedule.empty() || !job.is_child()) {
+    auto schedule = cron::Schedule::parse(
+        job.schedule, job.name, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
+    if (!schedule) return invalid("can't parse job schedule: " + schedule.error().message);
+    kind = schedule->kind();
+  }
+  if (auto concurrency = validate_concurrency(job); !concurrency) return concurrency;
+  if (auto zone = TimeZone::load(job.timezone); !zone) return invalid(zone.error().message);
+  if (!policy) return fail(policy.error());
+  if (!job.starts_at.is_zero() && !job.expires_at.is_zero() && job.expires_at < job.starts_at) {
+    return invalid("expires_at is before starts_at");
+  }
+  if (job.missed_runs && job.missed_runs->window < Duration(0)) {
+    return invalid("missed_runs: the window must not be negative");
+  }
+  if (job.keep_executions > kKeepExecutionsLimit) {
+    return invalid("keep_executions must not exceed " + std::to_string(kKeepExecutionsLimit));
+  }
+  if (job.max_run_time < Duration(0)) return invalid("max_run_time must not be negative");
+  if (auto news = validate_news(job); !news) return news;
+  if (auto calendars = validate_calendars(job, kind); !calendars) return calendars;
+  if (job.jitter < Duration(0) || job.jitter > Job::kJitterLimit)
+    return invalid("jitter must be between 0s and 24h");
+  static constexpr std::string_view kEnds[] = {"", "success", "failure", "always"};
+  if (std::find(std::begin(kEnds), std::end(kEnds), job.on_parent) == std::end(kEnds))
+    return invalid("on_parent must be \"success\", \"failure\" or \"always\"");
+  if (job.retry_pauses) {
+    if (auto pauses = validate(*job.retry_pauses); !pauses) return pauses;
+  }
+  const bool runs_by_itself = job.is_child() || kind != cron::Schedule::Kind::Manually;
+  if (auto inputs = validate(job.inputs, runs_by_itself); !inputs) return inputs;
+  if (auto secrets = validate_secrets(job); !secrets) return secrets;
+  if (auto ends = validate_retry_on(job.retry_on); !ends) return ends;
+  if (!job.retry_node.empty() && job.retry_node != "same" && job.retry_node != "other")
+    return invalid("retry_node must be \"same\" or \"other\"");
+  if (auto options = validate_failure_options(job); !options) return options;
+  return validate_tags(job);
+}
+
+namespace {
+
+Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
+  options.days = job.days;
+  options.is_zone_named = !job.timezone.empty();
+  auto policy = cron::parse_dst_policy(job.dst_policy);
+  if (!policy) return fail(policy.error());
+  options.dst_policy = *policy;
+  const auto window =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(job.jitter / seconds(1), 0));
+  if (window > 0) options.delay = seconds(checksum64(job.name) % (window + 1));
+  return cron::Schedule::parse(job.schedule, job.name, options);
+}
+
+}  // namespace
+
+Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone) {
+  const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
+  if (!zone) return fail(zone.error());
+  return parse_with(job, {.zone = *zone});
+}
+
+Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone& server_zone) {
+  if (auto exact = parse_schedule(job, server_zone)) return exact;
+  const auto at_offset = [&job](int quarters) {
+    return parse_with(job,
+                      {.zone = TimeZone::fixed(minutes(15 * quarters)), .is_zone_forced = true});
+  };
+  for (int quarters = 0; quarters <= 14 * 4 && !job.next.is_zero(); ++quarters) {
+    for (const int sign : {-1, 1}) {
+      auto schedule = at_offset(sign * quarters);
+      if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields ||
+          schedule->next_after(job.next - nanoseconds(1)) == job.next)
+        return schedule;
+    }
+  }
+  return at_offset(0);
+}
+
+Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant now) {
+  if (job.disabled || job.is_child()) return Instant();
+  const Instant instant = schedule.instant();
+  const Instant from = std::max(now, job.starts_at - nanoseconds(1));
+  switch (schedule.kind()) {
+    case cron::Schedule::Kind::Manually: return Instant();
+    case cron::Schedule::Kind::At: return instant > now ? instant : Instant();
+    case cron::Schedule::Kind::After:
+      // Exactly once: an outcome at or behind T means used up (spec engine 4.4).
+      if (job.last_instant >= instant || now - instant > schedule.grace()) return Instant();
+      return instant;
+    case cron::Schedule::Kind::Every: {
+      // The phase hangs on the last activation, so that edits and restarts do not shift it.
+      if (job.last_instant.is_zero() || job.last_instant > now) {
+        if (job.starts_at <= now) return schedule.next_after(now);
+        // The first one is starts_at itself, or the whole second behind it.
+        return schedule.next_after(job.starts_at - schedule.interval() + seconds(1) -
+                                   nanoseconds(1));
+      }
+      const auto interval = schedule.interval().count();
+      const auto steps = (from - job.last_instant).count() / interval + 1;
+      return job.last_instant + Duration(interval * steps);
+    }
+    case cron::Schedule::Kind::Fields: break;
+  }
+  return schedule.next_after(from);
+}
+
+Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
+                        const cron::Schedule& schedule, Instant now) {
+  const auto is_scheduled = [](const Job& j) { return !j.disabled && !j.is_child(); };
+  const bool is_the_same = schedule.kind() == cron::Schedule::Kind::Fields &&
+                           before.schedule == job.schedule && before.timezone == job.timezone &&
+                           before.dst_policy == job.dst_policy &&
+                           before.starts_at == job.starts_at && before.only_on == job.only_on &&
+                           before.not_on == job.not_on && is_scheduled(before) &&
+                           is_scheduled(job) && before.next == before_schedule.next_after(now);
+  if (is_the_same) return before.next - before_schedule.delay() + schedule.delay();
+  return next_activation(job, schedule, now);
+}
+
+}  // namespace dkron::model

@@ -1,0 +1,173 @@
+// Job: what users define and what the server computes about it (spec rest-api 3.1, engine 1.1).
+//
+// A plain value. `Job` is the user's part plus the computed part; JSON lives in job_json.h, the
+// rows on disk in rows.h; nobody else converts. validate() is the one gate for definitions from
+// outside.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "domain/model/jobs/inputs.h"
+#include "domain/model/jobs/retry.h"
+#include "lib/base/time.h"
+#include "lib/base/time_zone.h"
+#include "lib/cron/days.h"
+#include "lib/cron/schedule.h"
+
+namespace dkron::model {
+
+using StringMap = std::map<std::string, std::string>;
+
+inline constexpr std::size_t kNameLimitBytes = 255;
+// Of the encoded definition.
+inline constexpr std::size_t kJobLimitBytes = std::size_t{256} * 1024;
+inline constexpr std::uint32_t kKeepExecutionsLimit = 10'000;
+
+enum class MissedPolicy { Latest, Skip, All };
+std::string_view to_string(MissedPolicy policy);
+
+// What happens to instants that were due while nothing could be launched.
+struct MissedRuns {
+  static constexpr Duration kDefaultWindow = seconds(60);
+  MissedPolicy policy = MissedPolicy::Latest;
+  Duration window = kDefaultWindow;  // Instants older than this are only recorded.
+};
+
+// The secrets that a job refers to. The values of both maps are names of secrets.
+struct JobSecrets {
+  StringMap env;     // By environment variable.
+  StringMap config;  // By key of executor_config.
+  bool empty() const { return env.empty() && config.empty(); }
+  friend bool operator==(const JobSecrets&, const JobSecrets&) = default;
+};
+
+struct Job {
+  // Written by users.
+  std::string name;
+  std::string displayname;
+  std::string timezone;
+  std::string schedule;
+  std::string owner;
+  std::string owner_email;
+  bool disabled = false;
+  std::optional<StringMap> tags;
+  std::optional<StringMap> metadata;
+  std::uint32_t retries = 0;
+  std::string parent_job;
+  std::map<std::string, StringMap> processors;
+  std::string concurrency = "allow";
+  std::string concurrency_scope;  // Where it counts: "" (the cluster), "node".
+  std::string concurrency_key;    // Runs of jobs with the same one exclude each other; "": none.
+  std::string executor;
+  std::optional<StringMap> executor_config;
+  bool ephemeral = false;
+  Instant expires_at;  // Zero: never.
+  Instant starts_at;   // Zero: at once.
+  std::string dst_policy;
+  std::optional<MissedRuns> missed_runs;
+  std::uint32_t keep_executions = 0;        // 0: the server's default.
+  std::optional<RetryPauses> retry_pauses;  // Absent: the server's.
+  std::vector<std::string> retry_on;        // See model/retry.h.
+  std::string retry_node;  // Where: "" or "same" while that node is there, "other" if there is one.
+  Duration max_run_time{0};            // From its launch; then it is canceled. 0: without limit.
+  std::vector<std::string> notify_on;  // What of its runs is told; see model/news.h.
+  Duration late_after{0};              // Behind its due time a launch is told as late.
+  Duration too_long_after{0};          // From its launch; then it is told, and goes on.
+  // Activations of fields (not of @every and the like) come later by a part of it that hangs on the
+  // job's name alone, so that many jobs of one schedule do not start at once.
+  static constexpr Duration kJitterLimit = hours(24);
+  Duration jitter{0};
+  std::string
+      on_parent;  // With which end of its parent it runs: "" or "success", "failure", "always".
+  // In place of parent_job: it runs behind each run of one of them ("any"), or once for each run
+  // that all of theirs go back to ("" or "all").
+  static constexpr std::size_t kParentsLimit = 64;
+  std::vector<std::string> parents;
+  std::string parents_needed;
+
+  // Calendars: it comes due on a day of one of `only_on` (when there are any) and of none of
+  // `not_on`.
+  static constexpr std::size_t kCalendarsLimit = 16;
+  std::vector<std::string> only_on;
+  std::vector<std::string> not_on;
+
+  DeclaredInputs inputs;
+  JobSecrets secrets{};
+
+  static constexpr std::uint32_t kFailuresLimit = 1'000'000;
+  static constexpr Duration kExpectSuccessLimit = hours(24 * 366 * 5);
+  static constexpr Duration kWaitForNodeLimit = hours(24 * 7);
+  bool stop_on_failure = false;              // The same as disable_after_failures = 1.
+  std::uint32_t disable_after_failures = 0;  // Consecutive failed runs; 0: never.
+  Duration expect_success_within{0};         // 0: no expectation.
+  Duration wait_for_node{0};                 // 0: a run without a node fails at once.
+
+  // Given by the state machine.
+  std::uint64_t uid = 0;
+  std::uint64_t revision = 0;
+  std::uint64_t schedule_revision = 0;
+
+  // Computed.
+  std::uint64_t version = 0;
+  std::int32_t success_count = 0;
+  std::int32_t error_count = 0;
+  Instant last_success;
+  Instant last_error;
+  Instant last_missed;  // Newest instant that something was in the way of (no leader, no node ...).
+  std::vector<std::string> dependent_jobs;
+  std::string status;
+  Instant next;
+  Instant last_instant;
+  std::uint32_t open_groups = 0;
+  std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
+  std::string disabled_reason;             // Empty unless the failure limit disabled the job.
+  bool is_success_overdue = false;
+  // What the calendars come to, when it was read from the store; null: every day.
+  std::shared_ptr<const cron::Days> days;
+  std::uint64_t calendars_revision = 0;
+
+  std::vector<std::string> all_parents() const {
+    return parent_job.empty() ? parents : std::vector<std::string>{parent_job};
+  }
+  // A child has no activations.
+  bool is_child() const { return !parent_job.empty() || !parents.empty(); }
+  MissedRuns missed() const { return missed_runs.value_or(MissedRuns{}); }
+};
+
+// Lower-case letters, digits, `_` and `-`: of a job, and of what else has a name in a path.
+Result<void> validate_name(const std::string& name);
+
+// The checks of spec rest-api 10 in their order, and ours (names over 255 bytes, expires_at before
+// starts_at, dst_policy, missed_runs, tag counts). Executor settings are checked by the executors.
+Result<void> validate(const Job& job, const TimeZone& server_zone);
+
+// The schedule as it runs: hash expanded, the job's zone (else the server's) applied.
+Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone);
+
+// The same, but a time zone that this host lacks is replaced by the fixed UTC offset that fits the
+// job's stored next activation. For recording missed times; never launch a run by an estimate.
+Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone& server_zone);
+
+// The next activation after `now` that the scheduler will launch: zero for disabled jobs, children
+// and schedules that never fire; not before starts_at. `last_instant` keeps the phase of @every and
+// tells a used-up @after.
+Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant now);
+
+// The next activation of `job`, an edit of `before`. Where only the jitter is another one it moves
+// by the difference, since it stays the same activation; it may be due by now.
+Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
+                        const cron::Schedule& schedule, Instant now);
+
+// The tag counts of "value:count" (spec engine 5.3); an error for a malformed count.
+struct TagFilter {
+  std::string value;
+  std::optional<std::uint32_t> count;
+};
+Result<TagFilter> parse_tag_filter(const std::string& value);
+
+}  // namespace dkron::model

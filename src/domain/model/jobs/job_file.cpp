@@ -1,0 +1,163 @@
+#include "domain/model/jobs/job_file.h"
+
+#include <algorithm>
+
+#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+#include "lib/codec/document.h"
+
+namespace dkron::model {
+namespace {
+
+// The JSON of an unquoted or quoted YAML scalar, by the type of the field at `path`.
+void append_yaml_scalar(std::string* out, const std::string& path, const codec::Node& node) {
+  const std::string& text = node.text;
+  // The values in a request body have no known type, so YAML's own rules apply.
+  const bool is_untyped = node.is_plain && path.starts_with(".executor_config.body.");
+  static constexpr std::string_view kNumberFields[] = {
+      ".retries",      ".keep_executions", ".success_count",          ".error_count",
+      ".retry.factor", ".retry.jitter",    ".disable_after_failures", ".consecutive_failures"};
+  static constexpr std::string_view kBooleanFields[] = {".disabled", ".ephemeral",
+                                                        ".stop_on_failure", ".success_overdue"};
+  if (std::ranges::count(kBooleanFields, path) > 0 ||
+      (is_untyped && (text == "true" || text == "false")) ||
+      (path.starts_with(".inputs.") && path.ends_with(".required"))) {
+    const std::string word = ascii_lower(text);
+    const bool is_true = word == "true" || word == "yes" || word == "on";
+    if (is_true || word == "false" || word == "no" || word == "off") {
+      *out += is_true ? "true" : "false";
+      return;
+    }
+  } else if (is_untyped || std::ranges::count(kNumberFields, path) > 0) {
+    std::size_t end = 0;
+    const auto value = codec::read_json_value(text, &end);
+    if (value && *value && (*value)->is(codec::ValueKind::Number) && end == text.size()) {
+      *out += (*value)->raw();
+      return;
+    }
+  }
+  append_json_string(out, text);
+}
+
+void append_yaml_node(std::string* out, const std::string& path, const codec::Node& node) {
+  constexpr std::size_t kPathKeyBytes = 32;  // Longer than the name of any field.
+  if (node.kind == codec::ValueKind::Null) {
+    *out += "null";
+    return;
+  }
+  if (node.is_scalar()) return append_yaml_scalar(out, path, node);
+  const bool is_map = node.kind == codec::ValueKind::Map;
+  *out += is_map ? '{' : '[';
+  for (const codec::Node& child : node.children) {
+    // By convention, an x- key only holds YAML anchors.
+    if (path.empty() && child.key.starts_with("x-")) continue;
+    if (out->back() != '{' && out->back() != '[') *out += ',';
+    if (is_map) {
+      append_json_string(out, child.key);
+      *out += ':';
+    }
+    append_yaml_node(out, path + "." + ascii_lower(child.key.substr(0, kPathKeyBytes)), child);
+  }
+  *out += is_map ? '}' : ']';
+}
+
+// YAML is meant to include JSON, but yaml-cpp refuses parts of it, such as surrogate pairs.
+bool is_json_sequence(std::string_view text) {
+  for (std::size_t offset = 0;;) {
+    const auto value = codec::read_json_value(text, &offset, codec::kJsonDepthLimit + 1);
+    if (!value || !*value) return value.has_value();
+  }
+}
+
+}  // namespace
+
+std::optional<TextPosition> find_text_after_json(std::string_view bytes) {
+  const auto source = codec::SourceText::decode(bytes);
+  std::size_t offset = 0;
+  if (!source || !codec::read_json_value(source->view(), &offset) ||
+      offset >= source->view().size())
+    return std::nullopt;
+  return position_in(source->view(), offset);
+}
+
+bool looks_like_json(std::string_view bytes) {
+  // Between these and the first character, every encoding has only marks, zeros and blanks.
+  const std::size_t first =
+      bytes.find_first_not_of(std::string_view("\0 \t\r\n\xef\xbb\xbf\xfe\xff", 10));
+  return first != bytes.npos && (bytes[first] == '[' || bytes[first] == '{');
+}
+
+Result<JobFile> JobFile::open(std::string_view bytes, std::string_view name,
+                              std::size_t yaml_limit_bytes) {
+  auto source = codec::SourceText::decode(bytes);
+  if (!source) return fail(source.error());
+  if (go::trim_space(source->view()).empty()) return invalid("the file is empty");
+  JobFile file(std::move(*source));
+  const std::string lower = ascii_lower(name);
+  const bool has_yaml_name = lower.ends_with(".yaml") || lower.ends_with(".yml");
+  file.is_yaml_ = looks_like_json(bytes) ? has_yaml_name && !is_json_sequence(file.source_.view())
+                                         : !lower.ends_with(".json");
+  if (!file.is_yaml_) return file;
+  if (bytes.size() > yaml_limit_bytes) {
+    return fail(ErrorCode::TooLarge, "the file is not JSON, and YAML is limited to " +
+                                         std::to_string(yaml_limit_bytes / 1024) + " KiB here");
+  }
+  if (auto converted = file.convert_yaml(); !converted) return fail(converted.error());
+  return file;
+}
+
+Result<void> JobFile::convert_yaml() {
+  const auto documents = codec::read_documents(codec::Format::Yaml, source_.view());
+  if (!documents) return fail(documents.error());
+  if (documents->late_error) return fail(*documents->late_error);
+  warnings_ = documents->warnings.all();
+  converted_ = "[";
+  const auto add = [this](const codec::Node& job) {
+    if (!positions_.empty()) converted_ += ',';
+    positions_.push_back(job.position);
+    append_yaml_node(&converted_, "", job);
+  };
+  for (const codec::Node& root : documents->roots) {
+    if (root.is_scalar())
+      return codec::invalid_at(root.position, "expected a job or a list of jobs");
+    if (root.kind == codec::ValueKind::Map) {
+      add(root);
+    } else {
+      std::ranges::for_each(root.children, add);
+    }
+  }
+  converted_ += ']';
+  return {};
+}
+
+Result<void> JobFile::for_each(const Visit& visit) const {
+  const std::string_view text = json();
+  codec::PositionFinder finder(text);
+  std::size_t number = 0;
+  const auto visit_job = [&](const codec::JsonValue& job) {
+    return visit(job, is_yaml_ ? positions_[number++] : finder.at(job.offset_in(text)));
+  };
+  for (std::size_t offset = 0;;) {
+    // The list around a job does not count toward its nesting.
+    const auto value = codec::read_json_value(text, &offset, codec::kJsonDepthLimit + 1);
+    if (!value) return fail(value.error());
+    if (!*value) return {};
+    if ((*value)->is(codec::ValueKind::List)) {
+      for (const auto& entry : **value) {
+        if (auto visited = visit_job(entry.value); !visited) return visited;
+      }
+    } else if (!(*value)->is(codec::ValueKind::Null)) {
+      if (auto visited = visit_job(**value); !visited) return visited;
+    }
+  }
+}
+
+std::optional<TextPosition> JobFile::find_malformed_character() const {
+  const std::string_view text = source_.view();
+  if (auto position = find_invalid_utf8(text); position || is_yaml_) return position;
+  const std::size_t offset = codec::find_lone_surrogate(text);
+  return offset == text.npos ? std::nullopt : std::optional(position_in(text, offset));
+}
+
+}  // namespace dkron::model

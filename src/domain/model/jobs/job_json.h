@@ -1,0 +1,54 @@
+// Job and Execution as JSON, in and out (spec rest-api 1.3, 1.6, 3).
+//
+// Writing appends to a string directly, member by member in the documented order, since whole lists
+// of 10,000 jobs are written per request; `<`, `>`, `&`, U+2028 and U+2029 are escaped as the
+// original does. Reading takes any JSON object with the tolerance that real clients need: unknown
+// members, null, echoed computed members. No state, thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "domain/model/execution.h"
+#include "domain/model/jobs/job.h"
+#include "lib/base/error.h"
+#include "lib/codec/json.h"
+
+namespace dkron::model {
+
+// Reads one job. Computed members that a client sends are ignored unless `take_computed` (restore).
+// Errors are TooLarge, or InvalidArgument with a cause such as `retries must be a whole number`.
+// `warnings` gets a sentence for the first few parts that are ignored: unknown and repeated fields,
+// and text after the job. Byte order marks and UTF-16 are understood.
+Result<Job> parse_job(std::string_view json, bool take_computed = false,
+                      std::vector<std::string>* warnings = nullptr);
+// The same for one job of a JobFile.
+Result<Job> read_job(const codec::JsonValue& value, bool take_computed,
+                     std::vector<std::string>* warnings = nullptr);
+
+// Whether parse_job() replaces invalid UTF-8 or an unpaired surrogate with U+FFFD.
+bool has_malformed_characters(std::string_view json);
+
+// The body of a request that runs a job: {"env":{..},"args":[..],"payload":".."}, each optional.
+// Null when it speaks of none of them; an error when it does and is broken or has other members.
+Result<RunInputsPtr> parse_run_inputs(std::string_view json);
+
+void append_json_string(std::string* out, std::string_view text);
+// "name":"text" at the end of an object that is open, behind a comma unless it is the first.
+void append_json_member(std::string* out, std::string_view name, std::string_view text);
+void append_job(std::string* out, const Job& job);
+
+// Times are shown with the zone's offset; the zero time always as 0001-01-01T00:00:00Z.
+void append_execution(std::string* out, const Execution& execution, const TimeZone& zone);
+
+// The same with at most `output_limit_bytes` of output (the last ones, cut at a character) and the
+// member `output_truncated`, as the list endpoint shows it. A negative limit means none.
+void append_listed_execution(std::string* out, const Execution& execution, const TimeZone& zone,
+                             std::int64_t output_limit_bytes);
+
+// Line breaks and four blanks per level (`?pretty`).
+std::string pretty(std::string_view json);
+
+}  // namespace dkron::model

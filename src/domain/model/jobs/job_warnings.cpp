@@ -1,0 +1,112 @@
+#include "domain/model/jobs/job_warnings.h"
+
+#include <algorithm>
+
+#include "domain/model/mail_addresses.h"
+#include "domain/model/news.h"
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::model {
+namespace {
+
+using ScheduleKind = cron::Schedule::Kind;
+using Warnings = std::vector<std::string>;
+
+// A count of nodes that is more likely a port.
+constexpr std::uint32_t kSuspiciousTagCount = 1'024;
+
+void warn_about_zone(const std::string& name, Warnings* warnings) {
+  const std::string lower = ascii_lower(name);
+  const bool is_inverted = lower.starts_with("etc/gmt+") || lower.starts_with("etc/gmt-");
+  if (is_inverted && !lower.ends_with("+0") && !lower.ends_with("-0")) {
+    warnings->push_back("the time zone " + name + " is UTC" + (name[7] == '+' ? "-" : "+") +
+                        name.substr(8) +
+                        ", because such names invert the sign; name a city instead");
+  }
+  if (lower == "est" || lower == "mst") {
+    warnings->push_back("the time zone " + name +
+                        " has no daylight saving time; name a city, such as America/New_York");
+  }
+}
+
+void warn_about_times(const Job& job, const cron::Schedule& schedule, Instant now,
+                      Warnings* warnings) {
+  const ScheduleKind kind = schedule.kind();
+  *warnings = schedule.warnings();
+  if (kind == ScheduleKind::Fields) warn_about_zone(schedule.zone().name(), warnings);
+  if (job.jitter > Duration(0) && kind != ScheduleKind::Fields)
+    warnings->emplace_back("jitter is ignored; it applies only to cron expressions");
+  const bool is_once = kind == ScheduleKind::At || kind == ScheduleKind::After;
+  if (is_once && schedule.instant() < job.starts_at)
+    warnings->emplace_back("the scheduled time is before starts_at, so the job never runs");
+  if (job.expires_at >= now && job.next > job.expires_at)
+    warnings->emplace_back("the job expires before its next scheduled time; check expires_at");
+  if (!job.next.is_zero()) return;
+  const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
+  if (has_calendars && !job.disabled && !schedule.never_fires())
+    warnings->emplace_back("the job's calendars exclude every day of its schedule");
+  if (schedule.never_fires()) warnings->emplace_back("the schedule never fires");
+  if (is_once && schedule.instant() < now)
+    warnings->emplace_back("the scheduled time is in the past");
+}
+
+void warn_about_unused_fields(const Job& job, Warnings* warnings) {
+  const bool has_condition =
+      (!job.on_parent.empty() && job.on_parent != "success") || job.parents_needed == "any";
+  if (has_condition && !job.is_child())
+    warnings->emplace_back(
+        "on_parent and parents_needed are ignored; also set parent_job or parents");
+  if (job.retries == 0 && (job.retry_pauses || !job.retry_on.empty() || job.retry_node == "other"))
+    warnings->emplace_back("the retry settings are ignored; also set retries");
+}
+
+void warn_about_tags(const StringMap& tags, Warnings* warnings) {
+  for (const auto& [key, value] : tags) {
+    const auto filter = parse_tag_filter(value);
+    if (!filter || filter->value == value) continue;
+    const std::string subject = "tag " + go::quote(key) + ": ";
+    if (filter->count == 0) {
+      warnings->push_back(subject + "a count of 0 selects no node, so every run will fail");
+    } else if (!filter->count || *filter->count >= kSuspiciousTagCount) {
+      warnings->push_back(subject + "the value is " + go::quote(filter->value) +
+                          ", because a colon starts the number of nodes; use a value without one");
+    }
+  }
+}
+
+void warn_about_notifications(const Job& job, Warnings* warnings) {
+  if (job.notify_on.size() > 1 && std::ranges::count(job.notify_on, "none") > 0)
+    warnings->emplace_back("notify_on: \"none\" is ignored alongside other events; remove it");
+  const MailAddresses owners = parse_mail_addresses(job.owner_email);
+  for (const std::string& entry : owners.invalid) {
+    warnings->push_back("owner_email: " + go::quote(entry.substr(0, 64)) +
+                        " is not an email address, so it gets no mail; write name@example.com");
+  }
+  if (!job.metadata) return;
+  if (const auto webhook = job.metadata->find(kWebhookKey); webhook != job.metadata->end()) {
+    const std::string url = ascii_lower(webhook->second);
+    if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://"))
+      warnings->emplace_back(
+          "notify_webhook is not an http or https URL, so it will not be called");
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zone, Instant now) {
+  Warnings warnings;
+  const auto schedule = parse_schedule(job, server_zone);
+  if (schedule && !job.is_child()) warn_about_times(job, *schedule, now, &warnings);
+  if (schedule && job.is_child() && schedule->kind() != ScheduleKind::Manually)
+    warnings.emplace_back(
+        "the schedule is ignored, because the job runs after its parent; remove it");
+  if (!job.expires_at.is_zero() && job.expires_at < now)
+    warnings.emplace_back("expires_at is in the past");
+  warn_about_unused_fields(job, &warnings);
+  if (job.tags) warn_about_tags(*job.tags, &warnings);
+  warn_about_notifications(job, &warnings);
+  return warnings;
+}
+
+}  // namespace dkron::model

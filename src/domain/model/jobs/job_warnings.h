@@ -1,0 +1,16 @@
+// Warnings about the fields of a stored job: those that are ignored, or that are read in a
+// surprising way. The settings of its executor and processors are checked elsewhere.
+//
+// Pure function, thread-safe.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "domain/model/jobs/job.h"
+
+namespace dkron::model {
+
+std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zone, Instant now);
+
+}  // namespace dkron::model

@@ -1,0 +1,557 @@
+// Reading jobs: what is accepted for each member.
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "domain/model/jobs/job_fields.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/secrets.h"
+#include "domain/model/unicode.h"
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+#include "lib/codec/compact_json.h"
+#include "lib/codec/source_text.h"
+
+namespace dkron::model {
+namespace {
+
+using codec::JsonValue;
+using codec::ValueKind;
+
+constexpr std::size_t kUnknownMembersTold = 8;
+constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
+
+// Malformed bytes become U+FFFD, since rows and answers hold valid UTF-8 only.
+std::string utf8(std::string_view text) {
+  return to_valid_utf8(text);
+}
+
+std::string_view kind_name(const JsonValue& value) {
+  switch (value.kind()) {
+    case ValueKind::Null: return "null";
+    case ValueKind::Boolean: return "bool";
+    case ValueKind::String: return "string";
+    case ValueKind::List: return "array";
+    case ValueKind::Map: return "object";
+    default: return "number";
+  }
+}
+
+// Of a key that is given twice, the last value counts.
+using Fields = std::map<std::string, JsonValue>;
+Fields fields_of(const JsonValue& object) {
+  Fields fields;
+  for (const auto& [key, entry] : object) fields.insert_or_assign(utf8(key.text()), entry);
+  return fields;
+}
+
+template <class Number>
+std::optional<Number> number_of(const JsonValue& value) {
+  Number number = 0;
+  const char* const last = value.raw().data() + value.raw().size();
+  const auto [end, error] = std::from_chars(value.raw().data(), last, number);
+  return error == std::errc() && end == last ? std::optional(number) : std::nullopt;
+}
+
+tl::unexpected<Error> wrong_type(std::string_view member, std::string_view wanted,
+                                 const JsonValue& got) {
+  return invalid("Job." + std::string(member) + " must be " + std::string(wanted) + ", not " +
+                 std::string(kind_name(got)));
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, std::string* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::String)) return wrong_type(member, "a string", value);
+  *out = utf8(value.text());
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, bool* out) {
+  if (value.is(ValueKind::Null)) return {};
+  // Forms and templates send text. Dkron differs: the reference refuses it.
+  const std::string text = value.text();
+  if (text != "true" && text != "false") return wrong_type(member, "a boolean", value);
+  *out = text == "true";
+  return {};
+}
+
+template <class Integer>
+Result<void> read_integer(const JsonValue& value, std::string_view member, std::int64_t least,
+                          std::int64_t most, Integer* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Number)) return wrong_type(member, "a number", value);
+  const auto number = number_of<std::int64_t>(value);
+  if (!number || *number < least || *number > most) {
+    return invalid("Job." + std::string(member) + " must be a whole number from " +
+                   std::to_string(least) + " to " + std::to_string(most));
+  }
+  *out = static_cast<Integer>(*number);
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, std::uint32_t* out) {
+  return read_integer(value, member, 0, UINT32_MAX, out);
+}
+// Counters, which have 64 bits where they come from.
+Result<void> read(const JsonValue& value, std::string_view member, std::int32_t* out) {
+  std::int64_t count = 0;
+  auto done = read_integer(value, member, INT64_MIN, INT64_MAX, &count);
+  *out = static_cast<std::int32_t>(std::clamp<std::int64_t>(count, INT32_MIN, INT32_MAX));
+  return done;
+}
+
+// RFC 3339, or with minutes only as HTML forms send it ("2006-01-02T15:04", taken as UTC). Empty
+// strings mean unset. Dkron differs: the reference refuses them, and clients send them.
+Result<void> read(const JsonValue& value, std::string_view member, Instant* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::String)) return wrong_type(member, "a time", value);
+  const std::string text = value.text();
+  if (text.empty()) return {};
+  auto parsed = text.size() == 16 ? parse_rfc3339(text + ":00Z") : parse_rfc3339(text);
+  if (!parsed) return invalid("Job." + std::string(member) + ": " + parsed.error().message);
+  // An offset may carry a time out of the years that can be written.
+  if (*parsed < Instant() || *parsed > kLastInstant) {
+    return invalid("Job." + std::string(member) + ": year outside of range [1,9999]");
+  }
+  *out = *parsed;
+  return {};
+}
+
+// Booleans and numbers become the text that an executor expects; objects and arrays are refused.
+Result<std::string> setting_text(const JsonValue& value, std::string_view member) {
+  if (value.is(ValueKind::List) || value.is(ValueKind::Map))
+    return wrong_type(member, "a string", value);
+  return utf8(value.text());
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, StringMap* out) {
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object of strings", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto text = setting_text(entry, std::string(member) + "." + key);
+    if (!text) return fail(text.error());
+    (*out)[key] = std::move(*text);
+  }
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, std::optional<StringMap>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  StringMap map;
+  if (auto done = read(value, member, &map); !done) return done;
+  *out = std::move(map);
+  return {};
+}
+
+// Settings such as headers and env hold JSON text, which may be written as JSON itself.
+Result<void> read_executor_config(const JsonValue& value, std::string_view member,
+                                  std::optional<StringMap>* out) {
+  if (!value.is(ValueKind::Map)) return read(value, member, out);
+  StringMap& config = out->emplace();
+  for (const auto& [key, entry] : fields_of(value)) {
+    const bool is_nested = entry.is(ValueKind::List) || entry.is(ValueKind::Map);
+    config[key] = utf8(is_nested ? codec::compact_json(entry) : entry.text());
+  }
+  return {};
+}
+
+Result<void> read_processors(const JsonValue& value, std::string_view member,
+                             std::map<std::string, StringMap>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    StringMap& config = (*out)[key];
+    if (entry.is(ValueKind::Null)) continue;
+    const std::string path = std::string(member) + "." + key.substr(0, kNameLimitBytes);
+    if (auto done = read(entry, path, &config); !done) return done;
+  }
+  return {};
+}
+
+Result<void> read_missed_runs(const JsonValue& value, std::optional<MissedRuns>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type("missed_runs", "an object", value);
+  MissedRuns missed;
+  std::string policy = "latest";
+  std::string window;
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto done = key == "policy"   ? read(entry, "missed_runs.policy", &policy)
+                : key == "window" ? read(entry, "missed_runs.window", &window)
+                                  : Result<void>();
+    if (!done) return done;
+  }
+  if (policy == "skip") {
+    missed.policy = MissedPolicy::Skip;
+  } else if (policy == "all") {
+    missed.policy = MissedPolicy::All;
+  } else if (policy != "latest" && !policy.empty()) {
+    return invalid("Job.missed_runs.policy must be \"skip\", \"latest\" or \"all\"");
+  }
+  if (!window.empty()) {
+    auto parsed = parse_duration(window);
+    if (!parsed) return invalid("Job.missed_runs.window: " + parsed.error().message);
+    missed.window = *parsed;
+  }
+  *out = missed;
+  return {};
+}
+
+Result<void> read_duration(const JsonValue& value, std::string_view member, Duration* out) {
+  std::string text;
+  if (auto done = read(value, member, &text); !done) return done;
+  if (text.empty()) return {};
+  const auto parsed = parse_duration(text);
+  if (!parsed) return invalid("Job." + std::string(member) + ": " + parsed.error().message);
+  *out = *parsed;
+  return {};
+}
+
+// A share or factor as JSON has it; kept as whole percent.
+Result<void> read_percent(const JsonValue& value, std::string_view member, std::uint32_t* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Number)) return wrong_type(member, "a number", value);
+  const auto number = number_of<double>(value).value_or(-1);
+  if (!(number >= 0 && number <= 1000))
+    return invalid("Job." + std::string(member) + " is out of range");
+  *out = static_cast<std::uint32_t>(number * 100 + 0.5);
+  return {};
+}
+
+Result<void> read_pauses(const JsonValue& value, std::optional<RetryPauses>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type("retry", "an object", value);
+  RetryPauses& pauses = out->emplace();
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto done = key == "delay"       ? read_duration(entry, "retry.delay", &pauses.delay)
+                : key == "max_delay" ? read_duration(entry, "retry.max_delay", &pauses.max_delay)
+                : key == "factor"    ? read_percent(entry, "retry.factor", &pauses.factor_percent)
+                : key == "jitter"    ? read_percent(entry, "retry.jitter", &pauses.jitter_percent)
+                                     : Result<void>();
+    if (!done) return done;
+  }
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, std::vector<std::string>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::List)) return wrong_type(member, "an array of strings", value);
+  for (const auto& [key, entry] : value) {
+    if (auto done = read(entry, member, &out->emplace_back()); !done) return done;
+  }
+  return {};
+}
+
+// Of what may come as numbers too, like exit codes.
+Result<void> read_settings(const JsonValue& value, std::string_view member,
+                           std::vector<std::string>* out) {
+  if (!value.is(ValueKind::List)) return read(value, member, out);
+  for (const auto& [key, entry] : value) {
+    auto text = setting_text(entry, member);
+    if (!text) return fail(text.error());
+    out->push_back(std::move(*text));
+  }
+  return {};
+}
+
+// An unknown member is refused: as a rule that is not kept it would do harm.
+Result<void> read_declared(const JsonValue& value, const std::string& member,
+                           DeclaredInput* input) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    if (key == "required") {
+      if (auto done = read(entry, member + ".required", &input->is_required); !done) return done;
+    } else if (key == "options") {
+      if (auto done = read_settings(entry, member + ".options", &input->options); !done)
+        return done;
+    } else if (key != "default") {
+      return invalid("Job." + member + ": unknown field " + go::quote(key) +
+                     "; the valid fields are required, default and options");
+    } else if (!entry.is(ValueKind::Null)) {
+      auto text = setting_text(entry, member + ".default");
+      if (!text) return fail(text.error());
+      input->default_value = std::move(*text);
+    }
+  }
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, DeclaredInputs* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    auto done = read_declared(entry, std::string(member) + "." + key, &(*out)[key]);
+    if (!done) return done;
+  }
+  return {};
+}
+
+// Keeps nothing, since a job can have any number of dependents.
+Result<void> check_names(const JsonValue& value, std::string_view member) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::List)) return wrong_type(member, "an array of strings", value);
+  for (const auto& [key, entry] : value) {
+    if (!entry.is(ValueKind::String) && !entry.is(ValueKind::Null))
+      return wrong_type(member, "a string", entry);
+  }
+  return {};
+}
+
+// What a member of that (lower-case) name is read into.
+Result<void> read_member(Job* job, Job* computed, std::string_view name, const JsonValue& value) {
+  if (name == "name") return read(value, name, &job->name);
+  if (name == "displayname") return read(value, name, &job->displayname);
+  if (name == "timezone") return read(value, name, &job->timezone);
+  if (name == "schedule") return read(value, name, &job->schedule);
+  if (name == "owner") return read(value, name, &job->owner);
+  if (name == "owner_email") return read(value, name, &job->owner_email);
+  if (name == "disabled") return read(value, name, &job->disabled);
+  if (name == "tags") return read(value, name, &job->tags);
+  if (name == "metadata") return read(value, name, &job->metadata);
+  if (name == "retries") return read(value, name, &job->retries);
+  if (name == "parent_job") return read(value, name, &job->parent_job);
+  if (name == "processors") return read_processors(value, name, &job->processors);
+  if (name == "concurrency") return read(value, name, &job->concurrency);
+  if (name == "executor") return read(value, name, &job->executor);
+  if (name == "executor_config") return read_executor_config(value, name, &job->executor_config);
+  if (name == "ephemeral") return read(value, name, &job->ephemeral);
+  if (name == "expires_at") return read(value, name, &job->expires_at);
+  if (name == "starts_at") return read(value, name, &job->starts_at);
+  if (name == "dst_policy") return read(value, name, &job->dst_policy);
+  if (name == "missed_runs") return read_missed_runs(value, &job->missed_runs);
+  if (name == "keep_executions") return read(value, name, &job->keep_executions);
+  if (name == "retry") return read_pauses(value, &job->retry_pauses);
+  if (name == "retry_on") return read_settings(value, name, &job->retry_on);
+  if (name == "retry_node") return read(value, name, &job->retry_node);
+  if (name == "max_run_time") return read_duration(value, name, &job->max_run_time);
+  if (name == "notify_on") return read(value, name, &job->notify_on);
+  if (name == "late_after") return read_duration(value, name, &job->late_after);
+  if (name == "too_long_after") return read_duration(value, name, &job->too_long_after);
+  if (name == "only_on") return read(value, name, &job->only_on);
+  if (name == "not_on") return read(value, name, &job->not_on);
+  if (name == "parents") return read(value, name, &job->parents);
+  if (name == "parents_needed") return read(value, name, &job->parents_needed);
+  if (name == "jitter") return read_duration(value, name, &job->jitter);
+  if (name == "on_parent") return read(value, name, &job->on_parent);
+  if (name == "inputs") return read(value, name, &job->inputs);
+  if (name == "secrets") return read_job_secrets(value, &job->secrets);
+  if (name == "concurrency_scope") return read(value, name, &job->concurrency_scope);
+  if (name == "concurrency_key") return read(value, name, &job->concurrency_key);
+  if (name == "stop_on_failure") return read(value, name, &job->stop_on_failure);
+  if (name == "disable_after_failures") return read(value, name, &job->disable_after_failures);
+  if (name == "expect_success_within")
+    return read_duration(value, name, &job->expect_success_within);
+  if (name == "wait_for_node") return read_duration(value, name, &job->wait_for_node);
+  // Computed members are read too, so that their types are checked alike.
+  if (name == "success_count") return read(value, name, &computed->success_count);
+  if (name == "error_count") return read(value, name, &computed->error_count);
+  if (name == "last_success") return read(value, name, &computed->last_success);
+  if (name == "last_error") return read(value, name, &computed->last_error);
+  if (name == "last_missed") return read(value, name, &computed->last_missed);
+  if (name == "consecutive_failures") return read(value, name, &computed->consecutive_failures);
+  if (name == "disabled_reason") return read(value, name, &computed->disabled_reason);
+  if (name == "success_overdue") return read(value, name, &computed->is_success_overdue);
+  if (name == "status") return read(value, name, &computed->status);
+  if (name == "next") return read(value, name, &computed->next);
+  if (name == "dependent_jobs") return check_names(value, name);
+  return {};
+}
+
+// Reports the parts of a job that reading ignores.
+class IgnoredParts {
+ public:
+  explicit IgnoredParts(std::vector<std::string>* warnings) : warnings_(warnings) {}
+
+  void add_unknown(const std::string& path) {
+    if (has_capacity()) warnings_->push_back(unknown_field_warning(path));
+  }
+  void add_repeated(const std::string& path) {
+    if (has_capacity())
+      warnings_->push_back("field " + go::quote(path) +
+                           " is repeated; only the last value is used");
+  }
+
+  // `value` has been read without an error, which bounds its depth.
+  void search(const std::string& path, const JsonValue& value) {
+    static constexpr std::string_view kNestedFields[] = {"missed_runs.policy", "missed_runs.window",
+                                                         "retry.delay",        "retry.max_delay",
+                                                         "retry.factor",       "retry.jitter"};
+    if (warnings_ == nullptr || !value.is(ValueKind::Map)) return;
+    const bool has_fixed_fields = path == "missed_runs" || path == "retry";
+    std::set<std::string> keys;
+    for (const auto& [key, entry] : value) {
+      if (!keys.insert(key.text()).second) add_repeated(path_to(path, key.text()));
+    }
+    for (const auto& [key, entry] : fields_of(value)) {
+      const std::string inner = path_to(path, key);
+      if (has_fixed_fields && std::ranges::count(kNestedFields, inner) == 0) {
+        add_unknown(inner);
+      } else if (path != "executor_config") {
+        search(inner, entry);
+      } else if ((entry.is(ValueKind::List) || entry.is(ValueKind::Map)) && key != "headers" &&
+                 key != "env" && key != "body" && has_capacity()) {
+        warnings_->push_back("field " + go::quote(inner) +
+                             " should be a string; it is stored as JSON text");
+      }
+    }
+  }
+
+ private:
+  static std::string path_to(const std::string& path, const std::string& key) {
+    return path + "." + utf8(key.substr(0, kNameLimitBytes));
+  }
+  bool has_capacity() {
+    if (warnings_ == nullptr) return false;
+    if (++count_ == kUnknownMembersTold + 1) warnings_->emplace_back("further fields are ignored");
+    return count_ <= kUnknownMembersTold;
+  }
+
+  std::vector<std::string>* warnings_;
+  std::size_t count_ = 0;
+};
+
+// Names match without regard to case. A job that cannot fit kJobLimitBytes is refused before it
+// takes memory: JSON needs at most six bytes for one, and the stored form at least two per value.
+Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
+  Fields fields;
+  std::size_t size_bytes = 0;
+  std::size_t leaves = 0;
+  for (const auto& [key, entry] : job) {
+    const bool is_short = key.raw().size() <= kNameLimitBytes;
+    const std::string name = utf8(is_short ? ascii_lower(key.text())
+                                           : std::string(key.raw().substr(1, kNameLimitBytes)));
+    if (!is_job_field(name)) {
+      if (name != "id") ignored->add_unknown(name);  // The ID repeats the name.
+    } else if (!fields.insert_or_assign(name, entry).second) {
+      ignored->add_repeated(name);
+    }
+  }
+  for (const auto& [name, value] : fields) {
+    if (name == "dependent_jobs") continue;
+    size_bytes += value.raw().size();
+    leaves += value.count_leaves();
+  }
+  if (size_bytes > 8 * kJobLimitBytes || leaves > kJobLimitBytes / 2)
+    return fail(ErrorCode::TooLarge, "the job is larger than 256 KiB");
+  return fields;
+}
+
+// The first JSON value of a request body.
+struct Body {
+  codec::SourceText source;
+  JsonValue value;
+  std::optional<TextPosition> more;  // Where further text starts.
+};
+
+Result<Body> read_body(std::string_view bytes) {
+  auto source = codec::SourceText::decode(bytes);
+  if (!source) return fail(source.error());
+  const std::string_view text = source->view();
+  std::size_t offset = 0;
+  const auto value = codec::read_json_value(text, &offset);
+  if (!value) return fail(value.error());
+  if (!*value) return invalid("the request body is empty");
+  return Body{std::move(*source), **value,
+              offset < text.size() ? std::optional(position_in(text, offset)) : std::nullopt};
+}
+
+constexpr std::string_view kInputs[] = {"env", "args", "payload"};
+
+// Of an object that is broken, so that nobody can tell for sure.
+bool may_have_inputs(std::string_view bytes) {
+  const auto source = codec::SourceText::decode(bytes);
+  const std::string_view text = source ? source->view() : bytes;
+  const std::size_t begin = text.find_first_not_of(" \t\r\n");
+  return begin != text.npos && text[begin] == '{' &&
+         std::any_of(std::begin(kInputs), std::end(kInputs), [text](std::string_view name) {
+           return text.find('"' + std::string(name) + '"') != text.npos;
+         });
+}
+
+Result<void> read_input(const JsonValue& value, std::string_view name, RunInputs* inputs) {
+  if (std::find(std::begin(kInputs), std::end(kInputs), name) == std::end(kInputs)) {
+    return invalid("unknown field " + go::quote(name) + "; a run accepts env, args and payload");
+  }
+  if (value.is(ValueKind::Null)) return {};
+  if (name == "env") return read(value, name, &inputs->env);
+  if (name == "payload") {
+    if (!value.is(ValueKind::String)) return invalid("payload must be a string");
+    inputs->payload = utf8(value.text());
+    return {};
+  }
+  if (!value.is(ValueKind::List)) return invalid("args must be an array of strings");
+  for (const auto& [key, argument] : value) {
+    if (!argument.is(ValueKind::String)) return invalid("args must be an array of strings");
+    inputs->args.push_back(utf8(argument.text()));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<Job> read_job(const JsonValue& value, bool take_computed,
+                     std::vector<std::string>* warnings) {
+  if (!value.is(ValueKind::Map)) {
+    return invalid("a job must be an object, not " + std::string(kind_name(value)));
+  }
+  IgnoredParts ignored(warnings);
+  const auto fields = known_fields_of(value, &ignored);
+  if (!fields) return fail(fields.error());
+  Job job;
+  Job computed;
+  for (const auto& [name, entry] : *fields) {
+    if (auto done = read_member(&job, &computed, name, entry); !done) return fail(done.error());
+    ignored.search(name, entry);
+  }
+  if (take_computed) {
+    job.success_count = computed.success_count;
+    job.error_count = computed.error_count;
+    job.last_success = computed.last_success;
+    job.last_error = computed.last_error;
+    job.last_missed = computed.last_missed;
+    if (computed.status.size() <= kNameLimitBytes) job.status = computed.status;
+  }
+  return job;
+}
+
+Result<Job> parse_job(std::string_view text, bool take_computed,
+                      std::vector<std::string>* warnings) {
+  const auto body = read_body(text);
+  if (!body) return fail(body.error());
+  if (body->more && warnings != nullptr) {
+    warnings->push_back(
+        body->more->to_string() +
+        ": the text after the first job is ignored; send several jobs to /v1/restore");
+  }
+  return body->value.is(ValueKind::Null) ? Job{} : read_job(body->value, take_computed, warnings);
+}
+
+bool has_malformed_characters(std::string_view json) {
+  const auto source = codec::SourceText::decode(json);
+  return !source || !is_valid_utf8(source->view()) ||
+         codec::find_lone_surrogate(source->view()) != json.npos;
+}
+
+// A body with inputs must be whole and have no other members, so that no run starts without them.
+// Others mean nothing, as in the original, which looks at none; some send the job itself.
+Result<RunInputsPtr> parse_run_inputs(std::string_view text) {
+  const auto parsed = read_body(text);
+  if (!parsed) {
+    if (may_have_inputs(text)) return fail(parsed.error());
+    return RunInputsPtr();
+  }
+  if (!parsed->value.is(ValueKind::Map)) return RunInputsPtr();
+  const Fields members = fields_of(parsed->value);
+  if (std::none_of(std::begin(kInputs), std::end(kInputs), [&members](std::string_view name) {
+        return members.contains(std::string(name));
+      }))
+    return RunInputsPtr();
+  RunInputs inputs;
+  for (const auto& [key, entry] : members) {
+    if (auto done = read_input(entry, key, &inputs); !done) return fail(done.error());
+  }
+  return inputs.is_empty() ? RunInputsPtr() : std::make_shared<const RunInputs>(std::move(inputs));
+}
+
+}  // namespace dkron::model

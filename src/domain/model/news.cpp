@@ -1,0 +1,73 @@
+#include "domain/model/news.h"
+
+#include <algorithm>
+
+#include "lib/base/text/go_text.h"
+
+namespace dkron::model {
+namespace {
+
+constexpr News kWords[] = {News::Success, News::Failure, News::Recovery,
+                           News::Missed,  News::Late,    News::TooLong};
+
+bool names(const Job& job, News news) {
+  return std::find(job.notify_on.begin(), job.notify_on.end(), to_string(news)) !=
+         job.notify_on.end();
+}
+
+Result<void> validate_limit(const Job& job, News news, std::string_view member, Duration limit) {
+  if (limit < Duration(0)) return invalid(std::string(member) + " must not be negative");
+  if (names(job, news) == (limit > Duration(0))) return {};
+  return invalid(std::string(member) + " and " + go::quote(to_string(news)) +
+                 " in notify_on must be set together");
+}
+
+}  // namespace
+
+std::string_view to_string(News news) {
+  switch (news) {
+    case News::Begin: return "begin";
+    case News::Success: return "success";
+    case News::Failure: return "failure";
+    case News::Recovery: return "recovery";
+    case News::Missed: return "missed";
+    case News::Late: return "late";
+    case News::TooLong: return "too_long";
+    case News::Disabled: return "disabled";
+    case News::NoSuccess: return "no_success";
+    case News::NoLeader: return "no_leader";
+  }
+  return "";
+}
+
+bool wants(const Job& job, News news) {
+  // A job requests these two with the options that cause them.
+  if (news == News::Disabled || news == News::NoSuccess) return true;
+  if (!job.notify_on.empty()) return names(job, news);
+  if (news != News::Success && news != News::Failure) return false;
+  if (!job.metadata) return true;
+  const auto found = job.metadata->find("notify");
+  if (found == job.metadata->end()) return true;
+  return found->second == "failure" ? news == News::Failure : found->second != "none";
+}
+
+Result<void> validate_news(const Job& job) {
+  for (const std::string& word : job.notify_on) {
+    const bool is_known =
+        word == "none" || std::any_of(std::begin(kWords), std::end(kWords),
+                                      [&word](News news) { return to_string(news) == word; });
+    if (word == to_string(News::Disabled) || word == to_string(News::NoSuccess)) {
+      return invalid("notify_on: remove " + go::quote(word) + "; this event is always sent");
+    }
+    if (!is_known) {
+      return invalid(
+          "notify_on: " + go::quote(word) +
+          " is not valid; use success, failure, recovery, missed, late, too_long or none");
+    }
+  }
+  if (auto valid = validate_limit(job, News::Late, "late_after", job.late_after); !valid)
+    return valid;
+  return validate_limit(job, News::TooLong, "too_long_after", job.too_long_after);
+}
+
+}  // namespace dkron::model

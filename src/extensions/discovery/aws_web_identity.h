@@ -1,0 +1,20 @@
+// Exchanges a web identity token for AWS credentials (STS AssumeRoleWithWebIdentity), which is how
+// a pod on EKS gets the role of its service account (IRSA).
+//
+// Free functions; blocking, thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "extensions/discovery/aws_signature.h"
+#include "extensions/discovery/cloud.h"
+
+namespace dkron::discovery {
+
+// Nothing if AWS_WEB_IDENTITY_TOKEN_FILE is not set. The file is read at every call, because
+// Kubernetes replaces the token.
+Result<std::optional<AwsCredentials>> assume_web_identity(CloudSession* session,
+                                                          const std::string& region);
+
+}  // namespace dkron::discovery

@@ -1,0 +1,96 @@
+#include "extensions/executor/docker/docker_image.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "extensions/discovery/json_fields.h"
+#include "lib/base/text/base64.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::executor {
+namespace {
+
+constexpr std::string_view kDefaultRegistry = "docker.io";
+constexpr std::size_t kDockerConfigLimitBytes = std::size_t{1024} * 1024;
+constexpr std::size_t kPullErrorLimitBytes = 1024;
+constexpr Duration kPullLimit = hours(1);
+
+// The host in an address such as "https://host/v1/".
+std::string_view registry_in_address(std::string_view address) {
+  if (const std::size_t end = address.find("://"); end != std::string_view::npos)
+    address.remove_prefix(end + 3);
+  const std::string_view host = address.substr(0, address.find('/'));
+  return host.ends_with(".docker.io") ? kDefaultRegistry : host;
+}
+
+std::string_view registry_of_image(std::string_view image) {
+  const std::string_view first = image.substr(0, image.find('/'));
+  const bool is_host = first.find_first_of(".:") != std::string_view::npos || first == "localhost";
+  return first != image && is_host ? registry_in_address(first) : kDefaultRegistry;
+}
+
+std::string read_stored_login(std::string_view image, const discovery::Environment& environment) {
+  std::string directory = environment("DOCKER_CONFIG");
+  if (directory.empty()) directory = environment("HOME") + "/.docker";
+  const auto text = read_file(directory + "/config.json", kDockerConfigLimitBytes);
+  return text ? find_registry_login(*text, image) : "";
+}
+
+std::string registry_auth_header(std::string_view login, std::string_view image) {
+  const std::size_t colon = login.find(':');
+  const boost::json::object auth{{"username", login.substr(0, colon)},
+                                 {"password", login.substr(colon + 1)},
+                                 {"serveraddress", registry_of_image(image)}};
+  std::string text = encode_base64(boost::json::serialize(auth));
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return text;
+}
+
+// Without a tag, the engine would pull every tag of the repository.
+std::string with_image_tag(const std::string& image) {
+  const std::size_t name = image.rfind('/') + 1;
+  return image.find_first_of(":@", name) == std::string::npos ? image + ":latest" : image;
+}
+
+}  // namespace
+
+Result<void> pull_image(DockerEngine& engine, const RemoteCall& call, const DockerLaunch& launch,
+                        const discovery::Environment& environment) {
+  DockerRequest request{
+      .what = "cannot pull the image " + launch.image,
+      .method = "POST",
+      .path = "/images/create?fromImage=" + net::encode_query(with_image_tag(launch.image)),
+      .timeout = kPullLimit};
+  const std::string login = launch.registry_auth.empty()
+                                ? read_stored_login(launch.image, environment)
+                                : launch.registry_auth;
+  if (!login.empty())
+    request.headers.emplace_back("X-Registry-Auth", registry_auth_header(login, launch.image));
+  const auto progress = engine.send(call, request);
+  if (!progress) return fail(ErrorCode::Unavailable, progress.error().message);
+  // A failure that happens after the status line is the last line of the progress report.
+  const std::string_view lines = go::trim_space(*progress);
+  const auto last = discovery::parse_object(lines.substr(lines.rfind('\n') + 1));
+  const boost::json::object* line = last ? &*last : nullptr;
+  std::string_view error = discovery::find_text(line, "error");
+  if (error.empty())
+    error = discovery::find_text(discovery::find_object(line, "errorDetail"), "message");
+  if (error.empty()) return {};
+  return fail(ErrorCode::Unavailable,
+              request.what + ": " + std::string(error.substr(0, kPullErrorLimitBytes)));
+}
+
+std::string find_registry_login(std::string_view config_json, std::string_view image) {
+  const auto config = discovery::parse_object(config_json);
+  const boost::json::object* logins = discovery::find_object(config ? &*config : nullptr, "auths");
+  if (logins == nullptr) return "";
+  for (const auto& entry : *logins) {
+    if (registry_in_address(entry.key()) != registry_of_image(image)) continue;
+    const auto login = decode_base64(discovery::find_text(entry.value().if_object(), "auth"));
+    if (login && login->find(':') != std::string::npos) return *login;
+  }
+  return "";
+}
+
+}  // namespace dkron::executor

@@ -1,0 +1,34 @@
+// DockerLog: extracts a container's output from responses to GET /containers/ID/logs?timestamps=1.
+//
+// A response is a sequence of frames. Each has a header of eight bytes: the stream's number, three
+// zeros, and the length of the rest in big-endian order. The rest is an entry of a
+// TimestampedLog. For one thread.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "extensions/executor/timestamped_log.h"
+#include "lib/base/error.h"
+
+namespace dkron::executor {
+
+class DockerLog {
+ public:
+  // Each stream is masked separately, because the other one can interrupt a secret.
+  explicit DockerLog(const std::vector<std::string>& secrets);
+
+  void begin_response();
+  // Returns the new output. Fails if a frame is too large.
+  Result<std::string> feed(std::string_view bytes);
+  // Returns what the maskers have held back.
+  std::string finish();
+
+ private:
+  std::array<TimestampedLog, 2> streams_;
+  std::string buffer_;
+};
+
+}  // namespace dkron::executor

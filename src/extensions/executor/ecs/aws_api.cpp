@@ -1,0 +1,174 @@
+#include "extensions/executor/ecs/aws_api.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "extensions/discovery/aws.h"
+#include "extensions/discovery/aws_credentials.h"
+#include "extensions/discovery/aws_role.h"
+#include "extensions/discovery/json_fields.h"
+#include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
+#include "lib/net/http/http_client.h"
+#include "lib/process/masker.h"
+
+namespace dkron::executor {
+namespace {
+
+// AWS replaces the credentials of an instance at least five minutes before they expire.
+constexpr Duration kAwsIdentityLifetime = seconds(240);
+constexpr Duration kAwsLookupLimit = seconds(15);
+constexpr Duration kAwsRequestLimit = seconds(30);
+constexpr Duration kAwsFirstBackoff = milliseconds(200);
+constexpr int kAwsTries = 5;
+constexpr std::size_t kAwsMessageLimitBytes = 1024;
+
+struct AwsService {
+  const char* name;
+  const char* target_prefix;
+  const char* endpoint_variable;
+};
+
+AwsService describe_aws_service(AwsCall::Service service) {
+  if (service == AwsCall::Service::Logs)
+    return {"logs", "Logs_20140328.", "AWS_ENDPOINT_URL_CLOUDWATCH_LOGS"};
+  return {"ecs", "AmazonEC2ContainerServiceV20141113.", "AWS_ENDPOINT_URL_ECS"};
+}
+
+Result<AwsIdentities::Identity> look_up_aws_identity(const AwsIdentities::Key& key) {
+  const discovery::Query query{.parameters = {{"region", key.region}},
+                               .deadline = system_clock().steady() + kAwsLookupLimit};
+  discovery::CloudSession session("cannot log in to AWS", query, discovery::process_environment);
+  const auto region = discovery::find_aws_region(&session);
+  if (!region) return fail(region.error());
+  auto credentials = discovery::find_aws_credentials(&session, *region);
+  if (credentials && !key.role_arn.empty())
+    credentials = discovery::assume_aws_role(&session, *credentials, *region, key.role_arn);
+  if (!credentials) return fail(credentials.error());
+  return AwsIdentities::Identity{*region, std::move(*credentials)};
+}
+
+Result<net::FetchOptions> sign_aws_call(const AwsCall& aws,
+                                        const AwsIdentities::Identity& identity) {
+  const AwsService service = describe_aws_service(aws.service);
+  const std::string& region = aws.region.empty() ? identity.region : aws.region;
+  std::string url = discovery::process_environment(service.endpoint_variable);
+  if (url.empty()) url = discovery::process_environment("AWS_ENDPOINT_URL");
+  if (url.empty()) url = discovery::aws_service_url(service.name, region);
+  const auto api = discovery::split_api_url(url);
+  if (!api) return fail(api.error());
+  net::FetchOptions options;
+  options.method = "POST";
+  options.url = api->origin + api->path;
+  options.body = boost::json::serialize(aws.request);
+  options.headers = discovery::sign_aws_request(
+      {options.method,
+       api->host,
+       api->path,
+       {{"Content-Type", "application/x-amz-json-1.1"},
+        {"X-Amz-Target", service.target_prefix + aws.action}},
+       options.body},
+      identity.credentials, region, service.name, system_clock().wall());
+  options.timeout = kAwsRequestLimit;
+  options.redirect_limit = 0;
+  options.uses_proxy = true;
+  return options;
+}
+
+Error read_aws_refusal(const net::FetchResult& response) {
+  const auto parsed = discovery::parse_object(response.body);
+  const boost::json::object* body = parsed ? &*parsed : nullptr;
+  std::string_view type = discovery::find_text(body, "__type");
+  type.remove_prefix(type.rfind('#') + 1);
+  std::string_view message = discovery::find_text(body, "message");
+  if (message.empty()) message = discovery::find_text(body, "Message");
+  Error error{ErrorCode::InvalidArgument,
+              type.empty() ? fmt::format("status {} {}", response.status, go::quote(response.body))
+                           : fmt::format("{}: {}", type, message)};
+  const auto is_about = [type](std::string_view word) {
+    return type.find(word) != std::string_view::npos;
+  };
+  if (response.status >= 500) {
+    error.code = ErrorCode::OutcomeUnknown;
+  } else if (response.status == 429 || is_about("Throttling")) {
+    error.code = ErrorCode::Unavailable;
+  } else if (response.status == 403 || is_about("AccessDenied") || is_about("Signature") ||
+             is_about("UnrecognizedClient") || is_about("ExpiredToken")) {
+    error.code = ErrorCode::Forbidden;
+  } else if (is_about("ResourceNotFound")) {
+    error.code = ErrorCode::NotFound;
+  }
+  return error;
+}
+
+}  // namespace
+
+Result<AwsIdentities::Identity> AwsIdentities::get(const Key& key) {
+  {
+    const std::lock_guard lock(mutex_);
+    const Duration now = system_clock().steady();
+    std::erase_if(cache_, [now](const auto& entry) { return entry.second.second <= now; });
+    if (const auto found = cache_.find(key); found != cache_.end()) return found->second.first;
+  }
+  auto identity = look_up_aws_identity(key);
+  if (!identity) return fail(ErrorCode::Unauthenticated, std::move(identity.error().message));
+  const std::lock_guard lock(mutex_);
+  cache_[key] = {*identity, system_clock().steady() + kAwsIdentityLifetime};
+  return identity;
+}
+
+void AwsIdentities::forget(const Key& key) {
+  const std::lock_guard lock(mutex_);
+  cache_.erase(key);
+}
+
+Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& aws) {
+  const auto identity = identities_->get(key_);
+  if (!identity) return fail(identity.error());
+  auto options = sign_aws_call(aws, *identity);
+  if (!options) return fail(options.error());
+  bool was_sent = false;
+  options->on_connected = [&was_sent] { was_sent = true; };
+  options->canceled = &call.interrupted();
+  const auto response = net::http_fetch(*options);
+  if (!response) {
+    return fail(was_sent ? ErrorCode::OutcomeUnknown : ErrorCode::Unavailable,
+                aws.action + " failed: " + response.error().message);
+  }
+  if (response->status == 200) {
+    if (auto body = discovery::parse_object(response->body)) return std::move(*body);
+    return fail(ErrorCode::OutcomeUnknown,
+                aws.action + " failed: the response is not a JSON object");
+  }
+  const Error error = read_aws_refusal(*response);
+  if (error.code == ErrorCode::Forbidden) identities_->forget(key_);
+  // An error about the signature quotes the request, including the session token.
+  const std::string text = process::mask_text(
+      process::mask_patterns({identity->credentials.session_token}), error.message);
+  return fail(error.code, aws.action + " failed: " + text.substr(0, kAwsMessageLimitBytes));
+}
+
+Result<boost::json::object> AwsApi::send_with_retries(RemoteCall& call, const AwsCall& aws) {
+  bool may_have_had_effect = false;
+  Duration backoff = kAwsFirstBackoff;
+  for (int tries = 1;; ++tries, backoff *= 2) {
+    auto response = send(call, aws);
+    if (response) return response;
+    if (response.error().code == ErrorCode::OutcomeUnknown) may_have_had_effect = true;
+    if (is_temporary_aws_error(response.error()) && tries < kAwsTries && call.pause(backoff))
+      continue;
+    if (may_have_had_effect) response.error().code = ErrorCode::OutcomeUnknown;
+    return response;
+  }
+}
+
+Result<std::string> AwsApi::region() {
+  return identities_->get(key_).map([](const auto& identity) { return identity.region; });
+}
+
+bool is_temporary_aws_error(const Error& error) {
+  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::OutcomeUnknown;
+}
+
+}  // namespace dkron::executor

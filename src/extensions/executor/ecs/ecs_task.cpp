@@ -1,0 +1,268 @@
+#include "extensions/executor/ecs/ecs_task.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "extensions/discovery/json_fields.h"
+#include "extensions/executor/container_settings.h"
+#include "extensions/executor/ecs/ecs_definition.h"
+#include "extensions/executor/ecs/ecs_log.h"
+#include "lib/base/clock.h"
+
+namespace dkron::executor {
+namespace {
+
+constexpr Duration kFirstTaskPoll = milliseconds(250);
+constexpr Duration kLongestTaskPoll = seconds(6);
+// ECS is eventually consistent, so a new task can be missing for a while.
+constexpr Duration kTaskVisibilityLimit = seconds(60);
+// The last events can reach CloudWatch Logs after the task has stopped.
+constexpr Duration kLastEventsDelay = seconds(2);
+constexpr Duration kLastEventsLimit = seconds(600);
+constexpr int kLastEventsFailureLimit = 30;
+constexpr const char* kStopReason = "Stopped by dkron";
+
+const boost::json::value* first_item(const boost::json::object& parent, const char* key) {
+  const boost::json::array* list = discovery::find_array(&parent, key);
+  return list == nullptr || list->empty() ? nullptr : &list->front();
+}
+
+const boost::json::object* first_object(const boost::json::object& parent, const char* key) {
+  const boost::json::value* item = first_item(parent, key);
+  return item == nullptr ? nullptr : item->if_object();
+}
+
+std::string join_reasons(std::string_view first, std::string_view second) {
+  return fmt::format("{}{}{}", first, first.empty() || second.empty() ? "" : ": ", second);
+}
+
+bool has_task_stopped(const boost::json::object& task) {
+  const std::string_view status = discovery::find_text(&task, "lastStatus");
+  return status == "STOPPED" || status == "DELETED";
+}
+
+RemoteExit read_task_exit(const boost::json::object& task, const std::string& container_name) {
+  const boost::json::object* container =
+      discovery::find_item(&task, "containers", "name", container_name);
+  RemoteExit exit{.was_stopped = discovery::find_text(&task, "stoppedReason") == kStopReason};
+  if (const auto code = discovery::find_number(container, "exitCode"))
+    exit.code = static_cast<std::int32_t>(std::clamp(*code, -2e9, 2e9));
+  if (const auto at = discovery::find_number(&task, "stoppedAt"))
+    exit.at = Instant::from_unix_nanos(static_cast<std::int64_t>(std::clamp(*at, 0.0, 9e9) * 1e9));
+  const bool is_usual =
+      exit.code && discovery::find_text(&task, "stopCode") == "EssentialContainerExited";
+  exit.reason = join_reasons(is_usual ? "" : discovery::find_text(&task, "stoppedReason"),
+                             discovery::find_text(container, "reason"));
+  if (!exit.code) exit.reason = join_reasons("the task stopped without an exit code", exit.reason);
+  return exit;
+}
+
+std::vector<std::string> read_task_secrets(const boost::json::object& task,
+                                           const std::string& container_name) {
+  const boost::json::object* overrides = discovery::find_item(
+      discovery::find_object(&task, "overrides"), "containerOverrides", "name", container_name);
+  return find_secrets(discovery::read_variables(overrides, "environment"));
+}
+
+class EcsTask final : public RemoteWork {
+ public:
+  EcsTask(AwsApi api, EcsTarget target, std::optional<EcsLaunch> launch, std::string arn)
+      : api_(std::move(api)),
+        target_(std::move(target)),
+        launch_(std::move(launch)),
+        arn_(std::move(arn)),
+        may_be_running_(!launch_) {}
+
+  Result<std::string> launch(RemoteCall& call) override {
+    EcsLaunch& launch = launch_.value();
+    const auto watched = launch.definition
+                             ? register_definition(call, std::move(*launch.definition))
+                             : load_definition(call, launch.definition_name);
+    if (!watched) return fail(ErrorCode::Unavailable, watched.error().message);
+    launch.overrides["name"] = watched_.name;
+    launch.request["overrides"].emplace_object()["containerOverrides"].emplace_array().emplace_back(
+        std::move(launch.overrides));
+    launch.request["taskDefinition"] = definition_arn_;
+    // The client token makes it safe to repeat.
+    const auto response = send(call, "RunTask", std::move(launch.request));
+    may_be_running_ = !response && response.error().code == ErrorCode::OutcomeUnknown;
+    if (may_be_running_) return "";  // describe() searches for it.
+    if (!response) return fail(response.error());
+    arn_ = discovery::find_text(first_object(*response, "tasks"), "taskArn");
+    may_be_running_ = !arn_.empty();
+    if (may_be_running_) return arn_;
+    const boost::json::object* failure = first_object(*response, "failures");
+    return fail(ErrorCode::Unavailable,
+                join_reasons("ECS did not start the task",
+                             join_reasons(discovery::find_text(failure, "reason"),
+                                          discovery::find_text(failure, "detail"))));
+  }
+
+  Result<std::optional<RemoteExit>> follow(RemoteCall& call) override {
+    const auto task = describe(call);
+    if (!task) return fail(task.error());
+    if (watched_.name.empty()) {
+      const std::string arn(discovery::find_text(&*task, "taskDefinitionArn"));
+      if (auto loaded = load_definition(call, arn); !loaded) return fail(loaded.error());
+    }
+    open_log(call, *task);
+    if (!has_task_stopped(*task)) {
+      // Errors are reported when the task has stopped, if they last until then.
+      const bool has_more = log_ && !log_->copy(api_, call).value_or(true);
+      if (!has_more) call.pause(poll_interval_);
+      poll_interval_ = std::min(poll_interval_ * 3 / 2, kLongestTaskPoll);
+      return std::nullopt;
+    }
+    RemoteExit exit = read_task_exit(*task, watched_.name);
+    if (exit.code || task->contains("startedAt")) finish_output(call);
+    if (call.interrupted()) return std::nullopt;
+    return exit;
+  }
+
+  Result<void> stop(RemoteCall& call) override {
+    const auto task = describe(call);
+    if (!task) return fail(task.error());
+    // A task that is already stopping keeps its own result.
+    if (!may_be_running_ || discovery::find_text(&*task, "desiredStatus") == "STOPPED") return {};
+    return send_stop(call).map([this] { poll_interval_ = kFirstTaskPoll; });
+  }
+
+  Result<void> clean_up(RemoteCall& call) override {
+    if (may_be_running_) {
+      const auto task = describe(call);
+      if (!task && task.error().code != ErrorCode::NotFound) return fail(task.error());
+      if (auto stopped = may_be_running_ && task ? send_stop(call) : Result<void>(); !stopped)
+        return stopped;
+      may_be_running_ = false;
+    }
+    if (!target_.owns_definition || definition_arn_.empty()) return {};
+    return send(call, "DeregisterTaskDefinition", {{"taskDefinition", definition_arn_}})
+        .map([](const auto&) {});
+  }
+
+ private:
+  Result<boost::json::object> send(RemoteCall& call, const char* action,
+                                   boost::json::object request) {
+    return api_.send_with_retries(call, {AwsCall::Service::Ecs, action, std::move(request)});
+  }
+
+  Result<void> send_stop(RemoteCall& call) {
+    return send(call, "StopTask",
+                {{"cluster", target_.cluster}, {"task", arn_}, {"reason", kStopReason}})
+        .map([](const auto&) {});
+  }
+
+  Result<void> register_definition(RemoteCall& call, boost::json::object definition) {
+    if (!target_.log_group.empty()) {
+      const auto region = api_.region();
+      if (!region) return fail(region.error());
+      add_log_configuration(target_.log_group, *region, &definition);
+    }
+    return take_definition(send(call, "RegisterTaskDefinition", std::move(definition)));
+  }
+
+  Result<void> load_definition(RemoteCall& call, const std::string& name) {
+    return take_definition(send(call, "DescribeTaskDefinition", {{"taskDefinition", name}}));
+  }
+
+  Result<void> take_definition(const Result<boost::json::object>& response) {
+    if (!response) return fail(response.error());
+    const boost::json::object* definition = discovery::find_object(&*response, "taskDefinition");
+    definition_arn_ = discovery::find_text(definition, "taskDefinitionArn");
+    return find_watched_container(definition, target_).map([this](WatchedContainer watched) {
+      watched_ = std::move(watched);
+    });
+  }
+
+  // For a task whose RunTask response was lost.
+  Result<void> search_for_arn(RemoteCall& call) {
+    boost::json::object request{{"cluster", target_.cluster}, {"startedBy", target_.started_by}};
+    for (const bool lists_stopped : {false, true}) {
+      if (lists_stopped) request["desiredStatus"] = "STOPPED";
+      const auto list = send(call, "ListTasks", request);
+      // AWS does not promise that the two filters can be combined.
+      if (!list && lists_stopped && list.error().code == ErrorCode::InvalidArgument) break;
+      if (!list) return fail(list.error());
+      const boost::json::value* arn = first_item(*list, "taskArns");
+      if (arn == nullptr || !arn->is_string()) continue;
+      arn_ = arn->get_string();
+      return {};
+    }
+    return missing();
+  }
+
+  tl::unexpected<Error> missing() const {
+    const bool may_appear = system_clock().steady() - created_at_ < kTaskVisibilityLimit;
+    return fail(may_appear ? ErrorCode::Unavailable : ErrorCode::NotFound,
+                "ECS does not list the task");
+  }
+
+  Result<boost::json::object> describe(RemoteCall& call) {
+    if (auto found = arn_.empty() ? search_for_arn(call) : Result<void>(); !found)
+      return fail(found.error());
+    boost::json::object request{{"cluster", target_.cluster}};
+    request["tasks"].emplace_array().emplace_back(arn_);
+    const auto response = api_.send(call, {AwsCall::Service::Ecs, "DescribeTasks", request});
+    if (!response) return fail(response.error());
+    const boost::json::object* task = first_object(*response, "tasks");
+    if (task == nullptr) return missing();
+    may_be_running_ = !has_task_stopped(*task);
+    return *task;
+  }
+
+  // Without a prefix, the stream is named after the container's ID, which is known once it runs.
+  void open_log(RemoteCall& call, const boost::json::object& task) {
+    if (log_ || watched_.log_group.empty()) return;
+    std::string stream(discovery::find_text(
+        discovery::find_item(&task, "containers", "name", watched_.name), "runtimeId"));
+    if (!watched_.log_prefix.empty()) {
+      stream = fmt::format("{}/{}/{}", watched_.log_prefix, watched_.name,
+                           arn_.substr(arn_.rfind('/') + 1));
+    }
+    if (stream.empty()) return;
+    log_.emplace(watched_.log_region, watched_.log_group, std::move(stream));
+    call.begin_output(read_task_secrets(task, watched_.name));
+  }
+
+  void finish_output(RemoteCall& call) {
+    if (!log_) return call.warn("there is no output, because the container does not use awslogs");
+    const Duration deadline = system_clock().steady() + kLastEventsLimit;
+    Result<bool> is_complete = false;
+    for (int tries = 0; tries < kLastEventsFailureLimit && call.pause(kLastEventsDelay); ++tries) {
+      do {
+        is_complete = log_->copy(api_, call);
+      } while (!is_complete.value_or(true) && system_clock().steady() < deadline);
+      if (is_complete || !is_temporary_aws_error(is_complete.error())) break;
+      if (system_clock().steady() >= deadline) break;
+    }
+    if (call.interrupted()) return;
+    if (is_complete.value_or(false)) return call.end_output();
+    call.warn("the output may be incomplete: " +
+              (is_complete ? "reading it took too long" : is_complete.error().message));
+  }
+
+  AwsApi api_;
+  const EcsTarget target_;
+  std::optional<EcsLaunch> launch_;
+  std::string arn_;
+  std::string definition_arn_;
+  WatchedContainer watched_;  // Its name is empty until the definition has been read.
+  std::optional<EcsLog> log_;
+  const Duration created_at_ = system_clock().steady();
+  Duration poll_interval_ = kFirstTaskPoll;
+  bool may_be_running_;
+};
+
+}  // namespace
+
+std::unique_ptr<RemoteWork> make_ecs_task(AwsApi api, EcsTarget target,
+                                          std::optional<EcsLaunch> launch, std::string arn) {
+  return std::make_unique<EcsTask>(std::move(api), std::move(target), std::move(launch),
+                                   std::move(arn));
+}
+
+}  // namespace dkron::executor

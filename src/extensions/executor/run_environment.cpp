@@ -1,0 +1,102 @@
+#include "extensions/executor/run_environment.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <unordered_set>
+#include <utility>
+
+#include "lib/base/text/go_text.h"
+
+namespace dkron::executor {
+namespace {
+
+Result<std::vector<std::string>> read_env_list(const boost::json::array& list) {
+  std::vector<std::string> entries;
+  for (const boost::json::value& entry : list) {
+    if (!entry.is_string()) return invalid("env: the entries of the JSON list must be NAME=value");
+    entries.emplace_back(entry.get_string());
+  }
+  return entries;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> parse_env(std::string_view text) {
+  std::vector<std::string> entries;
+  if (text.starts_with('{')) {
+    boost::system::error_code error;
+    const boost::json::value value = boost::json::parse({text.data(), text.size()}, error);
+    if (error || !value.is_object()) return invalid("env: invalid JSON object");
+    for (const auto& member : value.get_object()) {
+      if (!member.value().is_string())
+        return invalid("env: the values of the JSON object must be strings");
+      entries.push_back(std::string(member.key()) + "=" + std::string(member.value().get_string()));
+    }
+    return entries;
+  }
+  if (text.starts_with('[')) {
+    boost::system::error_code error;
+    const boost::json::value value = boost::json::parse({text.data(), text.size()}, error);
+    if (!error) return read_env_list(value.get_array());
+  }
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(','), text.size());
+    if (end > 0) entries.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return entries;
+}
+
+std::vector<std::string> make_environment(const std::vector<std::string>& inherited,
+                                          const std::vector<std::string>& own,
+                                          const RunContext& context) {
+  std::vector<std::string> entries;
+  entries.reserve(inherited.size() + own.size() + 8);
+  entries.insert(entries.end(), inherited.begin(), inherited.end());
+  entries.insert(entries.end(), own.begin(), own.end());
+  entries.push_back("ENV_JOB_NAME=" + context.job_name);
+  entries.push_back("DKRON_JOB_NAME=" + context.job_name);
+  entries.push_back("DKRON_EXECUTION_ID=" + context.execution_id);
+  entries.push_back("DKRON_EXECUTION_GROUP=" + std::to_string(context.group));
+  entries.push_back("DKRON_ATTEMPT=" + std::to_string(context.attempt));
+  entries.push_back("DKRON_FENCE=" + std::to_string(context.fence));
+  entries.push_back("DKRON_NODE_NAME=" + context.node_name);
+  if (context.inputs != nullptr) {
+    for (const auto& [name, value] : context.inputs->env)
+      entries.emplace_back(name).append("=").append(value);
+  }
+  for (const auto& [name, value] : context.secrets.env)
+    entries.emplace_back(name).append("=").append(value);
+  if (!context.scheduled_at.is_zero()) {
+    entries.push_back("DKRON_SCHEDULED_AT=" + format_rfc3339(context.scheduled_at));
+  }
+  return merge_environment(std::move(entries));
+}
+
+std::vector<std::string> merge_environment(std::vector<std::string> entries) {
+  // Views stay valid: moving the vector's strings happens only after the last look.
+  std::unordered_set<std::string_view> seen;
+  std::vector<std::size_t> kept;
+  for (std::size_t i = entries.size(); i-- > 0;) {
+    const std::string_view entry = entries[i];
+    if (seen.insert(entry.substr(0, entry.find('='))).second) kept.push_back(i);
+  }
+  std::vector<std::string> merged;
+  merged.reserve(kept.size());
+  for (auto i = kept.rbegin(); i != kept.rend(); ++i) merged.push_back(std::move(entries[*i]));
+  return merged;
+}
+
+Result<void> check_environment_inputs(const model::RunInputs& inputs) {
+  for (const auto& [name, value] : inputs.env) {
+    if (value.find('\0') != std::string::npos)
+      return invalid("env: the value of " + go::quote(name) + " contains a NUL character");
+    const bool is_name = !name.empty() && name.find('=') == std::string::npos &&
+                         name.find('\0') == std::string::npos;
+    if (!is_name || name.starts_with("DKRON_"))
+      return invalid("env: invalid or reserved variable name " + go::quote(name));
+  }
+  return {};
+}
+
+}  // namespace dkron::executor

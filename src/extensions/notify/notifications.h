@@ -1,0 +1,51 @@
+// Notifications: what is told to people and other systems when a run begins, when it is over, and
+// when it is not as it should be (spec notifications).
+//
+// Made of a report by pure functions; sending blocks: worker threads only. Calls of webhooks are
+// signed when there is a secret: X-Hub-Signature-256 has the HMAC-SHA256 of the body, as GitHub's
+// webhooks do it, so that what is there to check it fits. Their URLs are as good as a password with
+// most services, so no error shows more of them than scheme and host.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "domain/config/config.h"
+#include "domain/model/execution.h"
+#include "domain/model/jobs/job.h"
+#include "domain/model/news.h"
+#include "extensions/notify/value.h"
+
+namespace dkron::notify {
+
+struct Report {
+  model::News news = model::News::Success;
+  std::string reason;  // Of what was missed, as the ledger has it.
+  model::Job job;
+  model::Execution execution;           // With its output.
+  std::vector<model::Execution> group;  // All attempts of the run, outputs left out.
+  std::string reporting_node;
+};
+
+struct Notification {
+  std::string what;         // "email", "webhook" ...: for the log.
+  std::string destination;  // Who may keep send() waiting. May hold secrets.
+  std::size_t size_bytes = 0;
+  // Unavailable: another try may help, not before this one has ended. `canceled` ends it with
+  // Canceled within a second or so.
+  std::function<Result<void>(const std::atomic<bool>& canceled)> send;
+};
+
+// Faults in the templates, the headers and the sender, which would otherwise show at the first run.
+std::vector<std::string> find_faults(const config::Notifications& settings);
+
+// To those who are set and want to hear of such news of this job. A run begins on a node with each
+// attempt, and ends there with the last one.
+std::vector<Notification> tell(const config::Notifications& settings, Report report);
+
+// What templates see.
+Value template_data(const Report& report);
+
+}  // namespace dkron::notify

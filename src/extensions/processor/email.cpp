@@ -1,0 +1,95 @@
+// The email processor: one message for each attempt.
+#include <fmt/format.h>
+
+#include <atomic>
+#include <utility>
+
+#include "domain/model/unicode.h"
+#include "extensions/notify/mail.h"
+#include "extensions/processor/pro_processors.h"
+#include "lib/base/clock.h"
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::processor {
+namespace {
+
+constexpr std::size_t kRecipientsLimit = 100;
+
+Result<std::vector<model::MailAddress>> read_recipients(const Settings& settings) {
+  model::MailAddresses addresses = model::parse_mail_addresses(setting(settings, "emails"));
+  if (addresses.valid.empty() || addresses.valid.size() > kRecipientsLimit)
+    return invalid("`emails` must list 1 to 100 addresses");
+  return std::move(addresses.valid);
+}
+
+std::string report_of(const model::Execution& e, const std::string& reporting_node) {
+  return fmt::format(
+      "Job: {}\nNode: {}\nReporting node: {}\nStarted: {}\nFinished: {}\nSuccess: {}\nGroup: {}\n"
+      "Attempt: {}\n\n{}",
+      e.job_name, e.node_name, reporting_node,
+      e.started_at.is_zero() ? "never" : format_rfc3339(e.started_at),
+      format_rfc3339(e.finished_at), e.success, e.group, e.attempt, model::to_valid_utf8(e.output));
+}
+
+class EmailProcessor final : public AlertProcessor {
+ public:
+  EmailProcessor(EntriesPtr entries, std::string node_name)
+      : entries_(std::move(entries)), node_name_(std::move(node_name)) {}
+
+  std::string_view name() const override { return "email"; }
+  std::vector<std::string_view> setting_names() const override {
+    return {"provider", "emails", "onSuccess"};
+  }
+  std::string destination(const Settings& settings) const override {
+    return ascii_lower(setting(settings, "provider"));
+  }
+
+  std::vector<std::string> warnings(const Settings& settings) const override {
+    std::vector<std::string> all = AlertProcessor::warnings(settings);
+    if (const auto entry = entries_->find(name(), settings, "provider"); !entry)
+      all.push_back(entry.error().message);
+    if (const auto to = read_recipients(settings); !to) all.push_back(to.error().message);
+    for (const std::string& text : model::parse_mail_addresses(setting(settings, "emails")).invalid)
+      all.push_back(fmt::format("`emails`: {} is not an address and is ignored", go::quote(text)));
+    return all;
+  }
+
+  Result<std::string> process(const model::Execution& execution,
+                              const Settings& settings) override {
+    const auto entry = entries_->find(name(), settings, "provider");
+    const auto to = read_recipients(settings);
+    if (!entry || !to) return fail(entry ? to.error() : entry.error());
+    notify::Mail mail;
+    mail.host = entry->at("host");
+    mail.port = static_cast<int>(go::parse_int(setting(*entry, "port")).value_or(mail.port));
+    mail.username = setting(*entry, "username");
+    mail.password = setting(*entry, "password");
+    mail.from = entry->at("from");
+    mail.to = *to;
+    mail.subject = fmt::format("{}[Dkron] {} {} execution report", setting(*entry, "subjectprefix"),
+                               execution.job_name, execution.success ? "succeeded" : "failed");
+    mail.body = report_of(execution, node_name_);
+    mail.message_id = attempt_key(execution) + "@dkron";
+    mail.date = system_clock().wall();
+    std::vector<std::string> addressees;
+    addressees.reserve(mail.to.size());
+    for (const model::MailAddress& one : mail.to) addressees.push_back(one.address);
+    const std::atomic<bool> is_canceled = false;
+    if (auto sent = notify::send_mail(mail, &addressees, is_canceled); !sent)
+      return fail(sent.error());
+    return "Output sent by email";
+  }
+
+ private:
+  const EntriesPtr entries_;
+  const std::string node_name_;
+};
+
+}  // namespace
+
+std::unique_ptr<Processor> make_email_processor(EntriesPtr entries, std::string node_name) {
+  return std::make_unique<EmailProcessor>(std::move(entries), std::move(node_name));
+}
+
+}  // namespace dkron::processor

@@ -1,0 +1,100 @@
+// The slack processor: one message for each attempt, through an incoming webhook.
+#include <boost/json.hpp>
+#include <utility>
+
+#include "domain/model/unicode.h"
+#include "extensions/processor/http_delivery.h"
+#include "extensions/processor/pro_processors.h"
+#include "lib/base/text/ascii.h"
+
+namespace dkron::processor {
+namespace {
+
+constexpr std::size_t kSlackOutputBytes = 3'000;
+
+// Output must neither mention anybody nor end its code block.
+std::string slack_text(std::string_view text) {
+  std::string escaped;
+  for (const char c : model::to_valid_utf8(text)) {
+    switch (c) {
+      case '&': escaped += "&amp;"; break;
+      case '<': escaped += "&lt;"; break;
+      case '>': escaped += "&gt;"; break;
+      case '`': escaped += "`\xE2\x80\x8B"; break;  // With a zero-width space.
+      default: escaped += c;
+    }
+  }
+  return escaped;
+}
+
+boost::json::object slack_attachment(const model::Execution& e) {
+  const auto field = [](const char* title, const std::string& value) {
+    return boost::json::object{{"title", title}, {"value", slack_text(value)}, {"short", true}};
+  };
+  const std::string title = slack_text(e.job_name) + (e.success ? " succeeded" : " failed");
+  boost::json::array fields{field("Node", e.node_name),
+                            field("Attempt", std::to_string(e.attempt))};
+  if (!e.started_at.is_zero()) {
+    fields.push_back(field("Started", format_rfc3339(e.started_at.floor_seconds())));
+    fields.push_back(field("Duration", format_duration(e.finished_at - e.started_at)));
+  }
+  fields.push_back(field("Finished", format_rfc3339(e.finished_at.floor_seconds())));
+  boost::json::object attachment{{"fallback", title},
+                                 {"title", title},
+                                 {"color", e.success ? "good" : "danger"},
+                                 {"fields", std::move(fields)},
+                                 {"mrkdwn_in", boost::json::array{"text"}}};
+  const std::string_view tail = model::tail_at_character(e.output, kSlackOutputBytes);
+  if (!tail.empty()) attachment["text"] = "```\n" + slack_text(tail) + "\n```";
+  return attachment;
+}
+
+class SlackProcessor final : public AlertProcessor {
+ public:
+  explicit SlackProcessor(EntriesPtr entries) : entries_(std::move(entries)) {}
+
+  std::string_view name() const override { return "slack"; }
+  std::vector<std::string_view> setting_names() const override {
+    return {"team", "channel", "onSuccess"};
+  }
+  std::string destination(const Settings& settings) const override {
+    return ascii_lower(setting(settings, "team"));
+  }
+
+  std::vector<std::string> warnings(const Settings& settings) const override {
+    std::vector<std::string> all = AlertProcessor::warnings(settings);
+    if (const auto entry = entries_->find(name(), settings, "team"); !entry)
+      all.push_back(entry.error().message);
+    return all;
+  }
+
+  Result<std::string> process(const model::Execution& execution,
+                              const Settings& settings) override {
+    const auto entry = entries_->find(name(), settings, "team");
+    if (!entry) return fail(entry.error());
+    boost::json::object message;
+    message["attachments"].emplace_array().push_back(slack_attachment(execution));
+    if (entry->contains("bot_name")) message["username"] = entry->at("bot_name");
+    if (const std::string_view channel = setting(settings, "channel"); !channel.empty())
+      message["channel"] = channel;
+    net::FetchOptions request;
+    request.method = "POST";
+    request.body = boost::json::serialize(message);
+    const auto response = deliver(std::move(request), {entry->at("webhook_url")}, false);
+    if (!response) return fail(response.error());
+    if (response->status / 100 != 2) return fail(refusal_in(*response));
+    // Slack has only the end of a long output, so the execution keeps it.
+    return execution.output.size() > kSlackOutputBytes ? execution.output : "Output sent to Slack";
+  }
+
+ private:
+  const EntriesPtr entries_;
+};
+
+}  // namespace
+
+std::unique_ptr<Processor> make_slack_processor(EntriesPtr entries) {
+  return std::make_unique<SlackProcessor>(std::move(entries));
+}
+
+}  // namespace dkron::processor

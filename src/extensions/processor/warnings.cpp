@@ -1,0 +1,77 @@
+// Processors::warnings: what a job's processor settings would not do as written.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "extensions/processor/processor.h"
+#include "lib/base/text/edit_distance.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::processor {
+namespace {
+
+constexpr std::size_t kSuggestedWordBytes = 64;
+
+std::vector<std::string> common_warnings(const Settings& settings) {
+  std::vector<std::string> warnings;
+  const auto complain = [&](std::string_view key, std::string_view wanted) {
+    warnings.push_back(must_be(settings, key, wanted));
+  };
+  const std::string_view only = setting(settings, "only");
+  if (!only.empty() && only != "success" && only != "failure")
+    complain("only", "success or failure");
+  const std::string_view order = setting(settings, "order");
+  if (!order.empty() && !go::parse_int(order)) complain("order", "a whole number");
+  const std::string_view forward = setting(settings, "forward");
+  if (!forward.empty() && !go::parse_bool(forward)) complain("forward", "true or false");
+  return warnings;
+}
+
+}  // namespace
+
+std::string must_be(const Settings& settings, std::string_view name, std::string_view wanted) {
+  return fmt::format("`{}` must be {}, not {}", name, wanted, go::quote(setting(settings, name)));
+}
+
+std::string suggestion(std::string_view word, std::span<const std::string_view> known) {
+  if (known.empty() || word.size() > kSuggestedWordBytes) return "";
+  const auto distance = [word](std::string_view candidate) {
+    const bool overlaps = word.find(candidate) != word.npos ||
+                          (word.size() >= 3 && candidate.find(word) != word.npos);
+    const std::size_t edits = edit_distance(word, candidate);
+    return overlaps ? std::min<std::size_t>(edits, 2) : edits;
+  };
+  const std::string_view best = std::ranges::min(known, {}, distance);
+  return distance(best) <= 2 ? " (did you mean " + go::quote(best) + "?)" : "";
+}
+
+std::vector<std::string> Processors::warnings(const std::string& name,
+                                              const Settings& settings) const {
+  const auto found = processors_.find(name);
+  if (found == processors_.end()) {
+    std::vector<std::string_view> names;
+    names.reserve(processors_.size());
+    for (const auto& entry : processors_) names.emplace_back(entry.first);
+    return {"unknown processor " + name + " is ignored" + suggestion(name, names)};
+  }
+  std::vector<std::string> all = common_warnings(settings);
+  std::vector<std::string_view> known = found->second->setting_names();
+  known.insert(known.end(), {"forward", "only", "order"});
+  for (const auto& [key, value] : settings) {
+    if (!found->second->accepts_any_setting() && std::ranges::find(known, key) == known.end())
+      all.push_back("unknown setting " + go::quote(key) + " is ignored" + suggestion(key, known));
+  }
+  for (std::string& own : found->second->warnings(settings)) all.push_back(std::move(own));
+  const std::string prefix = "processor " + name + ": ";
+  for (std::string& warning : all) warning.insert(0, prefix);
+  return all;
+}
+
+Result<void> Processors::check(const std::string& name, const Settings& settings) const {
+  const std::vector<std::string> all = warnings(name, settings);
+  if (all.empty()) return {};
+  return invalid(fmt::format("{}", fmt::join(all, "; ")));
+}
+
+}  // namespace dkron::processor

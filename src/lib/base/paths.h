@@ -1,0 +1,17 @@
+// Relations between paths. They resolve symbolic links, so they can block. Thread-safe.
+#pragma once
+
+#include <filesystem>
+#include <system_error>
+
+#include "lib/base/file.h"
+
+namespace dkron {
+
+inline bool is_inside_directory(const Path& file, const Path& directory) {
+  std::error_code error;
+  const Path relative = std::filesystem::relative(file, directory, error);
+  return !directory.empty() && !error && !relative.empty() && *relative.begin() != "..";
+}
+
+}  // namespace dkron

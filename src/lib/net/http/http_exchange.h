@@ -1,0 +1,41 @@
+// Exchange: one HTTP exchange as a sequence of libcurl transfers (one for each redirect).
+//
+// It says what is to be transferred and what came of it; who performs the transfers is another
+// matter: http_fetch one after the other, Fetcher many at once. For net/ only. Used by one thread
+// at a time.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "lib/net/http/http_client.h"
+
+namespace dkron::net {
+
+// Once for the process; false when curl cannot be used.
+bool initialise_curl();
+
+class Exchange {
+ public:
+  // What to do when a connection that was used before closes without a response. The server may
+  // have processed the request.
+  enum class Resend : std::uint8_t { OnNewConnection, Never };
+
+  // The options outlive it. So does `handle` (a CURL*), which keeps connections for later
+  // exchanges.
+  explicit Exchange(const FetchOptions& options, void* handle = nullptr,
+                    Resend resend = Resend::OnNewConnection);
+  ~Exchange();
+
+  // Both give the transfer (a CURL*) that is to be performed next; null when there is none, because
+  // the exchange is over.
+  void* begin();
+  void* go_on(int code);  // Behind the end of a transfer, with its CURLcode.
+  Result<FetchResult> take_result();
+
+ private:
+  class Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace dkron::net

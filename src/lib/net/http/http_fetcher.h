@@ -1,0 +1,37 @@
+// Fetcher: many HTTP exchanges at once, each as http_fetch does it.
+//
+// The one of make_fetcher() has a single thread (`http`) with libcurl's multi interface, so a
+// request that waits for its server costs a connection and no thread. Exchanges share looked up
+// addresses for some seconds, the system's certificates for a minute, and connections as
+// net/http_pool.h says. No request is ever sent twice. Methods are thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "lib/net/http/http_client.h"
+
+namespace dkron::net {
+
+class Fetcher {
+ public:
+  // Exchanges under way, but never more than half of the files that this process may open. A
+  // further one fails at once with Overloaded.
+  static constexpr std::size_t kOpenLimit = 8'192;
+  // On the fetcher's thread, which it must not block.
+  using Done = std::function<void(Result<FetchResult>)>;
+
+  virtual ~Fetcher() = default;
+  // Calls `done` once, unless the Fetcher is stopped before. `id` is the caller's, for cancel().
+  virtual void fetch(std::uint64_t id, FetchOptions options, Done done) = 0;
+  // The exchange ends with Canceled at once. Nothing happens when it is over or was not begun.
+  virtual void cancel(std::uint64_t id) = 0;
+  // Breaks off all exchanges and drops them with their `done`; from then on nothing is fetched.
+  virtual void stop() = 0;
+};
+
+std::unique_ptr<Fetcher> make_fetcher(std::size_t open_limit = Fetcher::kOpenLimit);
+
+}  // namespace dkron::net

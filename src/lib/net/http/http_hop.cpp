@@ -1,0 +1,72 @@
+#include "lib/net/http/http_hop.h"
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "lib/net/http/http_url.h"
+
+namespace dkron::net {
+namespace {
+
+bool is_header_among(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::any_of(names, [name](auto one) { return is_same_header(name, one); });
+}
+
+}  // namespace
+
+bool asks_for_gzip(const Hop& hop) {
+  return find_header(hop.headers, "Accept-Encoding").empty() &&
+         find_header(hop.headers, "Range").empty() && hop.method != "HEAD";
+}
+
+std::vector<std::string> curl_header_lines(const Hop& hop) {
+  std::vector<std::string> lines;
+  if (asks_for_gzip(hop)) lines.emplace_back("Accept-Encoding: gzip");
+  // "Name:" suppresses a header that libcurl would add, and "Name;" sends an empty value.
+  for (const char* name : {"Accept", "Content-Type", "Expect", "Proxy-Connection"}) {
+    const auto is_given = [name](const auto& header) { return is_same_header(header.first, name); };
+    if (std::ranges::none_of(hop.headers, is_given)) lines.push_back(std::string(name) + ":");
+  }
+  for (const auto& [name, value] : hop.headers) {
+    if (is_header_among(name, {"Content-Length", "Transfer-Encoding", "Trailer"})) continue;
+    if (value.empty() && is_header_among(name, {"Host", "User-Agent", "Accept-Encoding"})) continue;
+    lines.push_back(name);
+    lines.back().append(value.empty() ? ";" : ": ").append(value);
+  }
+  if (!hop.referer.empty() && find_header(hop.headers, "Referer").empty())
+    lines.push_back("Referer: " + hop.referer);
+  return lines;
+}
+
+bool is_redirect_status(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+Hop follow_redirect(Hop hop, int status, std::string url) {
+  const bool repeats = status == 307 || status == 308;
+  if (!repeats) {
+    if (hop.method != "HEAD") hop.method = "GET";
+    hop.has_body = false;
+  }
+  const std::string from = url_host(hop.url);
+  const std::string to = url_host(url);
+  const bool is_same_domain = to == from || to.ends_with("." + from);
+  std::erase_if(hop.headers, [&](const auto& header) {
+    const std::string& name = header.first;
+    if (is_same_header(name, "Host")) return to != from;
+    if (is_header_among(name, {"Authorization", "Cookie", "Cookie2", "Www-Authenticate",
+                               "Proxy-Authorization", "Proxy-Authenticate"}))
+      return !is_same_domain;
+    return !repeats && is_header_among(name, {"Content-Type", "Content-Encoding",
+                                              "Content-Language", "Content-Location"});
+  });
+  const bool is_downgrade = url_scheme(hop.url) == "https" && url_scheme(url) == "http";
+  // The path and the query may hold a token, so another server learns only the origin.
+  const bool is_same_server = to == from && url_port(url) == url_port(hop.url);
+  const std::string target = is_same_server ? escaped_target(hop.url) : "/";
+  hop.referer = is_downgrade ? "" : url_origin(hop.url) + target;
+  hop.url = std::move(url);
+  return hop;
+}
+
+}  // namespace dkron::net

@@ -1,0 +1,99 @@
+#include "lib/process/user.h"
+
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <optional>
+#include <vector>
+
+namespace dkron::process {
+namespace {
+
+constexpr std::size_t kRecordBytes = std::size_t{64} * 1024;
+
+std::optional<unsigned> as_number(const std::string& text) {
+  unsigned number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size() || text.empty()) return std::nullopt;
+  return number;
+}
+
+struct User {
+  uid_t uid = 0;
+  gid_t gid = 0;
+  std::string name;
+  std::string home;
+  std::string shell;
+};
+
+Result<User> find_user(const std::string& name) {
+  passwd record{};
+  passwd* found = nullptr;
+  std::vector<char> buffer(kRecordBytes);
+  if (const auto number = as_number(name)) {
+    ::getpwuid_r(*number, &record, buffer.data(), buffer.size(), &found);
+  } else {
+    ::getpwnam_r(name.c_str(), &record, buffer.data(), buffer.size(), &found);
+  }
+  if (found == nullptr) return fail(ErrorCode::InvalidArgument, "user: unknown user " + name);
+  return User{found->pw_uid, found->pw_gid, found->pw_name, found->pw_dir, found->pw_shell};
+}
+
+Result<gid_t> find_group(const std::string& name) {
+  if (const auto number = as_number(name)) return *number;
+  group record{};
+  group* found = nullptr;
+  std::vector<char> buffer(kRecordBytes);
+  ::getgrnam_r(name.c_str(), &record, buffer.data(), buffer.size(), &found);
+  if (found == nullptr) return fail(ErrorCode::InvalidArgument, "group: unknown group " + name);
+  return found->gr_gid;
+}
+
+// What came from the environment of this program is replaced, what the job set is not.
+void set_variable(std::vector<std::string>* environment, const std::string& name,
+                  const std::string& value) {
+  const std::string begin = name + "=";
+  const auto entry = std::find_if(environment->begin(), environment->end(),
+                                  [&begin](const std::string& e) { return e.starts_with(begin); });
+  if (entry == environment->end()) {
+    environment->push_back(begin + value);
+    return;
+  }
+  const char* ours = std::getenv(name.c_str());
+  if (ours != nullptr && *entry == begin + ours) *entry = begin + value;
+}
+
+std::vector<gid_t> groups_of(const User& user) {
+  std::vector<gid_t> groups(16);
+  int count = static_cast<int>(groups.size());
+  // When there is no room for all, it tells how many there are.
+  while (::getgrouplist(user.name.c_str(), user.gid, groups.data(), &count) < 0)
+    groups.resize(static_cast<std::size_t>(count));
+  groups.resize(static_cast<std::size_t>(count));
+  return groups;
+}
+
+}  // namespace
+
+Result<std::optional<Identity>> become_user(Command* command) {
+  const std::size_t colon = std::min(command->user.find(':'), command->user.size());
+  auto user = find_user(command->user.substr(0, colon));
+  if (!user) return fail(user.error());
+  if (colon < command->user.size()) {
+    const auto group = find_group(command->user.substr(colon + 1));
+    if (!group) return fail(group.error());
+    user->gid = *group;
+  }
+  set_variable(&command->environment, "HOME", user->home);
+  set_variable(&command->environment, "USER", user->name);
+  set_variable(&command->environment, "LOGNAME", user->name);
+  set_variable(&command->environment, "SHELL", user->shell);
+  if (user->uid == ::geteuid() && user->gid == ::getegid()) return std::nullopt;
+  return Identity{user->uid, user->gid, groups_of(*user)};
+}
+
+}  // namespace dkron::process

@@ -1,0 +1,90 @@
+// /v1/acl/policies. The fields are capitalized, as in Dkron Pro.
+#include <boost/json.hpp>
+
+#include "lib/base/text/saved_text.h"
+#include "roles/api/api.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/warnings.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+struct PolicyRequest {
+  std::string name;
+  std::string rules;
+};
+
+// The body is {"Name", "Rules"} with the rules as a string or an object, or the rules themselves.
+Result<PolicyRequest> read_policy_request(const Exchange& exchange) {
+  const auto body = decode_saved_text(exchange.request().body);
+  if (!body) return fail(body.error());
+  const auto fields = read_json_fields(*body, {"name", "rules", "builtin", "path", "job"});
+  if (!fields) return fail(fields.error());
+  auto name = string_field(*fields, "name");
+  if (!name) return fail(name.error());
+  if (!exchange.parameters().empty()) {
+    if (!name->empty() && *name != exchange.parameter(0))
+      return invalid("name in path and body differ");
+    name = exchange.parameter(0);
+  }
+  if (name->empty()) return invalid("the policy has no name; send it to /v1/acl/policies/NAME");
+  const auto rules = fields->find("rules");
+  const bool is_bare = fields->contains("path") || fields->contains("job");
+  if (rules == fields->end() || is_bare) return PolicyRequest{std::move(*name), *body};
+  return PolicyRequest{std::move(*name), rules->second.text()};
+}
+
+boost::json::object policy_json(const std::string& name, const std::string& rules,
+                                bool is_builtin) {
+  return {{"Name", name}, {"Rules", rules}, {"Builtin", is_builtin}};
+}
+
+}  // namespace
+
+void Api::add_policy_routes() {
+  using net::Method;
+  const auth::AccessTable& table = guard_.access().authenticator.table();
+  add_acl_route(Method::Get, "/v1/acl/policies", auth::kAdmin, [&table](const ExchangePtr& e) {
+    boost::json::array body;
+    for (const std::string& name : table.policy_names())
+      body.push_back(policy_json(name, table.find_policy(name)->text, table.is_builtin(name)));
+    e->add_header("X-Total-Count", std::to_string(body.size()));
+    e->json(200, boost::json::serialize(body));
+  });
+
+  add_acl_route(
+      Method::Get, "/v1/acl/policies/:name", auth::kAdmin, [&table](const ExchangePtr& e) {
+        const std::string& name = e->parameter(0);
+        const auth::PolicyPtr policy = table.find_policy(name);
+        if (policy == nullptr) return e->error(404, "policy " + name + " not found");
+        e->json(200,
+                boost::json::serialize(policy_json(name, policy->text, table.is_builtin(name))));
+      });
+
+  const auto save = [this](const ExchangePtr& e) {
+    const auto wanted = read_policy_request(*e);
+    if (!wanted) return e->error(wanted.error());
+    e->audit().target = wanted->name;
+    access_admin_.save_policy(
+        wanted->name, wanted->rules, caller_options(*e),
+        [e, saved = *wanted](const Result<std::vector<std::string>>& warnings) {
+          if (!warnings) return e->error(warnings.error());
+          add_warning_header(e, *warnings);
+          e->json(200, boost::json::serialize(policy_json(saved.name, saved.rules, false)));
+        });
+  };
+  add_acl_route(Method::Post, "/v1/acl/policies", auth::kAdmin, save);
+  add_acl_route(Method::Post, "/v1/acl/policies/:name", auth::kAdmin, save);
+  add_acl_route(Method::Put, "/v1/acl/policies/:name", auth::kAdmin, save);
+
+  add_acl_route(
+      Method::Delete, "/v1/acl/policies/:name", auth::kAdmin, [this](const ExchangePtr& e) {
+        e->audit().target = e->parameter(0);
+        access_admin_.delete_policy(
+            e->parameter(0), caller_options(*e),
+            [e](const Result<void>& done) { done ? e->json(200, "{}") : e->error(done.error()); });
+      });
+}
+
+}  // namespace dkron::api

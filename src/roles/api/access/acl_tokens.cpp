@@ -1,0 +1,151 @@
+// /v1/acl/bootstrap, /v1/acl/tokens and /v1/acl/self.
+#include <boost/json.hpp>
+
+#include "roles/api/access/token_request.h"
+#include "roles/api/api.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/paging.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kSelfJobsLimit = 1'000;
+
+boost::json::value time_or_null(Instant time) {
+  return time.is_zero() ? boost::json::value() : boost::json::value(format_rfc3339(time));
+}
+
+boost::json::object token_json(const auth::Token& token, Instant now) {
+  return {{"accessor", token.accessor},
+          {"name", token.name},
+          {"type", token.is_management ? "management" : "client"},
+          {"policies", boost::json::value_from(token.policies)},
+          {"create_time", time_or_null(token.created_at)},
+          {"expire_time", time_or_null(token.expires_at)},
+          {"expired", !token.expires_at.is_zero() && token.expires_at <= now},
+          {"created_by", token.created_by},
+          {"session", token.is_session}};
+}
+
+state::AccessAdmin::OnToken respond_with_secret(const ExchangePtr& exchange, Instant now) {
+  return [exchange, now](const Result<state::IssuedToken>& issued) {
+    if (!issued) return exchange->error(issued.error());
+    exchange->audit().target = issued->token.accessor;
+    exchange->audit().detail = issued->token.name;
+    boost::json::object body = token_json(issued->token, now);
+    body["secret"] = issued->secret;
+    exchange->json(200, boost::json::serialize(body));
+  };
+}
+
+const char* principal_kind_name(auth::Principal::Kind kind) {
+  switch (kind) {
+    case auth::Principal::Kind::Password: return "password";
+    case auth::Principal::Kind::Token: return "token";
+    case auth::Principal::Kind::Session: return "session";
+    case auth::Principal::Kind::Jwt: return "jwt";
+    default: return "anonymous";
+  }
+}
+
+}  // namespace
+
+void Api::add_acl_route(net::Method method, const std::string& pattern, auth::Rule rule,
+                        RouteHandler handler) {
+  router_.add(method, pattern, rule, [this, handler = std::move(handler)](const ExchangePtr& e) {
+    if (!guard_.access().authenticator.is_acl_enabled())
+      return e->error(409, "the ACL system is off on this server; start it with --acl-enabled");
+    e->add_header("Cache-Control", "no-store");
+    handler(e);
+  });
+}
+
+void Api::answer_self(const ExchangePtr& exchange) {
+  const auth::Principal& caller = exchange->grant().principal();
+  boost::json::object jobs;
+  for (const net::QueryParameter& parameter : exchange->request().query) {
+    if (parameter.name != "job") continue;
+    if (jobs.size() >= kSelfJobsLimit) return exchange->error(400, "name at most 1000 jobs");
+    boost::json::array& capabilities = jobs[parameter.value].emplace_array();
+    for (std::size_t i = 0; i < auth::kCapabilityNames.size(); ++i) {
+      if (auth::may(caller, static_cast<auth::Capability>(i), parameter.value))
+        capabilities.emplace_back(auth::kCapabilityNames.at(i));
+    }
+  }
+  const boost::json::object body{
+      {"kind", principal_kind_name(caller.kind)},
+      {"name", caller.name},
+      {"accessor", caller.accessor},
+      {"admin", caller.is_admin},
+      {"policies", boost::json::value_from(caller.policy_names)},
+      {"expire_time", time_or_null(caller.expires_at)},
+      {"acl_enabled", guard_.access().authenticator.is_acl_enabled()},
+      {"routes",
+       boost::json::value_from(router_.routes_allowed_to(exchange->grant().shared_principal()))},
+      {"jobs", std::move(jobs)}};
+  exchange->add_header("Cache-Control", "no-store");
+  exchange->json(200, boost::json::serialize(body));
+}
+
+void Api::add_token_routes() {
+  using net::Method;
+  const auth::Authenticator& authenticator = guard_.access().authenticator;
+  const auth::AccessTable& table = authenticator.table();
+  router_.add(Method::Get, "/v1/acl/self", auth::kAuthenticated,
+              [this](const ExchangePtr& e) { answer_self(e); });
+
+  const auth::Rule to_bootstrap = authenticator.has_password() ? auth::kAdmin : auth::kOpen;
+  add_acl_route(Method::Post, "/v1/acl/bootstrap", to_bootstrap, [this](const ExchangePtr& e) {
+    const auto name =
+        read_json_fields(e->request().body, {"name"}).and_then([](const auto& fields) {
+          return string_field(fields, "name");
+        });
+    if (!name) return e->error(name.error());
+    access_admin_.bootstrap({{.name = *name}}, caller_options(*e),
+                            respond_with_secret(e, services_.clock.wall()));
+  });
+
+  add_acl_route(Method::Post, "/v1/acl/tokens", auth::kAdmin, [this](const ExchangePtr& e) {
+    const Instant now = services_.clock.wall();
+    auto wanted = read_token_request(e->request().body, now);
+    if (!wanted) return e->error(wanted.error());
+    access_admin_.save_token({std::move(*wanted)}, caller_options(*e), respond_with_secret(e, now));
+  });
+
+  add_acl_route(Method::Get, "/v1/acl/tokens", auth::kAdmin, [this, &table](const ExchangePtr& e) {
+    const std::vector<const auth::Token*> all = table.tokens();
+    const Page page = read_page(*e);
+    std::vector<auth::Token> tokens;
+    for (std::uint64_t i = page.start; i < page.end && i < all.size(); ++i)
+      tokens.push_back(*all[i]);
+    e->add_header("X-Total-Count", std::to_string(all.size()));
+    on_worker(e,
+              [tokens = std::move(tokens), now = services_.clock.wall()](const ExchangePtr& late) {
+                boost::json::array body;
+                for (const auth::Token& token : tokens) body.push_back(token_json(token, now));
+                late->json(200, boost::json::serialize(body));
+              });
+  });
+
+  add_acl_route(Method::Get, "/v1/acl/tokens/:accessor", auth::kAdmin,
+                [this, &table](const ExchangePtr& e) {
+                  const auth::Token* token = table.find_token(e->parameter(0));
+                  if (token == nullptr) return e->error(404, "token not found");
+                  e->json(200, boost::json::serialize(token_json(*token, services_.clock.wall())));
+                });
+
+  add_acl_route(Method::Delete, "/v1/acl/tokens/:accessor", auth::kAdmin,
+                [this, &table](const ExchangePtr& e) {
+                  if (const auth::Token* token = table.find_token(e->parameter(0)))
+                    e->audit().detail = token->name;
+                  access_admin_.delete_token(e->parameter(0), caller_options(*e),
+                                             [e](const Result<void>& deleted) {
+                                               if (!deleted) return e->error(deleted.error());
+                                               e->audit().target = e->parameter(0);
+                                               e->json(200, "{}");
+                                             });
+                });
+}
+
+}  // namespace dkron::api

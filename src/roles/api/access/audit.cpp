@@ -1,0 +1,91 @@
+// GET /v1/audit.
+#include <algorithm>
+#include <charconv>
+#include <span>
+
+#include "core/state/access/audit_rows.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kAuditPageLimit = 10'000;
+
+// -1 if the parameter is absent.
+Result<int> read_audit_choice(const Exchange& exchange, const std::string& name,
+                              std::span<const std::string_view> choices) {
+  if (exchange.query(name).empty()) return -1;
+  const auto found = std::ranges::find(choices, exchange.query(name));
+  if (found != choices.end()) return static_cast<int>(found - choices.begin());
+  std::string list;
+  for (const std::string_view choice : choices) list.append(list.empty() ? "" : ", ") += choice;
+  return invalid(name + " must be one of " + list);
+}
+
+Result<Instant> read_audit_time(const Exchange& exchange, const std::string& name, Instant now) {
+  const std::string_view text = exchange.query(name);
+  if (text.empty()) return Instant();
+  if (const auto age = parse_duration(text); age && *age >= Duration(0)) return now - *age;
+  if (auto time = parse_rfc3339(text)) return time;
+  return invalid(name + " must be a time such as 2026-01-02T03:04:05Z, or an age such as 24h");
+}
+
+Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now) {
+  static constexpr auto kParameters = std::to_array<std::string_view>(
+      {"limit", "since", "until", "kind", "result", "caller", "target", "pretty", "consistent"});
+  for (const net::QueryParameter& parameter : exchange.request().query) {
+    if (std::ranges::count(kParameters, parameter.name) > 0) continue;
+    return invalid("unknown parameter " + go::quote(parameter.name) +
+                   "; use limit, since, until, kind, result, caller or target");
+  }
+  state::AuditQuery query;
+  if (const std::string_view text = exchange.query("limit"); !text.empty()) {
+    const auto [end, error] = std::from_chars(text.begin(), text.end(), query.limit);
+    if (error != std::errc() || end != text.end() || query.limit - 1 >= kAuditPageLimit)
+      return invalid("limit must be a number from 1 to 10000");
+  }
+  const auto since = read_audit_time(exchange, "since", now);
+  const auto until = read_audit_time(exchange, "until", now);
+  if (!since || !until) return fail(since ? until.error() : since.error());
+  const auto kind = read_audit_choice(exchange, "kind", auth::kAuditKindNames);
+  const auto result = read_audit_choice(exchange, "result", auth::kAuditOutcomeNames);
+  if (!kind || !result) return fail(kind ? result.error() : kind.error());
+  query.since = *since;
+  query.until = *until;
+  query.matches = [kind = *kind, result = *result, caller = std::string(exchange.query("caller")),
+                   target = std::string(exchange.query("target"))](const store::AuditRecord& one) {
+    return (kind < 0 || one.kind() == kind) && (result < 0 || one.outcome() == result) &&
+           (target.empty() || one.target() == target) &&
+           (one.caller().find(caller) != std::string::npos || one.accessor() == caller);
+  };
+  return query;
+}
+
+}  // namespace
+
+void Api::add_audit_route() {
+  router_.add(net::Method::Get, "/v1/audit", auth::kByPath, [this](const ExchangePtr& exchange) {
+    auto query = read_audit_query(*exchange, services_.clock.wall());
+    if (!query) return exchange->error(query.error());
+    // Records of earlier responses may still be on their way through the loop.
+    services_.loop.post([this, exchange, query = std::move(*query)] {
+      const auth::AuditLog& log = guard_.access().audit;
+      if (!log.is_enabled())
+        add_warning_header(exchange, {"audit-enabled is off, so this server records nothing"});
+      on_worker(exchange, [this, query, pending = log.pending()](const ExchangePtr& e) {
+        const auto records = state::list_audit(*services_.store.snapshot(), pending, query);
+        if (!records) return e->error(records.error());
+        std::string body = "[";
+        for (const store::AuditRecord& record : *records) {
+          if (body.size() > 1) body += ',';
+          auth::append_audit_json(&body, record);
+        }
+        e->json(200, body + "]");
+      });
+    });
+  });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,140 @@
+// /v1/auth/methods, /v1/auth/login and /v1/auth/logout.
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "roles/api/access/sessions.h"
+#include "roles/api/api.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+// Browsers drop a cookie of more than 4096 bytes without an error.
+constexpr std::size_t kCookieValueLimitBytes = 4'000;
+constexpr std::size_t kCookiePathLimitBytes = 1'024;
+
+bool fits_cookie(std::string_view text, std::size_t limit_bytes) {
+  return text.size() <= limit_bytes &&
+         std::ranges::all_of(text, [](char c) { return c > ' ' && c < '\x7f' && c != ';'; });
+}
+
+// Only the web UI knows the prefix that a proxy adds, so it names the path.
+Result<CookieScope> read_cookie_scope(const Exchange& exchange, const JsonFields& fields,
+                                      const LoginOptions& options) {
+  const auto path = string_field(fields, "path");
+  if (!path) return fail(path.error());
+  if (!path->empty() && (!path->starts_with('/') || !fits_cookie(*path, kCookiePathLimitBytes)))
+    return invalid("path must be the path of a URL, such as /dkron/, of at most 1024 bytes");
+  const net::Headers& headers = exchange.request().headers;
+  return CookieScope{path->empty() ? "/" : *path,
+                     options.has_https ||
+                         net::find_header(headers, "Origin").starts_with("https:") ||
+                         net::find_header(headers, "X-Forwarded-Proto") == "https"};
+}
+
+Result<auth::Credentials> read_login_credentials(const JsonFields& fields) {
+  const auto token = string_field(fields, "token");
+  const auto user = string_field(fields, "username");
+  const auto password = string_field(fields, "password");
+  if (!token || !user || !password) return invalid("token, username and password must be strings");
+  if (token->empty() == (user->empty() && password->empty()))
+    return invalid("send either token, or username and password");
+  if (token->empty())
+    return auth::Credentials{auth::Credentials::Kind::Basic, *user + ":" + *password};
+  if (!fits_cookie(*token, kCookieValueLimitBytes)) {
+    return invalid(
+        "the token does not fit in a cookie: it must be at most 4000 ASCII characters, without "
+        "spaces or semicolons");
+  }
+  return auth::Credentials{auth::Credentials::Kind::Bearer, *token};
+}
+
+// A token goes into the cookie as it is. That needs no leader, and revoking it ends the login.
+void log_in(const ExchangePtr& exchange, const Access& access, const Sessions& sessions) {
+  if (!access.authenticator.is_acl_enabled())
+    return exchange->error(409, "logging in needs the ACL system, which is off on this server");
+  const auto fields =
+      read_json_fields(exchange->request().body, {"token", "username", "password", "path"});
+  if (!fields) return exchange->error(fields.error());
+  const auto scope = read_cookie_scope(*exchange, *fields, access.login);
+  const auto credentials = read_login_credentials(*fields);
+  if (!scope || !credentials) return exchange->error(scope ? credentials.error() : scope.error());
+  const auto accept = [exchange, scope = *scope](const std::string& secret) {
+    set_cookie(*exchange, kSessionCookie, secret, scope);
+    exchange->json(200, "{}");
+  };
+  access.authenticator.authenticate(
+      *credentials, exchange->request().remote,
+      [exchange, sessions, accept, given = *credentials](const Result<auth::PrincipalPtr>& caller) {
+        if (!caller) return exchange->error(caller.error());
+        exchange->audit().caller = *caller;
+        if (given.kind == auth::Credentials::Kind::Bearer) return accept(given.secret);
+        sessions.create(exchange, {(*caller)->name, {std::string(auth::kAdminPolicy)}, {}},
+                        [exchange, accept](const Result<state::IssuedToken>& issued) {
+                          issued ? accept(issued->secret) : exchange->error(issued.error());
+                        });
+      });
+}
+
+void revoke_session(const ExchangePtr& exchange, const auth::PrincipalPtr& caller,
+                    state::AccessAdmin& admin) {
+  exchange->set_grant(auth::Grant(caller));
+  if (caller->kind != auth::Principal::Kind::Session) return exchange->json(200, "{}");
+  exchange->audit().target = caller->accessor;
+  admin.delete_token(caller->accessor, caller_options(*exchange), [exchange](const auto& deleted) {
+    if (deleted || deleted.error().code == ErrorCode::NotFound) return exchange->json(200, "{}");
+    exchange->error({deleted.error().code,
+                     "could not revoke the session, so it may stay valid until it expires: " +
+                         deleted.error().message});
+  });
+}
+
+void log_out(const ExchangePtr& exchange, const Guard& guard, state::AccessAdmin& admin) {
+  const auto scope =
+      read_json_fields(exchange->request().body, {"path"}).and_then([&](const JsonFields& fields) {
+        return read_cookie_scope(*exchange, fields, guard.access().login);
+      });
+  if (!scope) return exchange->error(scope.error());
+  set_cookie(*exchange, kSessionCookie, "", *scope);
+  guard.access().authenticator.authenticate(
+      guard.read_credentials(exchange->request()).value_or(auth::Credentials()),
+      exchange->request().remote, [exchange, &admin](const Result<auth::PrincipalPtr>& caller) {
+        if (caller && (*caller)->kind != auth::Principal::Kind::Anonymous)
+          return revoke_session(exchange, *caller, admin);
+        // Nothing has changed, and anonymous requests must not fill the record of logins.
+        exchange->audit().kind = auth::AuditKind::Read;
+        exchange->json(200, "{}");
+      });
+}
+
+void describe_methods(const ExchangePtr& exchange, const Guard& guard) {
+  const auth::Authenticator& authenticator = guard.access().authenticator;
+  const auto credentials = guard.read_credentials(exchange->request());
+  const boost::json::object body{
+      {"token", authenticator.is_acl_enabled()},
+      {"password", authenticator.has_password()},
+      {"oidc_url", oidc_start_url(guard.access().login)},
+      {"has_credentials", credentials && credentials->kind != auth::Credentials::Kind::None}};
+  exchange->add_header("Cache-Control", "no-store");
+  exchange->json(200, boost::json::serialize(body));
+}
+
+}  // namespace
+
+void Api::add_login_routes() {
+  using net::Method;
+  const Sessions sessions(guard_.access(), access_admin_, services_.clock);
+  router_.add(Method::Get, "/v1/auth/methods", auth::kOpen,
+              [this](const ExchangePtr& e) { describe_methods(e, guard_); });
+  router_.add(
+      Method::Post, "/v1/auth/login", auth::kOpen,
+      [this, sessions](const ExchangePtr& e) { log_in(e, guard_.access(), sessions); },
+      kLoginRoute);
+  router_.add(
+      Method::Post, "/v1/auth/logout", auth::kOpen,
+      [this](const ExchangePtr& e) { log_out(e, guard_, access_admin_); }, kLoginRoute);
+  add_oidc_routes(router_, guard_.access().login, sessions);
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,220 @@
+// /v1/jobs/:job/backfill: starts, shows and cancels a job's backfill; see state/apply_backfill.cpp.
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/runner/backfill_gap.h"
+#include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/submit.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kBackfillBodyLimitBytes = 4'096;
+// Only the leader knows that no node is available. Any server can see that nothing starts.
+constexpr Duration kBackfillStalledAfter = seconds(2);
+
+struct BackfillBody {
+  store::BackfillRequest request;
+  bool is_dry_run = false;
+};
+
+Result<bool> read_backfill_flag(const JsonFields& fields, const std::string& name) {
+  const auto found = fields.find(name);
+  if (found == fields.end()) return false;
+  if (!found->second.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");
+  return found->second.raw() == "true";
+}
+
+Result<void> read_backfill_time(const JsonFields& fields, const std::string& name,
+                                store::Time* time) {
+  const auto text = string_field(fields, name);
+  if (!text) return fail(text.error());
+  const auto parsed = parse_rfc3339(*text);
+  if (!parsed) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  model::set_time(time, *parsed);
+  return {};
+}
+
+std::uint32_t read_backfill_parallel(const JsonFields& fields) {
+  const auto found = fields.find("parallel");
+  if (found == fields.end()) return 1;
+  const std::string_view text = found->second.raw();
+  std::uint32_t parallel = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), parallel);
+  // plan_backfill() refuses 0 and names the valid range.
+  return error == std::errc() && end == text.data() + text.size() ? parallel : 0;
+}
+
+// A misplaced dry_run would start the runs, so parameters in the query are an error.
+Result<BackfillBody> read_backfill_body(const net::Request& request) {
+  for (const net::QueryParameter& parameter : request.query) {
+    if (parameter.name != "by" && parameter.name != "pretty")
+      return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
+  }
+  const auto fields =
+      read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run"});
+  if (!fields) return fail(fields.error());
+  BackfillBody body;
+  if (auto read = read_backfill_time(*fields, "from", body.request.mutable_from()); !read)
+    return fail(read.error());
+  if (auto read = read_backfill_time(*fields, "to", body.request.mutable_to()); !read)
+    return fail(read.error());
+  const auto missed_only = read_backfill_flag(*fields, "missed_only");
+  if (!missed_only) return fail(missed_only.error());
+  const auto is_dry_run = read_backfill_flag(*fields, "dry_run");
+  if (!is_dry_run) return fail(is_dry_run.error());
+  body.request.set_missed_only(*missed_only);
+  body.request.set_parallel(read_backfill_parallel(*fields));
+  body.is_dry_run = *is_dry_run;
+  return body;
+}
+
+void append_backfill_number(std::string* out, std::string_view name, std::uint64_t number) {
+  out->append(",\"").append(name).append("\":").append(std::to_string(number));
+}
+
+template <class Texts>
+void append_backfill_texts(std::string* out, std::string_view name, const Texts& texts) {
+  out->append(",\"").append(name).append("\":[");
+  for (const std::string& text : texts) {
+    if (out->back() != '[') *out += ',';
+    model::append_json_string(out, text);
+  }
+  *out += ']';
+}
+
+// The JSON object is left open for further fields.
+std::string backfill_json_head(const std::string& job, const store::BackfillRequest& request,
+                               std::size_t total) {
+  std::string body = "{\"job\":";
+  model::append_json_string(&body, job);
+  model::append_json_member(&body, "from", format_rfc3339(model::get_time(request.from())));
+  model::append_json_member(&body, "to", format_rfc3339(model::get_time(request.to())));
+  body += request.missed_only() ? ",\"missed_only\":true" : ",\"missed_only\":false";
+  append_backfill_number(&body, "parallel", request.parallel());
+  append_backfill_number(&body, "total", total);
+  return body;
+}
+
+Result<std::string> backfill_preview_json(const store::Reader& reader, const std::string& name,
+                                          const store::BackfillRequest& request, Instant now) {
+  const auto job = state::require_job(reader, name);
+  if (!job) return fail(job.error());
+  const auto plan = state::plan_backfill(reader, *job, request, TimeZone::local(), now);
+  if (!plan) return fail(plan.error());
+  std::vector<std::string> times;
+  times.reserve(plan->times.size());
+  for (const Instant time : plan->times) times.push_back(format_rfc3339(time));
+  std::string body = backfill_json_head(name, request, times.size());
+  append_backfill_texts(&body, "times", times);
+  append_backfill_texts(&body, "warnings", plan->warnings);
+  return body + "}";
+}
+
+Result<std::string> backfill_waits_for(const store::Reader& reader, const model::Job& job,
+                                       const store::Backfill& backfill, Instant now) {
+  if (!state::has_pending(backfill) || state::running_of(backfill) > 0) return "";
+  auto obstacle = runner::find_backfill_obstacle(reader, job, TimeZone::local(), now);
+  if (!obstacle || !obstacle->empty()) return obstacle;
+  const Instant active_at =
+      std::max({model::get_time(backfill.started_at()), job.last_success, job.last_error});
+  return now - active_at > kBackfillStalledAfter ? "a node that matches the job and has capacity"
+                                                 : "";
+}
+
+Result<std::string> backfill_json(const store::Reader& reader, const std::string& name,
+                                  Instant now) {
+  const auto job = state::require_job(reader, name);
+  if (!job) return fail(job.error());
+  const auto found = state::find_backfill(reader, job->uid);
+  if (!found) return fail(found.error());
+  if (!*found) return fail(ErrorCode::NotFound, "job " + name + " has no backfill");
+  const store::Backfill& backfill = **found;
+  const auto waits_for = backfill_waits_for(reader, *job, backfill, now);
+  if (!waits_for) return fail(waits_for.error());
+  std::string body = backfill_json_head(name, backfill.request(), backfill.total());
+  model::append_json_member(&body, "id", std::to_string(backfill.id()));
+  model::append_json_member(&body, "status",
+                            backfill.status() == store::Backfill::RUNNING     ? "running"
+                            : backfill.status() == store::Backfill::COMPLETED ? "completed"
+                                                                              : "cancelled");
+  append_backfill_number(&body, "pending", backfill.total() - backfill.launched());
+  append_backfill_number(&body, "running", state::running_of(backfill));
+  append_backfill_number(&body, "succeeded", backfill.succeeded());
+  append_backfill_number(&body, "failed", backfill.failed());
+  model::append_json_member(&body, "started_at",
+                            format_rfc3339(model::get_time(backfill.started_at())));
+  model::append_json_member(&body, "started_by", backfill.started_by());
+  if (backfill.has_finished_at()) {
+    model::append_json_member(&body, "finished_at",
+                              format_rfc3339(model::get_time(backfill.finished_at())));
+  } else {
+    body += ",\"finished_at\":null";
+  }
+  model::append_json_member(&body, "cancelled_by", backfill.canceled_by());
+  model::append_json_member(&body, "waiting_for", *waits_for);
+  append_backfill_texts(&body, "warnings", backfill.warnings());
+  return body + "}";
+}
+
+}  // namespace
+
+void Api::add_backfill_routes() {
+  const std::string path = "/v1/jobs/:job/backfill";
+  const auto respond = [this](const ExchangePtr& exchange, int status) {
+    on_worker(exchange, [this, status](const ExchangePtr& e) {
+      auto body =
+          backfill_json(*services_.store.snapshot(), e->parameter(0), services_.clock.wall());
+      if (!body) return e->error(body.error());
+      e->json(status, std::move(*body));
+    });
+  };
+  const auto preview = [this](const ExchangePtr& exchange, const store::BackfillRequest& request) {
+    on_worker(exchange, [this, request](const ExchangePtr& e) {
+      auto body = backfill_preview_json(*services_.store.snapshot(), e->parameter(0), request,
+                                        services_.clock.wall());
+      if (!body) return e->error(body.error());
+      e->json(200, std::move(*body));
+    });
+  };
+
+  router_.add(net::Method::Get, path, auth::on_job(auth::Capability::Read),
+              [respond](const ExchangePtr& exchange) { respond(exchange, 200); });
+
+  router_.add(net::Method::Post, path, auth::on_job(auth::Capability::Run),
+              [this, respond, preview](const ExchangePtr& exchange) {
+                const auto body = read_backfill_body(exchange->request());
+                if (!body) return exchange->error(body.error());
+                if (body->is_dry_run) return preview(exchange, body->request);
+                store::StartBackfillCommand command;
+                command.set_name(exchange->parameter(0));
+                *command.mutable_request() = body->request;
+                submit_and_respond<store::BackfillAnswer>(
+                    services_, exchange, state::Kind::StartBackfill, command,
+                    [respond, exchange](const auto&) { respond(exchange, 202); });
+              },
+              {.body_limit_bytes = kBackfillBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
+
+  router_.add(net::Method::Delete, path, auth::on_job(auth::Capability::Cancel),
+              [this, respond](const ExchangePtr& exchange) {
+                store::CancelBackfillCommand command;
+                command.set_name(exchange->parameter(0));
+                submit_and_respond<store::BackfillAnswer>(
+                    services_, exchange, state::Kind::CancelBackfill, command,
+                    [respond, exchange](const auto&) { respond(exchange, 200); });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,165 @@
+// Snapshots of the state as files (docs/operations/backup.md).
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <boost/json.hpp>
+#include <cerrno>
+#include <charconv>
+#include <cstdlib>
+
+#include "coordination/recover/committed_state.h"
+#include "core/archive/verify.h"
+#include "roles/api/api.h"
+
+namespace dkron::api {
+namespace {
+
+namespace json = boost::json;
+
+// 0 for what is no number; no step takes that.
+std::uint64_t read_number(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() ? number : 0;
+}
+
+// A file without a name, so that nothing stays behind whatever happens.
+Result<UniqueFd> make_nameless_file(const Path& directory) {
+  std::string path = (directory / "snapshot-XXXXXX").string();
+  UniqueFd file(::mkostemp(path.data(), O_CLOEXEC));
+  if (!file.is_open()) return fail_errno(path, errno);
+  std::error_code ignored;
+  std::filesystem::remove(path, ignored);
+  return file;
+}
+
+Result<std::shared_ptr<const net::FileBody>> write_archive(const store::Reader& state,
+                                                           archive::Meta meta,
+                                                           const Path& directory) {
+  auto file = make_nameless_file(directory);
+  if (!file) return fail(file.error());
+  auto written = archive::write(state, std::move(meta), file->get(), "snapshot");
+  if (!written) return fail(written.error());
+  struct stat status {};
+  if (::fstat(file->get(), &status) != 0) return fail_errno("snapshot", errno);
+  return std::make_shared<const net::FileBody>(
+      net::FileBody{std::move(*file), static_cast<std::uint64_t>(status.st_size)});
+}
+
+json::array to_array(const std::vector<std::string>& lines) {
+  return json::array(lines.begin(), lines.end());
+}
+
+// A snapshot that cannot be read is an answer as well.
+json::object to_json(const Result<archive::Verified>& verified) {
+  if (!verified) return {{"good", false}, {"problems", {verified.error().message}}};
+  const archive::Meta& meta = verified->contents.meta;
+  return {{"good", verified->report.problems.empty()},
+          {"problems", to_array(verified->report.problems)},
+          {"warnings", to_array(verified->report.warnings)},
+          {"time", format_rfc3339(meta.time)},
+          {"version", meta.version},
+          {"cluster_id", std::to_string(meta.cluster_id)},
+          {"index", meta.index},
+          {"jobs", meta.jobs},
+          {"executions", meta.executions}};
+}
+
+}  // namespace
+
+// One at a time: each keeps a worker and a view of a whole state.
+void Api::on_snapshot_worker(const ExchangePtr& exchange, SnapshotWork work) {
+  if (is_snapshot_under_way_.exchange(true)) {
+    exchange->error(
+        503, "another snapshot is being written or verified; try again when it has finished");
+    return;
+  }
+  // Also released if the worker refuses the task.
+  const auto turn = std::make_shared<std::shared_ptr<void>>(
+      nullptr, [this](void*) { is_snapshot_under_way_ = false; });
+  on_worker(exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
+    const Task respond = work(e);
+    turn->reset();  // First, because the client may send its next request at once.
+    respond();
+  });
+}
+
+// Without a leader nobody tells this server what was committed; its log knows of more than the
+// store holds.
+void Api::send_snapshot(const ExchangePtr& exchange) {
+  on_snapshot_worker(
+      exchange, [this, meta = services_.status.describe_state()](const ExchangePtr& e) -> Task {
+        auto state = e->flag("stale")
+                         ? recover::read_committed_state(services_.store, services_.data_directory)
+                         : services_.store.snapshot();
+        if (!state) return [e, error = state.error()] { e->error(error); };
+        return [e, body = write_archive(**state, meta, services_.data_directory)] {
+          if (!body) return e->error(body.error());
+          net::Response response;
+          response.headers = {{"Content-Type", "application/gzip"},
+                              {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
+          response.file_body = *body;
+          e->send(std::move(response));
+        };
+      });
+}
+
+// The steps of state/restore_step.h, any server takes them.
+void Api::add_restore_routes() {
+  using Kind = state::RestoreStep::Kind;
+  const auto add = [this](net::Method method, const std::string& pattern, Kind kind) {
+    const bool is_decisive = kind == Kind::Begin || kind == Kind::Finish;
+    const auth::Rule rule = is_decisive ? auth::with_current_token(auth::kAdmin) : auth::kAdmin;
+    router_.add(method, pattern, rule, [this, kind](const ExchangePtr& exchange) {
+      state::RestoreStep step;
+      step.kind = kind;
+      step.id = read_number(exchange->parameter(0));
+      if (kind == Kind::Rows) step.page = read_number(exchange->parameter(1));
+      if (kind == Kind::Finish) step.page = read_number(exchange->query("pages"));
+      if (kind == Kind::Rows) step.rows = exchange->request().body;
+      services_.control.restore(std::move(step), [exchange](const Result<void>& done) {
+        if (done) {
+          exchange->json(200, "{}");
+        } else {
+          exchange->error(done.error());
+        }
+      });
+    });
+  };
+  add(net::Method::Post, "/v1/snapshot/restore/:id", Kind::Begin);
+  add(net::Method::Put, "/v1/snapshot/restore/:id/:page", Kind::Rows);
+  add(net::Method::Post, "/v1/snapshot/restore/:id/finish", Kind::Finish);
+  add(net::Method::Delete, "/v1/snapshot/restore/:id", Kind::GiveUp);
+}
+
+void Api::add_snapshot_routes() {
+  add_restore_routes();
+  const auto verify = [this](const ExchangePtr& exchange) {
+    on_snapshot_worker(exchange, [this](const ExchangePtr& e) -> Task {
+      const auto verified = archive::verify_bytes(e->request().body, services_.data_directory);
+      const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
+                             verified.error().code == ErrorCode::Unsupported;
+      if (!is_answer) return [e, error = verified.error()] { e->error(error); };
+      return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
+    });
+  };
+  router_.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
+              {.body_limit_bytes = kFileLimitBytes, .audit_kind = auth::AuditKind::Read});
+  router_.add(net::Method::Get, "/v1/snapshot", auth::kAdmin,
+              [this](const ExchangePtr& exchange) {
+                if (exchange->flag("stale")) {
+                  send_snapshot(exchange);
+                  return;
+                }
+                services_.status.catch_up([this, exchange](const Result<void>& caught_up) {
+                  if (caught_up) {
+                    send_snapshot(exchange);
+                  } else {
+                    exchange->error(caught_up.error());
+                  }
+                });
+              },
+              {.audit_kind = auth::AuditKind::Export});
+}
+
+}  // namespace dkron::api

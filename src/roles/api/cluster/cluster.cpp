@@ -1,0 +1,231 @@
+// The cluster: status, members, leader, pause, statistics (spec rest-api 3.3, 3.4, 6, 7).
+#include <algorithm>
+#include <charconv>
+#include <cstdio>
+#include <utility>
+
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "roles/api/api.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr int kStatisticsDaysDefault = 30;
+constexpr int kStatisticsDaysLimit = 365;
+
+using StringMap = std::map<std::string, std::string>;
+
+void append_map(std::string* out, const StringMap& map) {
+  *out += '{';
+  bool first = true;
+  for (const auto& [key, value] : map) {
+    if (!first) *out += ',';
+    first = false;
+    model::append_json_string(out, key);
+    *out += ':';
+    model::append_json_string(out, value);
+  }
+  *out += '}';
+}
+
+std::string_view status_text(int status) {
+  static constexpr std::string_view kNames[] = {"none", "alive", "leaving", "left", "failed"};
+  return status >= 0 && status < 5 ? kNames[status] : kNames[0];
+}
+
+// A name-based id in the form of a UUID, so that a row keeps its identity between requests.
+std::string member_id(const std::string& name) {
+  std::uint64_t high = 0xcbf29ce484222325, low = 0x84222325cbf29ce4;
+  for (const char c : name) {
+    high = (high ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+    low = (low ^ static_cast<unsigned char>(c)) * 0x100000001b3 + high;
+  }
+  char text[40];
+  std::snprintf(text, sizeof text, "%08x-%04x-8%03x-8%03x-%012llx",
+                static_cast<unsigned>(high >> 32), static_cast<unsigned>(high >> 16 & 0xffff),
+                static_cast<unsigned>(high & 0xfff), static_cast<unsigned>(low >> 52),
+                static_cast<unsigned long long>(low & 0xffffffffffff));
+  return text;
+}
+
+void append_member(std::string* out, const Member& member, const store::DrainedNodes& drained) {
+  *out += "{\"Name\":";
+  model::append_json_string(out, member.name);
+  *out += ",\"Addr\":";
+  model::append_json_string(out, member.address);
+  *out += ",\"Port\":" + std::to_string(member.port) + ",\"Tags\":";
+  append_map(out, member.tags);
+  *out += ",\"Status\":" + std::to_string(member.status);
+  static constexpr std::string_view kVersions[] = {"ProtocolMin", "ProtocolMax", "ProtocolCur",
+                                                   "DelegateMin", "DelegateMax", "DelegateCur"};
+  for (std::size_t i = 0; i < member.versions.size(); ++i) {
+    *out += ",\"" + std::string(kVersions[i]) + "\":" + std::to_string(member.versions[i]);
+  }
+  *out += ",\"id\":\"" + member_id(member.name) + "\",\"statusText\":";
+  const std::string status(member.refused.empty() ? status_text(member.status) : "refused");
+  model::append_json_string(out, status);
+  if (!member.refused.empty()) {
+    *out += ",\"refused\":";
+    model::append_json_string(out, member.refused);
+  }
+  if (std::ranges::count(drained.list(), member.name, &store::DrainedNode::name) > 0)
+    *out += ",\"drained\":true";
+  *out += '}';
+}
+
+// The members are listed even when the store is damaged, because a recovery needs them.
+store::DrainedNodes drained_nodes_of(const store::Store& store) {
+  return state::read_drained_nodes(store.reader()).value_or(store::DrainedNodes());
+}
+
+StringMap status_map(const GossipStatus& status) {
+  return {{"coordinate_resets", "0"},
+          {"encrypted", status.is_encrypted ? "true" : "false"},
+          {"event_queue", std::to_string(status.event_queue)},
+          {"event_time", std::to_string(status.event_time)},
+          {"failed", std::to_string(status.failed)},
+          {"health_score", std::to_string(status.health_score)},
+          {"intent_queue", std::to_string(status.intent_queue)},
+          {"left", std::to_string(status.left)},
+          {"member_time", std::to_string(status.member_time)},
+          {"members", std::to_string(status.members)},
+          {"query_queue", std::to_string(status.query_queue)},
+          {"query_time", std::to_string(status.query_time)}};
+}
+
+std::string settings_json(const StatusBackend::Settings& settings) {
+  std::string body = "{";
+  for (const auto& [name, items] : settings) {
+    if (body.size() > 1) body += ',';
+    model::append_json_string(&body, name);
+    body += ":[";
+    for (const std::string& item : items) {
+      if (body.back() != '[') body += ',';
+      model::append_json_string(&body, item);
+    }
+    body += ']';
+  }
+  return body + "}";
+}
+
+int read_days(std::string_view text) {
+  int days = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
+  if (error != std::errc() || end != text.data() + text.size() || days <= 0)
+    return kStatisticsDaysDefault;
+  return std::min(days, kStatisticsDaysLimit);
+}
+
+std::string statistics_json(const std::vector<state::DayCount>& days) {
+  std::string body = "{\"stats\":[";
+  for (const state::DayCount& day : days) {
+    if (body.back() == '}') body += ',';
+    body += "{\"date\":\"" + day.date +
+            "T00:00:00Z\",\"success_count\":" + std::to_string(day.success_count) +
+            ",\"failed_count\":" + std::to_string(day.failed_count) + "}";
+  }
+  return body + "]}";
+}
+
+}  // namespace
+
+void Api::add_cluster_routes() {
+  const auto status = [this](const ExchangePtr& exchange) {
+    std::string body = "{\"agent\":{\"name\":";
+    model::append_json_string(&body, services_.node_name);
+    body += ",\"version\":\"" + services_.version + "\"},\"serf\":";
+    append_map(&body, status_map(services_.cluster.gossip_status()));
+    body += ",\"tags\":";
+    for (const Member& member : services_.cluster.members()) {
+      if (member.name == services_.node_name) append_map(&body, member.tags);
+    }
+    exchange->json(200, body + "}");
+  };
+  router_.add(net::Method::Get, "/v1", auth::kByPath, status);
+  router_.add(net::Method::Get, "/v1/", auth::kByPath, status);
+
+  router_.add(net::Method::Get, "/v1/members", auth::kByPath, [this](const ExchangePtr& exchange) {
+    auto members = services_.cluster.members();
+    // By name; those that are no members, because they were refused, behind the others.
+    std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
+      return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
+    });
+    const store::DrainedNodes drained = drained_nodes_of(services_.store);
+    std::string body = "[";
+    for (const Member& member : members) {
+      if (body.size() > 1) body += ',';
+      append_member(&body, member, drained);
+    }
+    exchange->add_header("X-Total-Count", std::to_string(members.size()));
+    exchange->json(200, body + "]");
+  });
+
+  router_.add(net::Method::Get, "/v1/leader", auth::kByPath, [this](const ExchangePtr& exchange) {
+    const std::string leader = services_.control.leader_name();
+    for (const Member& member : services_.cluster.members()) {
+      if (leader.empty() || member.name != leader) continue;
+      std::string body;
+      append_member(&body, member, drained_nodes_of(services_.store));
+      exchange->json(200, std::move(body));
+      return;
+    }
+    const Health health = services_.status.health();
+    const bool has_reason = health.why_not_ready.starts_with("no leader");
+    exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
+  });
+
+  router_.add(net::Method::Get, "/v1/isleader", auth::kByPath, [this](const ExchangePtr& exchange) {
+    if (services_.control.is_leader()) {
+      exchange->json(200, "\"I am a leader\"");
+    } else {
+      exchange->json(404, "\"I am a follower\"");
+    }
+  });
+
+  router_.add(net::Method::Get, "/v1/agent/config", auth::kByPath,
+              [this](const ExchangePtr& exchange) {
+                const auto settings = services_.status.settings();
+                if (!settings) return exchange->error(settings.error());
+                exchange->json(200, settings_json(*settings));
+              });
+
+  const auto answer_pause = [](const ExchangePtr& exchange, bool paused) {
+    exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
+  };
+  router_.add(
+      net::Method::Get, "/v1/pause", auth::kByPath,
+      [this, answer_pause](const ExchangePtr& e) { answer_pause(e, services_.jobs.is_paused()); });
+  const auto set_paused = [this, answer_pause](bool paused) {
+    return [this, answer_pause, paused](const ExchangePtr& exchange) {
+      store::SetPauseCommand command;
+      command.set_paused(paused);
+      services_.control.submit(write_of(*exchange, state::Kind::SetPause, command),
+                               [exchange, answer_pause, paused](const Result<std::string>& done) {
+                                 if (done) {
+                                   answer_pause(exchange, paused);
+                                 } else {
+                                   exchange->error(done.error());
+                                 }
+                               });
+    };
+  };
+  router_.add(net::Method::Post, "/v1/pause", auth::kByPath, set_paused(true));
+  router_.add(net::Method::Post, "/v1/unpause", auth::kByPath, set_paused(false));
+
+  router_.add(net::Method::Get, "/v1/stats", auth::on_all_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this, today = services_.clock.wall()](const ExchangePtr& e) {
+                  auto days = state::list_statistics(services_.store.reader(), today,
+                                                     read_days(e->query("days")));
+                  if (!days) {
+                    e->error(days.error());
+                  } else {
+                    e->json(200, statistics_json(*days));
+                  }
+                });
+              });
+}
+
+}  // namespace dkron::api

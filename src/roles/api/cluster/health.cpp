@@ -1,0 +1,136 @@
+// Health, metrics and the redirect of "/" (spec rest-api 9).
+#include <algorithm>
+
+#include "domain/model/jobs/job_json.h"
+#include "extensions/plugin/host.h"
+#include "lib/net/http/gzip.h"
+#include "roles/api/api.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr char kMetricsType[] = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
+
+void append_issues(std::string* body, const std::vector<std::string>& issues) {
+  *body += "\"issues\":[";
+  for (std::size_t i = 0; i < issues.size(); ++i) {
+    if (i > 0) *body += ',';
+    model::append_json_string(body, issues[i]);
+  }
+  *body += ']';
+}
+
+bool wants_html(std::string_view accept) {
+  return accept.empty() || accept.find("text/html") != accept.npos ||
+         accept.find("text/*") != accept.npos || accept.find("*/*") != accept.npos;
+}
+
+std::string_view why_not_ready(const Health& health) {
+  if (health.is_stopping) return "the server is shutting down";
+  if (!health.why_not_ready.empty()) return health.why_not_ready;
+  if (health.leader.empty()) return kLeaderUnknownText;
+  return "starting";
+}
+
+// The families that the request names (`name[]=`), or all. `text`: in Prometheus' format.
+std::string keep_families(std::string text, const std::vector<std::string>& names) {
+  static constexpr std::string_view kStart = "# HELP ";
+  if (names.empty()) return text;
+  std::string kept;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::size_t end = std::min(rest.find("\n# HELP "), rest.size() - 1) + 1;
+    const std::string_view family = rest.substr(0, end);
+    const std::string_view name = family.substr(std::min(kStart.size(), family.size()));
+    if (std::find(names.begin(), names.end(), name.substr(0, name.find(' '))) != names.end())
+      kept += family;
+    rest.remove_prefix(end);
+  }
+  return kept;
+}
+
+}  // namespace
+
+void Api::add_health_routes() {
+  RouteOptions bare;
+  bare.has_cors = false;
+  bare.audience = RouteOptions::Audience::Probe;
+  router_.add(
+      net::Method::Get, "/health", auth::kOpen,
+      [this](const ExchangePtr& exchange) {
+        Health health = services_.status.health();
+        if (services_.plugins != nullptr) health.issues = services_.plugins->health_issues();
+        std::string body = "{";
+        if (!health.issues.empty()) {
+          append_issues(&body, health.issues);
+          body += ',';
+        }
+        body += health.is_leader ? "\"leader\":true," : "\"leader\":false,";
+        body += health.issues.empty() ? "\"status\":\"healthy\"}" : "\"status\":\"unhealthy\"}";
+        exchange->json(health.issues.empty() ? 200 : 503, std::move(body));
+      },
+      bare);
+
+  router_.add(
+      net::Method::Get, "/health/live", auth::kOpen,
+      [](const ExchangePtr& exchange) { exchange->json(200, "{\"status\":\"alive\"}"); }, bare);
+
+  router_.add(
+      net::Method::Get, "/health/ready", auth::kOpen,
+      [this](const ExchangePtr& exchange) {
+        const Health health = services_.status.health();
+        std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
+                                           : "{\"status\":\"not ready\",\"leader\":";
+        model::append_json_string(&body, health.leader);
+        body += ",\"raft_state\":\"" + health.raft_state + "\"";
+        if (!health.is_ready) {
+          body += ',';
+          append_issues(&body, {std::string(why_not_ready(health))});
+        }
+        exchange->json(health.is_ready ? 200 : 503, body + "}");
+      },
+      bare);
+
+  router_.add(net::Method::Get, "/debug/vars", auth::kByPath, [this](const ExchangePtr& exchange) {
+    on_worker(exchange, [variables = services_.status.variables()](const ExchangePtr& e) {
+      e->json(200, variables());
+    });
+  });
+
+  if (services_.metrics != nullptr) {
+    router_.add(net::Method::Get, "/metrics", auth::kByPath, [this](const ExchangePtr& exchange) {
+      services_.metrics->refresh();
+      std::vector<std::string> names;
+      for (const net::QueryParameter& parameter : exchange->request().query) {
+        if (parameter.name == "name[]") names.push_back(parameter.value);
+      }
+      on_worker(exchange, [this, names = std::move(names)](const ExchangePtr& e) {
+        net::Response response;
+        response.headers = {{"Content-Type", kMetricsType}, {"Vary", "Accept-Encoding"}};
+        response.body = keep_families(services_.metrics->text(), names);
+        if (net::accepts_gzip(e->request().headers)) {
+          response.headers.emplace_back("Content-Encoding", "gzip");
+          response.body = net::gzip(response.body);
+        }
+        e->send(std::move(response));
+      });
+    });
+  }
+  if (services_.ui_enabled) {
+    router_.add(
+        net::Method::Get, "/", auth::kOpen,
+        [](const ExchangePtr& exchange) {
+          if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {
+            exchange->error(404, "this path serves only the web UI; the API is at /v1");
+            return;
+          }
+          net::Response response;
+          response.status = 303;
+          response.headers = {{"Location", "ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
+          response.body = "<a href=\"ui/\">See Other</a>.\n\n";
+          exchange->send(std::move(response));
+        },
+        {.audience = RouteOptions::Audience::Page});
+  }
+}
+
+}  // namespace dkron::api

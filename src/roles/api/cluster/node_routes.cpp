@@ -1,0 +1,60 @@
+// /v1/nodes/{name}/drain and /undrain: a drained node stays in the cluster but gets no new runs.
+#include <algorithm>
+#include <string>
+
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "domain/model/unicode.h"
+#include "roles/api/api.h"
+#include "roles/api/submit.h"
+
+namespace dkron::api {
+namespace {
+
+std::string drain_json(const std::string& name, const store::NodeDrainAnswer& answer) {
+  std::string body = answer.has_node() ? "{\"drained\":true" : "{\"drained\":false";
+  model::append_json_member(&body, "name", name);
+  if (answer.has_node()) {
+    model::append_json_member(&body, "since",
+                              format_rfc3339(model::get_time(answer.node().since())));
+    model::append_json_member(&body, "by", answer.node().by());
+  }
+  body += answer.changed() ? ",\"changed\":true" : ",\"changed\":false";
+  return body + ",\"active_runs\":" + std::to_string(answer.active_runs()) + "}";
+}
+
+void set_drained(const Services& services, const ExchangePtr& exchange, bool drained) {
+  const std::string name = exchange->parameter(0);
+  const auto not_found = [exchange, name] {
+    exchange->error(404, "node " + name + " not found; `dkron members` lists the nodes");
+  };
+  if (!model::is_valid_utf8(name)) return exchange->error(400, "the node name is not valid UTF-8");
+  const bool is_member = std::ranges::count(services.cluster.members(), name, &Member::name) > 0;
+  if (drained && !is_member) {
+    const auto nodes = state::read_drained_nodes(services.store.reader());
+    if (!nodes) return exchange->error(nodes.error());
+    if (std::ranges::count(nodes->list(), name, &store::DrainedNode::name) == 0) return not_found();
+  }
+  store::SetNodeDrainCommand command;
+  command.mutable_node()->set_name(name);
+  command.set_drained(drained);
+  submit_and_respond<store::NodeDrainAnswer>(
+      services, exchange, state::Kind::SetNodeDrain, command,
+      [exchange, name, is_member, not_found](const auto& answer) {
+        // A drained node that no longer exists can still be undrained.
+        if (!is_member && !answer.changed() && !answer.has_node()) return not_found();
+        exchange->json(200, drain_json(name, answer));
+      });
+}
+
+}  // namespace
+
+void Api::add_node_routes() {
+  router_.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
+              [this](const ExchangePtr& exchange) { set_drained(services_, exchange, true); });
+  router_.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
+              [this](const ExchangePtr& exchange) { set_drained(services_, exchange, false); });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,175 @@
+// Recovery of running servers, and what to do about fenced ones
+// (docs/operations/outage-recovery.md). None of these routes needs a leader, except the last.
+#include <algorithm>
+#include <boost/json.hpp>
+#include <initializer_list>
+
+#include "coordination/recover/online/coordinator.h"
+#include "domain/model/rows.h"
+#include "roles/api/api.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+using recover::Coordinator;
+
+// An empty body is an empty object. A misspelled field must not turn into a default.
+Result<boost::json::object> read_fields(const Exchange& exchange,
+                                        std::initializer_list<std::string_view> known) {
+  const std::string& body = exchange.request().body;
+  boost::system::error_code error;
+  boost::json::value value = body.empty() ? boost::json::object() : boost::json::parse(body, error);
+  if (error || !value.is_object()) return invalid("the body must be a JSON object");
+  for (const auto& field : value.get_object()) {
+    if (std::ranges::find(known, std::string_view(field.key())) == known.end())
+      return invalid("unknown field \"" + std::string(field.key()) + "\"");
+  }
+  return std::move(value.get_object());
+}
+
+Result<std::string> read_text_field(const boost::json::object& fields, std::string_view name) {
+  const boost::json::value* value = fields.if_contains(name);
+  if (value == nullptr) return std::string();
+  if (!value->is_string() || value->get_string().empty())
+    return invalid(std::string(name) + " must be a string that is not empty");
+  return std::string(value->get_string());
+}
+
+Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
+  for (const net::QueryParameter& parameter : exchange.request().query) {
+    if (parameter.name != "by" && parameter.name != "pretty")
+      return invalid("unknown parameter \"" + parameter.name + "\"; use the fields of the body");
+  }
+  const auto fields = read_fields(exchange, {"id", "paused"});
+  if (!fields) return fail(fields.error());
+  auto id = read_text_field(*fields, "id");
+  if (!id) return fail(id.error());
+  const boost::json::value* paused = fields->if_contains("paused");
+  if (paused != nullptr && !paused->is_bool()) return invalid("paused must be true or false");
+  return Coordinator::Confirmation{std::move(*id), paused != nullptr && paused->get_bool(),
+                                   state::caller_text(caller_of(exchange))};
+}
+
+Result<std::vector<std::string>> read_job_names(const boost::json::object& fields) {
+  const boost::json::value* jobs = fields.if_contains("jobs");
+  const boost::json::array* list = jobs == nullptr ? nullptr : jobs->if_array();
+  if (list == nullptr || list->empty() || list->size() > recover::kJobDiffLimit ||
+      !std::ranges::all_of(*list, &boost::json::value::is_string)) {
+    return invalid("jobs must be a list of 1 to " + std::to_string(recover::kJobDiffLimit) +
+                   " job names");
+  }
+  std::vector<std::string> names;
+  for (const boost::json::value& name : *list) names.emplace_back(name.get_string());
+  return names;
+}
+
+Coordinator::OnPlan respond_with_plan(const ExchangePtr& exchange) {
+  return [exchange](const Result<recover::OnlinePlan>& plan) {
+    if (!plan) return exchange->error(plan.error());
+    exchange->json(200, to_json(*plan));
+  };
+}
+
+Coordinator::OnServer respond_with_server(const ExchangePtr& exchange) {
+  return [exchange](const Result<std::string>& server) {
+    if (!server) return exchange->error(server.error());
+    exchange->json(200, boost::json::serialize(boost::json::object{{"server", *server}}));
+  };
+}
+
+void post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
+  if (auto fields = read_fields(*exchange, {}); !fields) return exchange->error(fields.error());
+  coordinator.plan(respond_with_plan(exchange));
+}
+
+void post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {
+  auto confirmation = read_confirmation(*exchange);
+  if (!confirmation) return exchange->error(confirmation.error());
+  coordinator.apply(std::move(*confirmation), respond_with_plan(exchange));
+}
+
+void get_diff(Coordinator& coordinator, const ExchangePtr& exchange) {
+  coordinator.diff(std::string(exchange->query("server")),
+                   [exchange](const Result<recover::JobDiff>& diff) {
+                     if (!diff) return exchange->error(diff.error());
+                     exchange->json(200, to_json(*diff));
+                   });
+}
+
+void post_merge(Coordinator& coordinator, const ExchangePtr& exchange) {
+  const auto fields = read_fields(*exchange, {"server", "jobs"});
+  if (!fields) return exchange->error(fields.error());
+  const auto server = read_text_field(*fields, "server");
+  if (!server) return exchange->error(server.error());
+  auto jobs = read_job_names(*fields);
+  if (!jobs) return exchange->error(jobs.error());
+  coordinator.merge(*server, std::move(*jobs), respond_with_server(exchange));
+}
+
+void post_rejoin(Coordinator& coordinator, const ExchangePtr& exchange) {
+  const auto fields = read_fields(*exchange, {"server"});
+  if (!fields) return exchange->error(fields.error());
+  const auto server = read_text_field(*fields, "server");
+  if (!server) return exchange->error(server.error());
+  coordinator.rejoin(*server, respond_with_server(exchange));
+}
+
+void get_recovery(Coordinator& coordinator, const ExchangePtr& exchange) {
+  const rpc::Standing own = coordinator.standing();
+  boost::json::array fenced_servers;
+  for (const store::FencedServer& server : coordinator.fenced_servers()) {
+    fenced_servers.push_back({{"name", server.name()},
+                              {"address", server.address()},
+                              {"since", format_rfc3339(model::get_time(server.since()))}});
+  }
+  boost::json::array fenced_by;
+  if (own.fenced_by != 0) {
+    for (const raft::Server& server : own.servers)
+      fenced_by.push_back({{"name", server.node_name}, {"address", server.address}});
+  }
+  exchange->json(200, boost::json::serialize(boost::json::object{
+                          {"node", own.node_name},
+                          {"recovery_epoch", std::to_string(own.recovery_epoch)},
+                          {"has_leader", own.has_leader},
+                          {"fenced", own.fenced_by != 0},
+                          {"fenced_by", std::move(fenced_by)},
+                          {"fenced_servers", std::move(fenced_servers)},
+                          {"last_error", coordinator.last_error()}}));
+}
+
+void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) {
+  store::SetFencedServerCommand command;
+  command.mutable_server()->set_name(exchange->parameter(0));
+  command.set_forget(true);
+  control.submit(write_of(*exchange, state::Kind::SetFencedServer, command),
+                 [exchange](const Result<std::string>& written) {
+                   if (!written) return exchange->error(written.error());
+                   exchange->json(200, "{}");
+                 });
+}
+
+}  // namespace
+
+void Api::add_online_recovery_routes() {
+  const auto add = [this](net::Method method, const std::string& path, auto handler) {
+    const auto serve = [this, handler](const ExchangePtr& exchange) {
+      if (services_.recovery != nullptr) return handler(*services_.recovery, exchange);
+      exchange->error(409, "this server is recovering from a raft/peers.json file");
+    };
+    const auto kind =
+        method == net::Method::Get ? auth::AuditKind::Read : auth::AuditKind::Recovery;
+    router_.add(method, path, auth::kAdmin, serve, {.audit_kind = kind});
+  };
+  add(net::Method::Get, "/v1/recovery", get_recovery);
+  add(net::Method::Post, "/v1/recovery/plan", post_plan);
+  add(net::Method::Post, "/v1/recovery/apply", post_apply);
+  add(net::Method::Get, "/v1/recovery/diff", get_diff);
+  add(net::Method::Post, "/v1/recovery/merge", post_merge);
+  add(net::Method::Post, "/v1/recovery/rejoin", post_rejoin);
+  router_.add(net::Method::Delete, "/v1/recovery/fenced/:name", auth::kAdmin,
+              [this](const ExchangePtr& e) { forget_fenced_server(services_.control, e); },
+              {.audit_kind = auth::AuditKind::Recovery});
+}
+
+}  // namespace dkron::api

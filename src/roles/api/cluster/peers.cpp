@@ -1,0 +1,93 @@
+// The Raft configuration and the gossip pool: listing and removing servers and nodes, and
+// transferring leadership. Any server accepts these requests and forwards them to the leader.
+//
+// Dkron differs: Dkron 4 offers these only over gRPC, apart from POST /v1/leave.
+#include <initializer_list>
+
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+
+namespace dkron::api {
+namespace {
+
+// These requests change the cluster, so a misspelled or misplaced option must not be ignored.
+Result<void> check_only_parameter(const Exchange& exchange, const std::string& allowed) {
+  std::size_t count = 0;
+  for (const net::QueryParameter& parameter : exchange.request().query) {
+    if (parameter.name == "pretty") continue;
+    if (parameter.name != allowed) {
+      return invalid("unknown query parameter " + go::quote(parameter.name) +
+                     ": this request takes only " + allowed);
+    }
+    if (++count > 1) return invalid("the query parameter " + allowed + " is given more than once");
+  }
+  const std::string_view body = go::trim_space(exchange.request().body);
+  if (body.empty() || body == "{}") return {};
+  return invalid("this request takes no body: pass " + allowed + " as a query parameter");
+}
+
+Result<bool> read_force(const Exchange& exchange) {
+  const std::string_view value = exchange.query("force");
+  for (const std::string_view known : {"", "true", "1", "false", "0"}) {
+    if (value == known) return exchange.flag("force");
+  }
+  return invalid("invalid value " + go::quote(value) + " for force: use true or false");
+}
+
+Result<bool> read_only_force(const Exchange& exchange) {
+  if (auto checked = check_only_parameter(exchange, "force"); !checked)
+    return fail(checked.error());
+  return read_force(exchange);
+}
+
+ClusterBackend::OnDone respond_when_done(const ExchangePtr& exchange) {
+  return [exchange](const Result<void>& done) {
+    if (done) return exchange->json(200, "{}");
+    exchange->error(done.error());
+  };
+}
+
+}  // namespace
+
+void Api::add_peer_routes() {
+  constexpr auth::Rule kChange = auth::with_current_token(auth::kByPath);
+  router_.add(net::Method::Get, "/v1/peers", auth::kByPath, [this](const ExchangePtr& exchange) {
+    services_.cluster.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
+  });
+
+  router_.add(net::Method::Delete, "/v1/peers/:id", kChange, [this](const ExchangePtr& exchange) {
+    const auto force = read_only_force(*exchange);
+    if (!force) return exchange->error(force.error());
+    services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
+  });
+
+  router_.add(net::Method::Delete, "/v1/members/:name", kChange,
+              [this](const ExchangePtr& exchange) {
+                const auto force = read_only_force(*exchange);
+                if (!force) return exchange->error(force.error());
+                services_.cluster.remove_failed_node(exchange->parameter(0), *force,
+                                                     respond_when_done(exchange));
+              });
+
+  router_.add(net::Method::Post, "/v1/leader/transfer", kChange,
+              [this](const ExchangePtr& exchange) {
+                if (auto checked = check_only_parameter(*exchange, "to"); !checked)
+                  return exchange->error(checked.error());
+                services_.cluster.transfer_leadership(std::string(exchange->query("to")),
+                                                      respond_when_done(exchange));
+              });
+
+  // Existing clients may send any parameter, so only one that names another node is refused.
+  router_.add(net::Method::Post, "/v1/leave", auth::kByPath, [this](const ExchangePtr& exchange) {
+    if (exchange->has_query("node") || exchange->has_query("name")) {
+      return exchange->error(400,
+                             "this request removes the server that receives it and takes no node "
+                             "name. To remove a failed node, use DELETE /v1/members/NAME");
+    }
+    const auto force = read_force(*exchange);
+    if (!force) return exchange->error(force.error());
+    services_.cluster.leave(*force, respond_when_done(exchange));
+  });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,155 @@
+// /v1/scheduler: pausing and resuming scheduled launches; see state/scheduler_pause.h.
+#include <boost/json.hpp>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/runner/due_jobs.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+#include "roles/api/submit.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kResumeBodyLimitBytes = 1'024;
+
+// The JSON object is left open for further fields.
+std::string pause_json_head(const store::SchedulerPause& pause) {
+  std::string body = "{\"paused\":true";
+  model::append_json_member(&body, "since", format_rfc3339(model::get_time(pause.since())));
+  model::append_json_member(&body, "by", pause.by());
+  return body;
+}
+
+std::string changed_field(const store::SchedulerAnswer& answer) {
+  return answer.changed() ? ",\"changed\":true" : ",\"changed\":false";
+}
+
+// Every value of `missed` in the query and the body. A resume launches jobs and cannot be undone,
+// so a misspelled name is an error.
+Result<std::vector<std::string>> read_missed_values(const net::Request& request) {
+  std::vector<std::string> values;
+  for (const net::QueryParameter& parameter : request.query) {
+    const std::string& name = parameter.name;
+    if (name == "missed") {
+      values.push_back(parameter.value);
+    } else if (name != "by" && name != "pretty") {
+      return invalid("unknown parameter " + go::quote(name) + "; did you mean \"missed\"?");
+    }
+  }
+  // The server drops a parameter with a malformed escape.
+  if (values.empty() && request.target.find("missed=") != std::string::npos)
+    return invalid("missed must be \"policy\" or \"skip\"");
+  if (request.body.empty()) return values;
+  if (request.body.size() > kResumeBodyLimitBytes)
+    return invalid("the body is longer than " + std::to_string(kResumeBodyLimitBytes) + " bytes");
+  boost::json::error_code error;
+  const boost::json::value body = boost::json::parse(request.body, error);
+  if (error || !body.is_object())
+    return invalid("the body must be a JSON object such as {\"missed\": \"skip\"}");
+  for (const auto& field : body.as_object()) {
+    const std::string name(field.key());
+    if (name != "missed")
+      return invalid("unknown field " + go::quote(name) + "; the only field is \"missed\"");
+    if (!field.value().is_string()) return invalid("missed must be \"policy\" or \"skip\"");
+    values.emplace_back(field.value().as_string());
+  }
+  return values;
+}
+
+Result<bool> read_skips_missed(const net::Request& request) {
+  const auto values = read_missed_values(request);
+  if (!values) return fail(values.error());
+  for (const std::string& value : *values) {
+    if (value != "policy" && value != "skip")
+      return invalid("missed must be \"policy\" or \"skip\", not " + go::quote(value));
+    if (value != values->front()) return invalid("missed is given twice with different values");
+  }
+  return !values->empty() && values->front() == "skip";
+}
+
+struct SchedulerStatus {
+  std::optional<store::SchedulerPause> pause;
+  std::vector<runner::DueJob> due_jobs{};  // Only while it is paused.
+};
+
+Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
+  const auto reader = services.store.snapshot();
+  auto pause = state::read_scheduler_pause(*reader);
+  if (!pause) return fail(pause.error());
+  if (!*pause) return SchedulerStatus{};
+  auto due_jobs = runner::list_due_jobs(*reader, services.clock.wall(), TimeZone::local());
+  if (!due_jobs) return fail(due_jobs.error());
+  std::erase_if(*due_jobs, [&grant](const runner::DueJob& job) {
+    return !grant.allows(auth::Capability::Read, job.name);
+  });
+  return SchedulerStatus{std::move(*pause), std::move(*due_jobs)};
+}
+
+void submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
+                   std::string due_jobs) {
+  store::ResumeSchedulerCommand command;
+  command.set_skips_missed(skips_missed);
+  submit_and_respond<store::SchedulerAnswer>(
+      services, exchange, state::Kind::ResumeScheduler, command,
+      [exchange, skips_missed, due_jobs = std::move(due_jobs)](const auto& answer) {
+        std::string body = "{\"paused\":false" + changed_field(answer);
+        model::append_json_member(&body, "missed", skips_missed ? "skip" : "policy");
+        exchange->json(200, body + ",\"due_jobs\":" + (answer.changed() ? due_jobs : "[]") + "}");
+      });
+}
+
+}  // namespace
+
+void Api::add_scheduler_routes() {
+  router_.add(
+      net::Method::Get, "/v1/scheduler", auth::kByPath, [this](const ExchangePtr& exchange) {
+        on_worker(exchange, [this](const ExchangePtr& e) {
+          const auto status = read_scheduler_status(services_, e->grant());
+          if (!status) return e->error(status.error());
+          if (!status->pause) return e->json(200, "{\"paused\":false}");
+          e->json(200, pause_json_head(*status->pause) +
+                           ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
+        });
+      });
+
+  router_.add(
+      net::Method::Post, "/v1/scheduler/pause", auth::kByPath, [this](const ExchangePtr& exchange) {
+        submit_and_respond<store::SchedulerAnswer>(
+            services_, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
+            [exchange](const auto& answer) {
+              exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
+            });
+      });
+
+  // The due jobs are listed first, because they are launched as soon as the resume commits.
+  const auto list_and_resume = [this](const ExchangePtr& exchange, bool skips_missed) {
+    on_worker(exchange, [this, skips_missed](const ExchangePtr& e) {
+      auto status = read_scheduler_status(services_, e->grant());
+      if (!status) return e->error(status.error());
+      if (skips_missed) {
+        for (runner::DueJob& job : status->due_jobs) job.runs = 0;
+      }
+      services_.loop.post([this, e, skips_missed, due = runner::due_jobs_json(status->due_jobs)] {
+        submit_resume(services_, e, skips_missed, due);
+      });
+    });
+  };
+  router_.add(net::Method::Post, "/v1/scheduler/resume", auth::kByPath,
+              [this, list_and_resume](const ExchangePtr& exchange) {
+                const auto skips = read_skips_missed(exchange->request());
+                if (!skips) return exchange->error(skips.error());
+                services_.status.catch_up(
+                    [exchange, list_and_resume, skips = *skips](const Result<void>& caught_up) {
+                      if (!caught_up) return exchange->error(caught_up.error());
+                      list_and_resume(exchange, skips);
+                    });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,235 @@
+#include "roles/api/event_feed.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "roles/api/event_data.h"
+#include "roles/api/event_stream.h"
+
+namespace dkron::api {
+namespace {
+
+template <class Number>
+bool read_part_of_id(std::string_view text, Number* number) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
+  return error == std::errc() && end == text.data() + text.size();
+}
+
+// An event about the cluster needs the same permission as the route that has its content.
+bool may_see_event(const auth::Grant& grant, std::string_view type, const std::string& job_name) {
+  if (!job_name.empty()) return grant.allows(auth::Capability::Read, job_name);
+  if (type == "reset" || grant.allows_all(auth::Capability::Read)) return true;
+  const std::string path = type == "member" ? "/v1/members" : "/v1/" + std::string(type);
+  return auth::authorize(grant.shared_principal(), {auth::kByPath, bit(auth::Verb::Read), path})
+      .has_value();
+}
+
+std::string finished_data(const model::Execution& e, bool is_run_complete) {
+  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
+  data.text("id", e.id())
+      .time("started_at", e.started_at)
+      .time("finished_at", e.finished_at)
+      .raw("success", e.success ? "true" : "false")
+      .text("status", e.success                ? "success"
+                      : !e.canceled_by.empty() ? "cancelled"
+                      : e.lost                 ? "lost"
+                                               : "failed")
+      .raw("run_complete", is_run_complete ? "true" : "false");
+  return data.take();
+}
+
+}  // namespace
+
+// ---- Events
+
+void EventFeed::on_changes(const state::Changes& changes, std::uint64_t index) {
+  if (!complete_behind_) complete_behind_ = Id{index, 0};
+  for (const state::Change& change : changes) {
+    std::visit([this, index](const auto& c) { tell(index, c); }, change);
+  }
+}
+
+void EventFeed::tell(std::uint64_t index, const state::JobChanged& change) {
+  if (!change.definition_changed) return;
+  const std::string& name = change.summary.name;
+  tell(index, "job", name, EventData().text("name", name).text("action", "saved").take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::JobDeleted& change) {
+  tell(index, "job", change.name,
+       EventData().text("name", change.name).text("action", "deleted").take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::AttemptOpened& change) {
+  add(index, "run_launched", change.job->name,
+      [name = change.job->name, group = change.group, attempt = change.attempt, node = change.node,
+       scheduled_at = change.scheduled_at] {
+        return attempt_data(name, group, attempt, node).time("scheduled_at", scheduled_at).take();
+      });
+}
+
+void EventFeed::tell(std::uint64_t index, const state::AttemptStarted& change) {
+  const model::Execution& e = change.execution;
+  outputs_.on_started(change.uid, e);
+  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
+  tell(index, "run_started", e.job_name,
+       data.text("id", e.id()).time("started_at", e.started_at).take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::CancelOrdered& change) {
+  EventData data = attempt_data(change.job_name, change.group, change.attempt, change.node);
+  tell(index, "run_canceling", change.job_name, data.text("by", change.by).take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::AttemptFinished& change) {
+  const model::Execution& e = change.execution;
+  outputs_.on_finished(change.uid, e);
+  model::Execution kept = e;
+  std::string().swap(kept.output);
+  kept.inputs = nullptr;
+  add(index, "run_finished", e.job_name, [kept = std::move(kept), is_last = change.run_complete] {
+    return finished_data(kept, is_last);
+  });
+}
+
+void EventFeed::tell(std::uint64_t index, const state::InstantsSkipped& change) {
+  tell(index, "run_skipped", change.job_name,
+       EventData()
+           .text("job_name", change.job_name)
+           .text("reason", state::reason_name(change.reason))
+           .raw("count", std::to_string(change.count))
+           .take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::RunTooLong& change) {
+  const model::Execution& e = change.execution;
+  tell(index, "run_too_long", e.job_name,
+       attempt_data(e.job_name, e.group, e.attempt, e.node_name).take());
+}
+
+void EventFeed::tell(std::uint64_t index, const state::PauseChanged& change) {
+  tell(index, "pause", "", EventData().raw("paused", change.paused ? "true" : "false").take());
+}
+
+// Nobody knows what happened up to here.
+void EventFeed::tell(std::uint64_t index, const state::StateReplaced&) {
+  events_.clear();
+  complete_behind_ = Id{index, 0};
+  tell(index, "reset", "", "{}");
+  outputs_.list_anew();
+}
+
+void EventFeed::tell(std::uint64_t index, std::string_view type, const std::string& job_name,
+                     std::string data) {
+  add(index, type, job_name, [data = std::move(data)] { return data; });
+}
+
+const std::string& EventFeed::Event::text() const {
+  if (!formatted.empty()) return formatted;
+  if (id != Id())
+    formatted = "id: " + std::to_string(id.first) + '-' + std::to_string(id.second) + '\n';
+  return formatted += event_text(type, make_data());
+}
+
+void EventFeed::add(std::uint64_t index, std::string_view type, const std::string& job_name,
+                    std::function<std::string()> make_data) {
+  last_id_ = last_id_.first == index ? Id{index, last_id_.second + 1} : Id{index, 1};
+  events_.push_back({last_id_, type, job_name, std::move(make_data)});
+  send(events_.back());
+  if (events_.size() <= kKeptEvents) return;
+  complete_behind_ = events_.front().id;
+  events_.pop_front();
+}
+
+void EventFeed::on_leader(std::string name) {
+  if (std::exchange(leader_, std::move(name)) == leader_) return;
+  send(leader_event());
+  outputs_.list_anew();
+}
+
+EventFeed::Event EventFeed::leader_event() const {
+  return {{}, "leader", "", [name = leader_] { return EventData().text("leader", name).take(); }};
+}
+
+void EventFeed::on_member(const std::string& name) {
+  send({{}, "member", "", [&name] { return EventData().text("name", name).take(); }});
+}
+
+// ---- Clients
+
+bool EventFeed::is_wanted(const Client& client, const Event& event) {
+  if (!may_see_event(client.grant, event.type, event.job_name)) return false;
+  const bool is_of_job =
+      client.job_name.empty() || event.job_name.empty() || client.job_name == event.job_name;
+  return is_of_job &&
+         (client.types.empty() || event.type == "reset" || client.types.contains(event.type));
+}
+
+void EventFeed::send(const Event& event) {
+  std::erase_if(clients_, [&event](const Client& client) {
+    return is_wanted(client, event) ? !client.stream->write(event.text())
+                                    : !client.stream->is_open();
+  });
+}
+
+void EventFeed::serve(const ExchangePtr& exchange) {
+  if (clients_.size() + probes_.size() >= kClientLimit) {
+    exchange->error(503, "this server has too many event stream clients; try another server");
+    return;
+  }
+  if (exchange->flag("probe")) return serve_probe(exchange);
+  Client client{std::make_shared<net::BodyStream>(),
+                {},
+                std::string(exchange->query("job")),
+                exchange->grant()};
+  std::string_view types = exchange->query("types");
+  while (!types.empty()) {
+    const std::size_t end = std::min(types.find(','), types.size());
+    if (end > 0) client.types.emplace(types.substr(0, end));
+    types.remove_prefix(std::min(end + 1, types.size()));
+  }
+  client.stream->write("retry: 1000\n\n");
+  const Event leader = leader_event();
+  if (is_wanted(client, leader)) client.stream->write(leader.text());
+  const std::string_view last_id = net::find_header(exchange->request().headers, "Last-Event-ID");
+  if (!last_id.empty()) go_on_behind(last_id, client);
+  clients_.push_back(client);
+  if (exchange->flag("output") || client.types.contains("output"))
+    outputs_.add(client.stream, client.job_name, client.grant);
+  if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
+  answer_events(exchange, client.stream);
+}
+
+void EventFeed::serve_probe(const ExchangePtr& exchange) {
+  const auto stream = std::make_shared<net::BodyStream>();
+  stream->write(event_text("probe", "{}"));
+  const auto timer = probes_.insert(probes_.end(), loop_.make_timer());
+  (*timer)->start(kProbeLength, [this, stream, timer] {
+    stream->write(event_text("end", "{}"));
+    stream->end();
+    probes_.erase(timer);
+  });
+  answer_events(exchange, stream);
+}
+
+void EventFeed::go_on_behind(std::string_view last_id, const Client& client) const {
+  Id id;
+  const std::size_t dash = last_id.find('-');
+  const bool is_ours = dash != last_id.npos &&
+                       read_part_of_id(last_id.substr(0, dash), &id.first) &&
+                       read_part_of_id(last_id.substr(dash + 1), &id.second);
+  if (!is_ours || !complete_behind_ || id < *complete_behind_) {
+    client.stream->write(event_text("reset", "{}"));
+    return;
+  }
+  for (const Event& event : events_) {
+    if (event.id > id && is_wanted(client, event)) client.stream->write(event.text());
+  }
+}
+
+void EventFeed::keep_alive() {
+  std::erase_if(clients_, [](const Client& client) { return !client.stream->write(":\n\n"); });
+  if (!clients_.empty()) timer_->start(kKeepAlive, [this] { keep_alive(); });
+}
+
+}  // namespace dkron::api

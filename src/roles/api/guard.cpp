@@ -1,0 +1,116 @@
+#include "roles/api/guard.h"
+
+#include <algorithm>
+
+#include "lib/base/text/go_text.h"
+
+namespace dkron::api {
+
+using CredentialsKind = auth::Credentials::Kind;
+
+std::string_view find_cookie(const net::Request& request, std::string_view name) {
+  for (std::string_view rest = net::find_header(request.headers, "Cookie"); !rest.empty();) {
+    const std::size_t end = std::min(rest.find(';'), rest.size());
+    const std::string_view pair = go::trim_space(rest.substr(0, end));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
+      return pair.substr(name.size() + 1);
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  return {};
+}
+
+// A proxy may use the Authorization header for a login of its own, so that header comes last unless
+// this server can check it.
+Result<auth::Credentials> Guard::read_credentials(const net::Request& request) const {
+  const auth::Authenticator& authenticator = access_.authenticator;
+  auto header = auth::parse_authorization(net::find_header(request.headers, "Authorization"));
+  if (!authenticator.is_acl_enabled()) return header;
+  std::string_view token = go::trim_space(net::find_header(request.headers, "X-Dkron-Token"));
+  const bool is_usable =
+      header && (header->kind == CredentialsKind::Bearer ||
+                 (header->kind == CredentialsKind::Basic && authenticator.has_password()));
+  if (token.empty() && !is_usable && !is_cross_origin(request))
+    token = find_cookie(request, kSessionCookie);
+  if (token.empty()) return header;
+  if (token.size() > auth::Credentials::kLimitBytes)
+    return fail(ErrorCode::Unauthenticated, "the token is longer than 16 KiB");
+  return auth::Credentials{CredentialsKind::Bearer, std::string(token)};
+}
+
+void Guard::admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Action()> action,
+                  Proceed proceed) {
+  auth::Authenticator& authenticator = access_.authenticator;
+  if (!authenticator.is_required())
+    exchange->set_grant(auth::Grant(auth::unrestricted_principal()));
+  if (!authenticator.is_required() || rule.kind == auth::Rule::Kind::Open)
+    return proceed(std::move(exchange));
+  const auto credentials = read_credentials(exchange->request());
+  if (!credentials) return exchange->error(credentials.error());
+  authenticator.authenticate(
+      rule, *credentials, exchange->request().remote,
+      [exchange, rule, action = std::move(action),
+       proceed = std::move(proceed)](const Result<auth::PrincipalPtr>& principal) {
+        if (!principal) return exchange->error(principal.error());
+        exchange->set_grant(auth::Grant(*principal));
+        auto grant =
+            auth::authorize(*principal, (*principal)->is_admin ? auth::Action{rule} : action());
+        if (!grant) return exchange->error(grant.error());
+        exchange->set_grant(std::move(*grant));
+        proceed(exchange);
+      });
+}
+
+void Guard::on_response(Exchange& exchange, net::Response& response) {
+  const int status = response.status;
+  if (status == 401) add_challenge(exchange.request(), response);
+  if (status == 429)
+    response.headers.emplace_back("Retry-After",
+                                  std::to_string(auth::LoginLimits::kInterval / seconds(1)));
+  const auth::PrincipalPtr& caller = exchange.grant().shared_principal();
+  if (response.stream != nullptr && !caller->proof.empty()) watch(response.stream, caller);
+
+  const bool is_denied = status == 401 || status == 403 || status == 429;
+  auth::AuditEvent& noted = exchange.audit();
+  if (!access_.audit.is_enabled() || (!is_denied && noted.kind == auth::AuditKind::Read)) return;
+  auth::AuditEvent event = std::move(noted);
+  if (event.caller->kind == auth::Principal::Kind::Anonymous) event.caller = caller;
+  event.address = exchange.request().remote;
+  if (event.action.empty())
+    event.action = exchange.request().method_text + " " + exchange.request().path;
+  event.status = status;
+  if (is_denied) event.outcome = auth::AuditOutcome::Denied;
+  if (status >= 400 && event.outcome == auth::AuditOutcome::Succeeded)
+    event.outcome = auth::AuditOutcome::Failed;
+  loop_.post([this, event = std::move(event)] { access_.audit.record(event); });
+}
+
+// The web UI has a login page when tokens are in use, and a Basic challenge would cover it with the
+// browser's own dialog.
+void Guard::add_challenge(const net::Request& request, net::Response& response) const {
+  const auth::Authenticator& authenticator = access_.authenticator;
+  const bool is_from_page = !net::find_header(request.headers, "Sec-Fetch-Mode").empty() ||
+                            !net::find_header(request.headers, "X-Requested-With").empty();
+  if (authenticator.has_password() && !(authenticator.is_acl_enabled() && is_from_page))
+    response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="dkron", charset="UTF-8")");
+  if (authenticator.is_acl_enabled())
+    response.headers.emplace_back("WWW-Authenticate", R"(Bearer realm="dkron")");
+}
+
+// Handlers start streams on the main loop's thread.
+void Guard::watch(const std::shared_ptr<net::BodyStream>& stream, auth::PrincipalPtr principal) {
+  streams_.emplace_back(stream, std::move(principal));
+  if (streams_.size() == 1) timer_->start(kStreamCheckInterval, [this] { check_streams(); });
+}
+
+void Guard::check_streams() {
+  std::erase_if(streams_, [this](const auto& entry) {
+    const auto stream = entry.first.lock();
+    if (stream == nullptr || !stream->is_open()) return true;
+    if (access_.authenticator.is_current(*entry.second)) return false;
+    stream->end();
+    return true;
+  });
+  if (!streams_.empty()) timer_->start(kStreamCheckInterval, [this] { check_streams(); });
+}
+
+}  // namespace dkron::api

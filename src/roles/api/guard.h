@@ -1,0 +1,68 @@
+// Guard: decides whether a request reaches its handler, and audits how it ended.
+//
+// It authenticates the caller, applies the route's rule, and ends the streams of callers who have
+// lost their permissions. Main loop's thread, except where noted.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "domain/auth/audit_log.h"
+#include "domain/auth/authenticator.h"
+#include "lib/base/task_loop.h"
+#include "roles/api/access/login_options.h"
+#include "roles/api/browser_policy.h"
+#include "roles/api/exchange.h"
+
+namespace dkron::api {
+
+// The web UI's credentials: the secret of a token. It is ignored in cross-origin requests.
+inline constexpr std::string_view kSessionCookie = "dkron_session";
+std::string_view find_cookie(const net::Request& request, std::string_view name);
+
+// What the API needs for access control; filled in by agent/.
+struct Access {
+  auth::Authenticator& authenticator;
+  auth::AuditLog& audit;
+  BrowserPolicy browsers{};
+  // What is insecure about this server, for `dkron status`.
+  std::function<std::vector<std::string>()> warnings = [] { return std::vector<std::string>(); };
+  LoginOptions login{};
+};
+
+class Guard {
+ public:
+  static constexpr Duration kStreamCheckInterval = seconds(1);
+
+  Guard(TaskLoop& loop, Access access)
+      : loop_(loop), access_(std::move(access)), timer_(loop.make_timer()) {}
+
+  const Access& access() const { return access_; }
+
+  // Sets the exchange's grant and calls `proceed`, or responds with the refusal. `action` is called
+  // only if a policy must be consulted.
+  using Proceed = std::function<void(ExchangePtr)>;
+  void admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Action()> action,
+             Proceed proceed);
+  Result<auth::Credentials> read_credentials(const net::Request& request) const;
+
+  // Called right before the response is sent, on any thread. Denials are always audited, and other
+  // requests unless the exchange's audit kind is Read.
+  void on_response(Exchange& exchange, net::Response& response);
+
+ private:
+  void add_challenge(const net::Request& request, net::Response& response) const;
+  void watch(const std::shared_ptr<net::BodyStream>& stream, auth::PrincipalPtr principal);
+  void check_streams();
+
+  TaskLoop& loop_;
+  const Access access_;
+  std::vector<std::pair<std::weak_ptr<net::BodyStream>, auth::PrincipalPtr>> streams_;
+  const std::unique_ptr<Timer> timer_;
+};
+
+}  // namespace dkron::api

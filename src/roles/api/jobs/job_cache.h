@@ -1,0 +1,55 @@
+// JobCache: the rendered JSON of jobs by (uid, version), least recently used first out.
+//
+// A list of 10,000 jobs is 10,000 look-ups here and one concatenation. At most kLimitBytes.
+// Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "core/state/index/job_index.h"
+#include "domain/model/jobs/job.h"
+#include "storage/store/store.h"
+
+namespace dkron::api {
+
+class JobCache {
+ public:
+  static constexpr std::size_t kLimitBytes = std::size_t{64} * 1024 * 1024;
+
+  using Rendered = std::shared_ptr<const std::string>;
+
+  // The JSON of each job, read and rendered when it is not there; jobs deleted meanwhile are left
+  // out. Worker threads.
+  // `redact` is called for each job with dependents, and may return what to show in its place.
+  using Redact = std::function<std::optional<model::Job>(const model::Job&)>;
+  Result<std::vector<Rendered>> get(const store::Reader& reader,
+                                    const std::vector<state::JobRef>& jobs,
+                                    const Redact& redact = nullptr);
+
+ private:
+  struct Entry {
+    std::uint64_t uid = 0;
+    std::uint64_t version = 0;
+    Rendered json;
+    bool has_dependents = false;
+  };
+  using Entries = std::list<Entry>;
+
+  const Entry* find_locked(const state::JobRef& job);
+  void put_locked(const model::Job& job, Rendered json);
+
+  std::mutex mutex_;
+  Entries entries_;  // Most recently used first.
+  std::unordered_map<std::uint64_t, Entries::iterator> by_uid_;
+  std::size_t size_bytes_ = 0;
+};
+
+}  // namespace dkron::api

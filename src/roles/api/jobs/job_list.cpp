@@ -1,0 +1,68 @@
+// GET /v1/jobs and GET /v1/backup.
+#include "core/state/access/job_access.h"
+#include "roles/api/api.h"
+#include "roles/api/jobs/job_query.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
+  std::size_t size = 2;
+  for (const auto& json : rendered) size += json->size() + 1;
+  std::string body;
+  body.reserve(size);
+  body += '[';
+  for (const auto& json : rendered) {
+    if (body.size() > 1) body += ',';
+    body += *json;
+  }
+  return body += ']';
+}
+
+}  // namespace
+
+void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page) {
+  const auth::Grant& grant = exchange->grant();
+  JobCache::Redact redact;
+  if (!grant.allows_all(auth::Capability::Read))
+    redact = [&grant](const model::Job& job) { return state::redacted(grant, job); };
+  auto rendered = cache_.get(services_.store.reader(), page.jobs, redact);
+  if (!rendered) return exchange->error(rendered.error());
+  exchange->add_header("X-Total-Count", std::to_string(page.total));
+  std::string body = concatenate(*rendered);
+  if (body.size() > kFileLimitBytes) {
+    add_warning_header(exchange, {"this list exceeds the 64 MiB that POST /v1/restore accepts; "
+                                  "restore it with `dkron import`, or back up with a snapshot"});
+  }
+  exchange->json(200, std::move(body));
+}
+
+void Api::add_job_list_route() {
+  // What POST /v1/restore takes.
+  router_.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
+                  state::IndexQuery query;
+                  state::confine(e->grant(), auth::Capability::Read, &query);
+                  answer_jobs(e, services_.index.list(query));
+                });
+              },
+              {.audit_kind = auth::AuditKind::Export});
+
+  router_.add(net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto page = find_jobs(*e, services_.index, services_.store.reader(),
+                                              services_.clock.wall(), auth::Capability::Read);
+                  if (!page) {
+                    e->error(page.error());
+                    return;
+                  }
+                  answer_jobs(e, *page);
+                });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,246 @@
+#include "roles/api/jobs/job_query.h"
+
+#include <algorithm>
+#include <numeric>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/state/access/job_access.h"
+#include "core/state/views.h"
+#include "lib/base/text/ascii.h"
+#include "roles/api/paging.h"
+
+namespace dkron::api {
+namespace {
+
+using state::SortField;
+
+struct ListQuery {
+  state::IndexQuery index;
+  std::string sort = "id";
+  model::StringMap metadata;
+  model::StringMap tags;
+  std::set<std::string> ids;
+  std::string owner, executor, parent_job;
+  bool can_match = true;
+};
+
+std::optional<SortField> index_field(std::string_view name) {
+  if (name == "id" || name == "name") return SortField::Name;
+  if (name == "displayname") return SortField::Displayname;
+  if (name == "success_count") return SortField::SuccessCount;
+  if (name == "error_count") return SortField::ErrorCount;
+  if (name == "last_success") return SortField::LastSuccess;
+  if (name == "last_error") return SortField::LastError;
+  if (name == "last_missed") return SortField::LastMissed;
+  if (name == "next") return SortField::Next;
+  if (name == "due") return SortField::Due;
+  if (name == "status") return SortField::Status;
+  if (name == "disabled") return SortField::Disabled;
+  return std::nullopt;
+}
+
+// Digits that sort as the times do; those of RFC 3339 do not, because final zeros are cut.
+std::string time_key(Instant t) {
+  const std::string seconds =
+      std::to_string(1'000'000'000'000 + (t.unix_seconds() - Instant::kZeroSeconds));
+  return seconds + std::to_string(1'000'000'000 + t.nanos());
+}
+
+// The text that jobs are sorted by for fields that the index lacks; null for an unknown field.
+using Text = std::string (*)(const model::Job&);
+Text definition_field(std::string_view name) {
+  if (name == "schedule") return [](const model::Job& j) { return j.schedule; };
+  if (name == "timezone") return [](const model::Job& j) { return j.timezone; };
+  if (name == "owner") return [](const model::Job& j) { return j.owner; };
+  if (name == "owner_email") return [](const model::Job& j) { return j.owner_email; };
+  if (name == "executor") return [](const model::Job& j) { return j.executor; };
+  if (name == "parent_job") return [](const model::Job& j) { return j.parent_job; };
+  if (name == "concurrency") return [](const model::Job& j) { return j.concurrency; };
+  if (name == "retries")
+    return [](const model::Job& j) { return std::to_string(1'000'000'000 + j.retries); };
+  if (name == "ephemeral")
+    return [](const model::Job& j) { return std::string(j.ephemeral ? "1" : "0"); };
+  if (name == "starts_at") return [](const model::Job& j) { return time_key(j.starts_at); };
+  if (name == "expires_at") return [](const model::Job& j) { return time_key(j.expires_at); };
+  return nullptr;
+}
+
+// "name[KEY]" -> KEY.
+bool bracketed(std::string_view name, std::string_view prefix, std::string* key) {
+  if (!name.starts_with(prefix) || !name.ends_with(']')) return false;
+  name.remove_prefix(prefix.size());
+  name.remove_suffix(1);
+  *key = name;
+  return !name.empty();
+}
+
+template <class Fits>
+bool has_all(const std::optional<model::StringMap>& map, const model::StringMap& wanted,
+             Fits fits) {
+  return std::ranges::all_of(wanted, [&](const auto& pair) {
+    if (!map) return false;
+    const auto found = map->find(pair.first);
+    return found != map->end() && fits(found->second, pair.second);
+  });
+}
+
+// "web" is also asked of those that want one node of it, "web:1".
+bool is_tag(const std::string& tag, const std::string& wanted) {
+  const auto filter = model::parse_tag_filter(tag);
+  return tag == wanted || (filter && filter->value == wanted);
+}
+
+// Of `missed_within`, a duration as 24h; the zero time: it does not matter.
+Result<Instant> missed_since(const Exchange& exchange, Instant now) {
+  const std::string_view text = exchange.query("missed_within");
+  if (text.empty()) return Instant();
+  const auto length = parse_duration(text);
+  if (!length) return fail(ErrorCode::InvalidArgument, "missed_within: " + length.error().message);
+  return now - *length;
+}
+
+state::Terms terms_of_query(const ListQuery& query) {
+  using state::TermKind;
+  state::Terms terms;
+  const auto add = [&terms](TermKind kind, std::string_view key, std::string_view value) {
+    terms.push_back(state::make_term(kind, key, value));
+  };
+  for (const auto& [key, value] : query.metadata) add(TermKind::Metadata, key, value);
+  for (const auto& [key, value] : query.tags) add(TermKind::Tag, key, value);
+  if (!query.owner.empty()) add(TermKind::Owner, "", query.owner);
+  if (!query.executor.empty()) add(TermKind::Executor, "", query.executor);
+  if (!query.parent_job.empty()) add(TermKind::Parent, "", query.parent_job);
+  return terms;
+}
+
+// Returns false if `status` or `disabled` has a value that no job can have.
+bool read_state_conditions(const Exchange& exchange, state::JobConditions* conditions) {
+  const std::string_view status = exchange.query("status");
+  const std::string_view disabled = exchange.query("disabled");
+  if (!status.empty()) {
+    conditions->status = state::parse_status(status);
+    if (conditions->status == state::Status::None && status != "untriggered") return false;
+  }
+  if (!disabled.empty()) conditions->disabled = disabled == "true";
+  return disabled.empty() || disabled == "true" || disabled == "false";
+}
+
+Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
+  ListQuery query;
+  const auto since = missed_since(exchange, now);
+  if (!since) return fail(since.error());
+  for (const net::QueryParameter& p : exchange.request().query) {
+    std::string key;
+    if (bracketed(p.name, "metadata[", &key)) {
+      query.metadata.emplace(key, p.value);
+    } else if (bracketed(p.name, "tags[", &key)) {
+      query.tags.emplace(key, p.value);
+    } else if (p.name == "id" && !p.value.empty()) {
+      query.ids.insert(p.value);
+    }
+  }
+  query.owner = exchange.query("owner");
+  query.executor = exchange.query("executor");
+  query.parent_job = exchange.query("parent_job");
+  query.index.conditions.terms = terms_of_query(query);
+  query.can_match = read_state_conditions(exchange, &query.index.conditions);
+  query.index.text = exchange.query("q");
+  if (!exchange.query("_sort").empty()) query.sort = exchange.query("_sort");
+  query.index.descending = exchange.query("_order") == "DESC";
+  const Page page = read_page(exchange);
+  query.index.start = page.start;
+  query.index.end = page.end;
+
+  const auto field = index_field(query.sort);
+  if (field) {
+    query.index.sort = *field;
+  } else if (definition_field(query.sort) == nullptr) {
+    return fail(ErrorCode::InvalidArgument, "cannot sort by " + query.sort);
+  }
+  if (query.ids.empty() && since->is_zero()) return query;
+  query.index.filter = [ids = query.ids, since = *since](const state::JobSummary& job) {
+    return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0);
+  };
+  return query;
+}
+
+bool matches_definition(const ListQuery& query, const model::Job& job) {
+  return has_all(job.metadata, query.metadata, std::equal_to<>()) &&
+         has_all(job.tags, query.tags, is_tag) &&
+         (query.owner.empty() || job.owner == query.owner) &&
+         (query.executor.empty() || job.executor == query.executor) &&
+         (query.parent_job.empty() || std::ranges::count(job.all_parents(), query.parent_job) > 0);
+}
+
+// Reads the definitions of the jobs that the index cannot decide, and returns those that match.
+Result<std::vector<state::JobRef>> confirm_undecided(const ListQuery& query,
+                                                     const state::JobIndex& index,
+                                                     const store::Reader& reader) {
+  const std::vector<state::JobRef> undecided = index.undecided(query.index);
+  std::vector<std::string_view> names;
+  names.reserve(undecided.size());
+  for (const state::JobRef& job : undecided) names.emplace_back(job.name);
+  std::vector<state::JobRef> confirmed;
+  auto visited = state::visit_definitions(reader, names, [&](std::size_t i, const model::Job& job) {
+    if (matches_definition(query, job)) confirmed.push_back(undecided[i]);
+  });
+  if (!visited) return fail(visited.error());
+  return confirmed;
+}
+
+// Sorts the matches by a field that only their definitions have, and returns the page.
+Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state::JobIndex& index,
+                                             const store::Reader& reader) {
+  state::IndexQuery all = query.index;
+  all.start = 0;
+  all.end = UINT64_MAX;
+  state::IndexPage candidates = index.list(all);
+  const Text text = definition_field(query.sort);
+  std::vector<std::size_t> by_name(candidates.jobs.size());
+  std::iota(by_name.begin(), by_name.end(), 0);
+  std::sort(by_name.begin(), by_name.end(), [&](std::size_t a, std::size_t b) {
+    return candidates.jobs[a].name < candidates.jobs[b].name;
+  });
+  std::vector<std::string_view> names;
+  for (const std::size_t place : by_name) names.emplace_back(candidates.jobs[place].name);
+  std::vector<std::optional<std::string>> matches(candidates.jobs.size());
+  auto visited = state::visit_definitions(reader, names, [&](std::size_t i, const model::Job& job) {
+    matches[by_name[i]] = ascii_lower(text(job));
+  });
+  if (!visited) return fail(visited.error());
+  std::vector<std::pair<std::string, state::JobRef>> rows;
+  for (std::size_t i = 0; i < matches.size(); ++i) {
+    if (matches[i]) rows.emplace_back(std::move(*matches[i]), std::move(candidates.jobs[i]));
+  }
+  std::stable_sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) {
+    return query.index.descending ? b.first < a.first : a.first < b.first;
+  });
+  state::IndexPage page;
+  page.total = rows.size();
+  for (std::uint64_t i = query.index.start;
+       i < std::min<std::uint64_t>(rows.size(), query.index.end); ++i) {
+    page.jobs.push_back(std::move(rows[i].second));
+  }
+  return page;
+}
+
+}  // namespace
+
+Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
+                                   const store::Reader& reader, Instant now,
+                                   auth::Capability capability) {
+  auto query = parse_query(exchange, now);
+  if (!query) return fail(query.error());
+  if (!query->can_match) return state::IndexPage();
+  state::confine(exchange.grant(), capability, &query->index);
+  auto confirmed = confirm_undecided(*query, index, reader);
+  if (!confirmed) return fail(confirmed.error());
+  query->index.confirmed = std::move(*confirmed);
+  if (!index_field(query->sort)) return list_by_definitions(*query, index, reader);
+  return index.list(query->index);
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,20 @@
+// Which jobs a request means: the filters, the order and the page of GET /v1/jobs (spec rest-api
+// 4.1).
+//
+// Filters are answered from the job index. Definitions are read only for jobs that the index cannot
+// decide, and to sort the matches by a field that the index lacks.
+#pragma once
+
+#include "core/state/index/job_index.h"
+#include "roles/api/exchange.h"
+#include "storage/store/store.h"
+
+namespace dkron::api {
+
+// Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.
+// It finds only jobs on which the caller has the capability.
+Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
+                                   const store::Reader& reader, Instant now,
+                                   auth::Capability capability);
+
+}  // namespace dkron::api

@@ -1,0 +1,233 @@
+// One job: create, read, replace, delete, run, toggle (spec rest-api 4.2-4.6).
+#include "core/state/access/job_access.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_file.h"
+#include "domain/model/jobs/job_json.h"
+#include "lib/base/log.h"
+#include "roles/api/api.h"
+#include "roles/api/warnings.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+// A refused definition has another text than other refusals.
+void answer_refusal(const ExchangePtr& exchange, const Error& error) {
+  if (error.code == ErrorCode::InvalidArgument) {
+    // A hint follows Dkron 4's text, which includes the period.
+    std::string text = "Job validation failed: " + error.message;
+    const std::size_t hint = text.ends_with(')') ? text.rfind(" (hint: ") : text.npos;
+    exchange->error(400, text.insert(std::min(hint, text.size()), "."));
+  } else {
+    exchange->error(error);
+  }
+}
+
+// A caller who cannot read the executions still learns how the run that it waited for has ended.
+void add_run_result(Exchange& exchange, const store::Reader& reader, const model::Job& job,
+                    std::int64_t group) {
+  const auto runs = state::list_runs(reader, job.uid);
+  if (!runs) return;
+  const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+  // An ephemeral job is deleted after its success.
+  if (run == runs->end() && !job.ephemeral) return;
+  const bool has_succeeded =
+      run == runs->end() || run->status == state::RunRecord::Status::Succeeded;
+  exchange.add_header("X-Dkron-Result", has_succeeded ? "success" : "failed");
+}
+
+// A path rule that has only `update` lets POST replace a job, but not add one.
+Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& index,
+                              const std::string& name) {
+  state::JobRef existing;
+  if (exchange.request().method != net::Method::Post || index.find(name, &existing)) return {};
+  const auth::Action create{auth::on_job(auth::Capability::Write), bit(auth::Verb::Create),
+                            "/v1/jobs", name};
+  return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
+}
+
+}  // namespace
+
+void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) {
+  // Elsewhere the leader decides: this server may not know yet that the pause is over.
+  if (services_.control.is_leader() && services_.jobs.is_paused())
+    return exchange->error(503, kPausedText);
+  std::vector<std::string> warnings;
+  auto job = model::parse_job(exchange->request().body, true, &warnings);
+  if (!job) {
+    return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
+  }
+  if (job->name.empty()) job->name = name_in_path;
+  if (!name_in_path.empty() && job->name != name_in_path) {
+    return exchange->error(400, "name in path and body differ");
+  }
+  exchange->audit().target = job->name;
+  const auth::Grant& grant = exchange->grant();
+  state::set_default_owner(grant.principal(), &*job);
+  if (grant.principal().is_admin) return save_job(exchange, std::move(*job), std::move(warnings));
+  if (auto allowed = check_may_create(*exchange, services_.index, job->name); !allowed)
+    return exchange->error(allowed.error());
+  if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
+    return exchange->error(auth::deny(grant.principal(), auth::Capability::Run, job->name).value());
+  const auto wanted = std::make_shared<model::Job>(std::move(*job));
+  after_check(
+      exchange, state::needs_store(grant, *wanted),
+      [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
+      [this, exchange, wanted, warnings] { save_job(exchange, std::move(*wanted), warnings); });
+}
+
+void Api::save_job(const ExchangePtr& exchange, model::Job job, std::vector<std::string> warnings) {
+  // A bad definition is told as such also while there is no leader.
+  const bool is_leader = services_.control.is_leader();
+  if (const auto valid = is_leader ? Result<void>() : services_.jobs.validate(job); !valid) {
+    return answer_refusal(exchange, valid.error());
+  }
+  const auto options = read_write_options(*exchange);
+  if (!options) return exchange->error(options.error());
+  services_.control.set_job(
+      std::move(job), {false, *options},
+      [this, exchange, warnings = std::move(warnings),
+       repeatable = options->repeatable](const Result<model::Job>& stored) {
+        if (!stored) return answer_refusal(exchange, stored.error());
+        if (!exchange->flag("runoncreate") || stored->disabled)
+          return answer_created(exchange, *stored, warnings);
+        state::WriteOptions run_options = caller_options(*exchange);
+        run_options.repeatable = continued(repeatable, 1);
+        exchange->audit().detail = "with runoncreate";
+        // The answer waits for the launch, which a crash behind it would lose without a word.
+        services_.control.run_job(
+            stored->name, {false, false, run_options},
+            [this, exchange, warnings = warnings,
+             job = *stored](const Result<state::StartedRun>& run) mutable {
+              if (!run) {
+                log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
+                warnings.push_back("runoncreate: " + run.error().message);
+              }
+              answer_created(exchange, job, warnings);
+            });
+      });
+}
+
+void Api::answer_created(const ExchangePtr& exchange, const model::Job& job,
+                         std::vector<std::string> warnings) {
+  for (std::string& found : find_warnings(services_, job)) warnings.push_back(std::move(found));
+  if (model::has_malformed_characters(exchange->request().body))
+    warnings.emplace_back(kMalformedText);
+  log_warnings(job.name, warnings);
+  add_warning_header(exchange, warnings);
+  exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
+  answer_stored(exchange, 201, job);
+}
+
+void Api::delete_job(const ExchangePtr& exchange) {
+  const auto options = read_write_options(*exchange);
+  if (!options) return exchange->error(options.error());
+  on_worker(exchange, [this, options = *options](const ExchangePtr& e) {
+    auto job = read_job(e, e->parameter(0), [this](const ExchangePtr& late) { delete_job(late); });
+    if (!job) return;
+    services_.loop.post([this, e, options, job = std::move(*job)] {
+      services_.control.delete_job(job.name, options, [this, e, job](const Result<void>& done) {
+        if (done) {
+          answer_stored(e, 200, job);
+        } else {
+          e->error(done.error());
+        }
+      });
+    });
+  });
+}
+
+void Api::run_job(const ExchangePtr& exchange) {
+  const auto write = read_write_options(*exchange);
+  if (!write) return exchange->error(write.error());
+  auto inputs = model::parse_run_inputs(exchange->request().body);
+  if (!inputs) return exchange->error(inputs.error());
+  if (const auto more =
+          *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
+    add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
+  const state::RunOptions options{exchange->flag("respect_concurrency"), exchange->flag("wait"),
+                                  *write, std::move(*inputs)};
+  after_check(
+      exchange, state::needs_store(exchange->grant(), options.inputs),
+      [exchange, inputs = options.inputs](const store::Reader& reader) {
+        return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
+      },
+      [this, exchange, options] { start_run(exchange, exchange->parameter(0), options); });
+}
+
+void Api::repeat_run(const ExchangePtr& exchange) {
+  const auto write = read_write_options(*exchange);
+  if (!write) return exchange->error(write.error());
+  // A replay passes the inputs of somebody else's run.
+  const auth::Grant& grant = exchange->grant();
+  if (const std::string& name = exchange->parameter(0); !grant.allows(auth::Capability::Logs, name))
+    return exchange->error(auth::deny(grant.principal(), auth::Capability::Logs, name).value());
+  find_run(exchange, [this, write = *write](const ExchangePtr& e, const model::Job& job,
+                                            const model::Execution& run) {
+    start_run(e, job.name,
+              {e->flag("respect_concurrency"), e->flag("wait"), write, run.inputs, run.id(),
+               run.scheduled_at});
+  });
+}
+
+void Api::start_run(const ExchangePtr& exchange, const std::string& name,
+                    const state::RunOptions& options) {
+  services_.control.run_job(
+      name, options,
+      [this, exchange, wait = options.wait](const Result<state::StartedRun>& started) {
+        if (!started) return exchange->error(started.error());
+        exchange->add_header("Location", exchange->request().target);
+        exchange->add_header("X-Dkron-Group", std::to_string(started->group));
+        // As the original answers, even when the run is over.
+        if (!wait) return answer_stored(exchange, 200, started->job);
+        on_worker(exchange,
+                  [this, before = started->job, group = started->group](const ExchangePtr& e) {
+                    if (!e->grant().allows(auth::Capability::Logs, before.name))
+                      add_run_result(*e, services_.store.reader(), before, group);
+                    auto now = state::find_job(services_.store.reader(), before.name);
+                    answer_stored(e, 200, now && *now ? **now : before);
+                  });
+      });
+}
+
+void Api::toggle_job(const ExchangePtr& exchange) {
+  const auto options = read_write_options(*exchange);
+  if (!options) return exchange->error(options.error());
+  auto wish = state::ToggleWish::Flip;
+  if (exchange->has_query("disabled")) {
+    wish = exchange->flag("disabled") ? state::ToggleWish::Disable : state::ToggleWish::Enable;
+  }
+  services_.control.toggle_job(exchange->parameter(0), wish, *options,
+                               [this, exchange](const Result<model::Job>& job) {
+                                 if (!job) return exchange->error(job.error());
+                                 exchange->add_header("Location", exchange->request().target);
+                                 answer_stored(exchange, 200, *job);
+                               });
+}
+
+void Api::add_job_routes() {
+  using net::Method;
+  router_.add(Method::Post, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+              [this](const ExchangePtr& e) { set_job(e, ""); },
+              {.other_verbs = bit(auth::Verb::Update)});
+  router_.add(Method::Patch, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+              [this](const ExchangePtr& e) { set_job(e, ""); });
+  router_.add(Method::Put, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
+              [this](const ExchangePtr& e) { set_job(e, e->parameter(0)); });
+  router_.add(Method::Get, "/v1/jobs/:job", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& e) { answer_job(e, 200, e->parameter(0)); });
+  router_.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
+              [this](const ExchangePtr& e) { delete_job(e); });
+  router_.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Run),
+              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
+  router_.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Run),
+              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
+  router_.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
+              auth::on_job(auth::Capability::Run), [this](const ExchangePtr& e) { repeat_run(e); },
+              {.audit_kind = auth::AuditKind::Run});
+  router_.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
+              [this](const ExchangePtr& e) { toggle_job(e); });
+}
+
+}  // namespace dkron::api

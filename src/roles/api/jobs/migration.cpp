@@ -1,0 +1,159 @@
+// What `dkron import` needs: checking a job without saving it, and importing a job's history.
+#include <algorithm>
+#include <charconv>
+
+#include "core/state/access/job_access.h"
+#include "domain/model/imported_history.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "migration.pb.h"
+#include "roles/api/api.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/submit.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+// JSON can take six bytes for one byte of output.
+constexpr std::size_t kImportBodyLimitBytes = 8 * model::kImportedOutputLimitBytes;
+
+Result<void> read_import_count(const std::string& name, std::string_view text,
+                               store::JobState* results) {
+  std::int32_t count = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+  if (error != std::errc() || end != text.data() + text.size() || count < 0)
+    return invalid(name + " must be a whole number from 0 to 2147483647");
+  if (name == "success_count") {
+    results->set_success_count(count);
+  } else {
+    results->set_error_count(count);
+  }
+  return {};
+}
+
+Result<void> read_import_executions(const codec::JsonValue& list,
+                                    store::ImportHistoryCommand* command) {
+  if (!list.is(codec::ValueKind::List)) return invalid("executions must be a list");
+  for (const auto& entry : list) {
+    auto execution = model::read_exported_execution(entry.value);
+    if (!execution) return fail(execution.error());
+    store::ImportedExecution* added = command->add_executions();
+    *added->mutable_row() = model::to_row(*execution);
+    added->set_output(std::move(execution->output));
+    // The leader refuses the command, so the rest need not take memory.
+    if (static_cast<std::size_t>(command->executions_size()) > model::kImportedExecutionsLimit)
+      break;
+  }
+  return {};
+}
+
+store::Time* import_time_field(const std::string& name, store::ImportHistoryCommand* command) {
+  if (name == "last_success") return command->mutable_results()->mutable_last_success();
+  if (name == "last_error") return command->mutable_results()->mutable_last_error();
+  return name == "next" ? command->mutable_phase() : command->mutable_enable_after();
+}
+
+Result<void> read_import_field(const std::string& name, const codec::JsonValue& value,
+                               store::ImportHistoryCommand* command) {
+  if (name == "executions") return read_import_executions(value, command);
+  if (name.ends_with("_count"))
+    return read_import_count(name, value.raw(), command->mutable_results());
+  if (name == "status") {
+    if (!value.is(codec::ValueKind::String)) return invalid("status must be a string");
+    command->mutable_results()->set_status(value.text());
+  } else if (name == "add_to_counters") {
+    if (!value.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");
+    command->set_adds_to_counters(value.raw() == "true");
+  } else {
+    const auto time = model::read_exported_time(value, name);
+    if (!time) return fail(time.error());
+    if (!time->is_zero()) model::set_time(import_time_field(name, command), *time);
+  }
+  return {};
+}
+
+Result<store::ImportHistoryCommand> read_import_command(const Exchange& exchange) {
+  const std::string& body = exchange.request().body;
+  if (model::has_malformed_characters(body)) return invalid("the request is not valid UTF-8");
+  const auto fields =
+      read_json_fields(body, {"success_count", "error_count", "last_success", "last_error",
+                              "status", "next", "executions", "add_to_counters", "enable_after"});
+  if (!fields) return fail(fields.error());
+  store::ImportHistoryCommand command;
+  if (auto valid = model::validate_name(exchange.parameter(0)); !valid) return fail(valid.error());
+  command.set_name(exchange.parameter(0));
+  for (const auto& [name, value] : *fields) {
+    if (auto read = read_import_field(name, value, &command); !read) return fail(read.error());
+  }
+  return command;
+}
+
+// Adds the warnings of a save, or fails as the save would.
+Result<void> try_definition(const Services& services, model::Job job,
+                            std::vector<std::string>* warnings) {
+  if (auto valid = services.jobs.validate(job); !valid) return valid;
+  if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
+    return invalid("the job is larger than 256 KiB");
+  if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
+    job.next = model::next_activation(job, *schedule, services.clock.wall());
+  for (std::string& warning : find_warnings(services, job)) warnings->push_back(std::move(warning));
+  return {};
+}
+
+std::string verdict_json(const Services& services, const model::Job& job,
+                         std::vector<std::string> warnings) {
+  const auto valid = try_definition(services, job, &warnings);
+  const auto obstacle = valid ? find_run_obstacle(services, job) : std::nullopt;
+  if (obstacle && std::ranges::count(warnings, *obstacle) == 0) warnings.push_back(*obstacle);
+  const bool runs = valid && !obstacle;
+  std::string body = valid ? "{\"valid\":true" : "{\"valid\":false";
+  if (!valid) model::append_json_member(&body, "error", valid.error().message);
+  body += runs ? ",\"runs\":true,\"warnings\":[" : ",\"runs\":false,\"warnings\":[";
+  for (const std::string& warning : warnings) {
+    if (body.back() != '[') body += ',';
+    model::append_json_string(&body, warning);
+  }
+  return body + "]}";
+}
+
+}  // namespace
+
+void Api::add_migration_routes() {
+  router_.add(net::Method::Post, "/v1/validate", auth::on_some_jobs(auth::Capability::Write),
+              [this](const ExchangePtr& exchange) {
+                std::vector<std::string> warnings;
+                auto parsed = model::parse_job(exchange->request().body, false, &warnings);
+                if (!parsed) return exchange->error(parsed.error());
+                const auto job = std::make_shared<model::Job>(std::move(*parsed));
+                // The warnings reveal which secrets exist, so the caller must be allowed to save
+                // the job.
+                after_check(
+                    exchange, state::needs_store(exchange->grant(), *job),
+                    [exchange, job](const store::Reader& reader) {
+                      return state::authorize_save(reader, exchange->grant(), *job);
+                    },
+                    [this, exchange, job, warnings] {
+                      exchange->json(200, verdict_json(services_, *job, warnings));
+                    });
+              },
+              {.audit_kind = auth::AuditKind::Read});
+
+  router_.add(net::Method::Post, "/v1/jobs/:job/import", auth::on_job(auth::Capability::Write),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  auto command = read_import_command(*e);
+                  if (!command) return e->error(command.error());
+                  services_.loop.post([this, e, command = std::move(*command)] {
+                    submit_and_respond<store::ImportHistoryAnswer>(
+                        services_, e, state::Kind::ImportHistory, command, [e](const auto& answer) {
+                          e->json(200, "{\"added_executions\":" +
+                                           std::to_string(answer.added_executions()) + "}");
+                        });
+                  });
+                });
+              },
+              {.body_limit_bytes = kImportBodyLimitBytes});
+}
+
+}  // namespace dkron::api

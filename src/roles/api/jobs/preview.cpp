@@ -1,0 +1,166 @@
+// When a schedule would fire, before anybody saves it.
+//
+// Dkron differs: the original has no such thing.
+#include <algorithm>
+#include <cmath>
+
+#include "core/state/calendars/calendars.h"
+#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+#include "roles/api/jobs/expected_load.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::int64_t kUsualCount = 10;
+constexpr std::int64_t kCountLimit = 1'000;
+
+void append_texts(std::string* out, const std::vector<std::string>& texts) {
+  *out += '[';
+  for (const std::string& text : texts) {
+    if (out->back() != '[') *out += ',';
+    model::append_json_string(out, text);
+  }
+  *out += ']';
+}
+
+// "a,b"
+std::vector<std::string> read_names(std::string_view text) {
+  std::vector<std::string> names;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find(','), text.size());
+    if (end > 0) names.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return names;
+}
+
+std::string offset_text(std::int32_t seconds) {
+  const std::string time = format_rfc3339(Instant::from_unix(0), seconds);
+  return seconds == 0 ? "UTC" : "UTC" + time.substr(19);
+}
+
+// What becomes of a time that the clocks skip when they go forward at `change`; "" when nothing was
+// due in it.
+std::string describe_gap(model::Job job, const TimeZone& zone, Instant change) {
+  job.last_instant = {};
+  const auto next_with = [&job, change](const std::string& policy) {
+    job.dst_policy = policy;
+    const auto schedule = model::parse_schedule(job, TimeZone::local());
+    return schedule ? model::next_activation(job, *schedule, change - nanoseconds(1)) : Instant();
+  };
+  const Instant as_set = next_with(job.dst_policy);
+  const Instant without = next_with("skip");
+  if (next_with("run_once_after_gap") == without) return "";
+  const std::int32_t before = zone.to_civil(change - nanoseconds(1)).utc_offset_seconds;
+  const std::int32_t after = zone.to_civil(change).utc_offset_seconds;
+  const std::string from = format_rfc3339(change, before);
+  const std::string until = format_rfc3339(change, after);
+  return "on " + from.substr(0, 10) + " the clocks skip " + from.substr(11, 5) + " to " +
+         until.substr(11, 5) + ", which includes a scheduled time: " +
+         (as_set == without
+              ? "the job does not run then"
+              : "the job runs at " + format_rfc3339(as_set, after).substr(11, 5) + " instead");
+}
+
+// What becomes of `instant` if the clocks show its time twice; "" if they do not.
+std::string describe_repetition(const model::Job& job, const cron::Schedule& schedule,
+                                Instant instant) {
+  const TimeZone& zone = schedule.zone();
+  const Instant undelayed = instant - schedule.delay();
+  const auto found = zone.from_civil(zone.to_civil(undelayed).civil);
+  if (schedule.kind() != cron::Schedule::Kind::Fields || found.kind != TimeZone::Kind::Repeated)
+    return "";
+  const Instant second = found.after + schedule.delay();
+  const bool runs_twice = schedule.next_after(second - nanoseconds(1)) == second;
+  const bool has_choice = job.dst_policy.empty() || job.dst_policy == "reference";
+  const auto shown_by = [&zone, &found](Instant clock) {
+    return format_rfc3339(found.transition, zone.to_civil(clock).utc_offset_seconds);
+  };
+  return "on " + shown_by(found.after).substr(0, 10) + " the times from " +
+         shown_by(found.after).substr(11, 5) + " to " + shown_by(found.before).substr(11, 5) +
+         " occur twice, which includes a scheduled time: " +
+         (runs_twice ? "the job runs twice" : "the job runs only the first time") +
+         (has_choice ? " (see dst_policy)" : "");
+}
+
+}  // namespace
+
+void Api::preview(const ExchangePtr& exchange) {
+  model::Job job;
+  job.name = exchange->has_query("name") ? std::string(exchange->query("name")) : "preview";
+  job.schedule = exchange->query("schedule");
+  job.timezone = exchange->query("timezone");
+  job.dst_policy = exchange->query("dst_policy");
+  const auto jitter = parse_duration(exchange->query("jitter"));
+  if (exchange->has_query("jitter") && !jitter)
+    return exchange->error(400, "jitter: " + jitter.error().message);
+  if (jitter) job.jitter = *jitter;
+  job.only_on = read_names(exchange->query("only_on"));
+  job.not_on = read_names(exchange->query("not_on"));
+  if (auto valid = model::validate(job, TimeZone::local()); !valid)
+    return exchange->error(valid.error());
+  const store::Reader& reader = services_.store.reader();
+  for (const auto* names : {&job.only_on, &job.not_on}) {
+    for (const std::string& name : *names) {
+      const auto calendar = state::find_calendar(reader, name);
+      if (!calendar) return exchange->error(calendar.error());
+      if (!*calendar) return exchange->error(404, "calendar " + name + " not found");
+    }
+  }
+  if (auto read = state::read_days(reader, &job); !read) return exchange->error(read.error());
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  if (!schedule) return exchange->error(schedule.error());
+  const TimeZone& zone = schedule->zone();
+  const auto wanted = go::parse_int(exchange->query("count")).value_or(kUsualCount);
+  std::vector<std::string> next;
+  std::vector<std::string> notes = schedule->warnings();
+  Instant last = services_.clock.wall();
+  std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
+  for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
+    const Instant instant = model::next_activation(job, *schedule, last);
+    if (instant.is_zero() || instant <= last) break;
+    const std::int32_t now = zone.to_civil(instant).utc_offset_seconds;
+    next.push_back(format_rfc3339(instant, now));
+    std::string twice = describe_repetition(job, *schedule, instant);
+    if (!twice.empty() && std::ranges::find(notes, twice) == notes.end())
+      notes.push_back(std::move(twice));
+    if (std::exchange(offset, now) != now) {
+      Instant change;
+      const bool is_found = zone.next_transition(last, &change) && change <= instant;
+      std::string gap = is_found ? describe_gap(job, zone, change) : "";
+      if (!gap.empty()) notes.push_back(std::move(gap));
+      notes.push_back("the clocks change before " + next.back() + "; the new UTC offset is " +
+                      offset_text(now));
+    }
+    last = instant;
+    job.last_instant = instant;
+  }
+  if (next.empty())
+    notes.emplace_back("the schedule has no future times, so the job does not run automatically");
+  std::string body = "{\"next\":";
+  append_texts(&body, next);
+  body += ",\"notes\":";
+  append_texts(&body, notes);
+  if (go::parse_bool(exchange->query("load")).value_or(false)) {
+    const auto load = expected_load(reader, services_.index, services_.clock.wall());
+    if (!load) return exchange->error(load.error());
+    body += ",\"load_from\":\"" + format_rfc3339(load->from) + "\",\"load\":[";
+    for (const double runs : load->runs) {
+      if (body.back() != '[') body += ',';
+      body += std::to_string(std::lround(runs));
+    }
+    body += ']';
+  }
+  exchange->json(200, body + "}");
+}
+
+void Api::add_preview_routes() {
+  router_.add(net::Method::Get, "/v1/schedule/preview", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) { preview(e); });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,80 @@
+#include "roles/api/jobs/restore_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "domain/model/jobs/job_json.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+
+namespace {
+
+// Each kind of note may take this much, or a quarter of the request's size if that is more.
+constexpr std::size_t kLeastNotesLimitBytes = std::size_t{256} * 1024;
+constexpr std::size_t kUsualLineBytes = 48;
+
+}  // namespace
+
+RestoreReport::RestoreReport(ExchangePtr exchange, std::size_t job_count)
+    : exchange_(std::move(exchange)),
+      is_list_(exchange_->query("format") == "json"),
+      notes_limit_bytes_(std::max(kLeastNotesLimitBytes, exchange_->request().body.size() / 4)),
+      body_(is_list_ ? "[" : "\"[") {
+  body_.reserve(job_count * kUsualLineBytes);
+}
+
+void RestoreReport::add_file_warning(const std::string& warning) {
+  log_warnings("", {warning});
+  warnings_.for_header.push_back(warning);
+}
+
+void RestoreReport::add_success(std::string_view job, const std::vector<std::string>& warnings) {
+  add_line(fmt::format("success create {}", job));
+  for (const std::string& warning : warnings) add_note(&warnings_, job, warning);
+}
+
+void RestoreReport::add_failure(std::string_view job, const std::string& reason) {
+  add_line(fmt::format("fail create {}", job));
+  add_note(&reasons_, job, reason);
+}
+
+void RestoreReport::send() {
+  for (const Notes* notes : {&reasons_, &warnings_}) {
+    if (is_list_ && notes->omitted > 0) {
+      add_line(fmt::format("{}: {} more are omitted; see the server's log", notes->word,
+                           notes->omitted));
+    }
+  }
+  std::vector<std::string> header = std::move(reasons_.for_header);
+  header.insert(header.end(), warnings_.for_header.begin(), warnings_.for_header.end());
+  add_warning_header(exchange_, header);
+  body_ += is_list_ ? "]" : "]\"";
+  exchange_->json(200, std::move(body_));
+}
+
+// Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.
+void RestoreReport::add_line(std::string_view line) {
+  if (body_.back() != '[') body_ += ',';
+  if (is_list_) return model::append_json_string(&body_, line);
+  std::string once;
+  std::string twice;
+  model::append_json_string(&once, line);
+  model::append_json_string(&twice, once);
+  body_.append(twice, 1, twice.size() - 2);
+}
+
+void RestoreReport::add_note(Notes* notes, std::string_view job, const std::string& text) {
+  if (notes->size_bytes <= kWarningLimitBytes)
+    notes->for_header.push_back(fmt::format("job {}: {}", job, text));
+  notes->size_bytes += job.size() + text.size();
+  if (notes->size_bytes > notes_limit_bytes_) {
+    ++notes->omitted;
+  } else if (is_list_) {
+    add_line(fmt::format("{} {}: {}", notes->word, job, text));
+  }
+}
+
+}  // namespace dkron::api

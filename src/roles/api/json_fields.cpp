@@ -1,0 +1,42 @@
+#include "roles/api/json_fields.h"
+
+#include <algorithm>
+
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::api {
+
+Result<JsonFields> read_json_fields(std::string_view body,
+                                    std::initializer_list<std::string_view> known) {
+  constexpr std::size_t kDepthLimit = 16;
+  constexpr std::size_t kQuotedNameLimitBytes = 32;
+  std::size_t offset = 0;
+  const auto object = codec::read_json_value(body, &offset, kDepthLimit);
+  if (!object) return invalid("the body is not valid JSON: " + object.error().message);
+  JsonFields fields;
+  if (!*object) return fields;
+  if (!(*object)->is(codec::ValueKind::Map) || offset < body.size())
+    return invalid("the body must be one JSON object");
+  for (const auto [key, value] : **object) {
+    const std::string name = ascii_lower(key.text());
+    if (std::ranges::find(known, name) == known.end()) {
+      std::string list;
+      for (const std::string_view one : known) list.append(list.empty() ? "" : ", ") += one;
+      return invalid("unknown field " + go::quote(key.text().substr(0, kQuotedNameLimitBytes)) +
+                     "; the fields are " + list);
+    }
+    if (!value.is(codec::ValueKind::Null) && !fields.emplace(name, value).second)
+      return invalid("the field " + go::quote(name) + " appears twice");
+  }
+  return fields;
+}
+
+Result<std::string> string_field(const JsonFields& fields, const std::string& name) {
+  const auto found = fields.find(name);
+  if (found == fields.end()) return std::string();
+  if (!found->second.is(codec::ValueKind::String)) return invalid(name + " must be a string");
+  return found->second.text();
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,100 @@
+// POST /v1/busy/cancel: ends the runs of all jobs that a filter selects.
+#include <array>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/state/views.h"
+#include "roles/api/api.h"
+#include "roles/api/jobs/job_query.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::array<std::string_view, 8> kFilters = {
+    "id", "owner", "executor", "parent_job", "status", "disabled", "q", "node"};
+
+// A slip of the pen must not end everything.
+Result<void> check_filters(const Exchange& exchange) {
+  bool has_any = exchange.flag("all");
+  for (const net::QueryParameter& p : exchange.request().query) {
+    const bool is_map = p.name.starts_with("metadata[") || p.name.starts_with("tags[");
+    if (is_map || std::ranges::find(kFilters, p.name) != kFilters.end()) {
+      has_any = has_any || !p.value.empty();
+    } else if (p.name != "all" && p.name != "by" && p.name != "pretty") {
+      return fail(ErrorCode::InvalidArgument, "unknown filter \"" + p.name + "\"");
+    }
+  }
+  if (has_any) return {};
+  return fail(ErrorCode::InvalidArgument, "specify a filter, or all=true to cancel every run");
+}
+
+// Of the jobs that are meant, those with a run under way.
+Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::JobIndex& index,
+                                        const store::Reader& reader, Instant now) {
+  if (auto checked = check_filters(exchange); !checked) return fail(checked.error());
+  const auto meant = find_jobs(exchange, index, reader, now, auth::Capability::Cancel);
+  if (!meant) return fail(meant.error());
+  const auto busy = state::find_busy_jobs(reader, exchange.query("node"));
+  if (!busy) return fail(busy.error());
+  std::set<std::string> found;
+  for (const state::JobRef& job : meant->jobs) {
+    if (busy->contains(job.name)) found.insert(job.name);
+  }
+  return found;
+}
+
+// Answers when the last of the jobs has: what ended by itself meanwhile does not count.
+struct Count {
+  ExchangePtr exchange;
+  std::size_t open = 0;
+  std::uint32_t runs = 0, jobs = 0;
+  std::optional<Error> error;
+
+  void take(const Result<std::uint32_t>& ended) {
+    if (ended) {
+      runs += *ended;
+      ++jobs;
+    } else if (ended.error().code != ErrorCode::Conflict &&
+               ended.error().code != ErrorCode::NotFound) {
+      error = ended.error();
+    }
+    if (--open == 0) answer();
+  }
+
+  void answer() const {
+    if (error) return exchange->error(*error);
+    exchange->json(
+        202, "{\"cancelled\":" + std::to_string(runs) + ",\"jobs\":" + std::to_string(jobs) + "}");
+  }
+};
+
+}  // namespace
+
+void Api::cancel_all(const ExchangePtr& exchange, const std::set<std::string>& jobs) {
+  const auto count = std::make_shared<Count>(Count{exchange, jobs.size(), 0, 0, {}});
+  if (jobs.empty()) return count->answer();
+  const std::string node(exchange->query("node"));
+  const std::string by = caller_of(*exchange);
+  const std::string& proof = exchange->grant().principal().proof;
+  for (const std::string& job : jobs) {
+    services_.control.cancel_runs({job, 0, node, by, proof},
+                                  [count](const auto& ended) { count->take(ended); });
+  }
+}
+
+void Api::add_bulk_cancel_route() {
+  router_.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  auto jobs = find_busy(*e, services_.index, services_.store.reader(),
+                                        services_.clock.wall());
+                  if (!jobs) return e->error(jobs.error());
+                  services_.loop.post([this, e, jobs = std::move(*jobs)] { cancel_all(e, jobs); });
+                });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,55 @@
+#include "core/state/views.h"
+#include "roles/api/api_fixture.h"
+
+namespace dkron::api {
+namespace {
+
+using net::Method;
+using state::testing_support::at;
+using state::testing_support::kStart;
+using ExecutionsTest = testing_support::ApiTest;
+
+TEST_F(ExecutionsTest, a_replay_asks_for_what_the_run_had) {
+  add(R"({"name":"a","schedule":"@every 1s"})");
+  store::ManualRunCommand run_by_hand;
+  run_by_hand.set_name("a");
+  run_by_hand.set_group(10);
+  run_by_hand.add_targets("n1");
+  run_by_hand.mutable_inputs()->add_args("x");
+  model::set_time(run_by_hand.mutable_scheduled_at(), at(kStart));
+  bench_.apply(state::Kind::ManualRun, run_by_hand);
+  bench_.finish("a", 10, true);
+  const auto job = state::find_job(bench_.store.reader(), "a").value().value();
+  const auto run = state::list_executions(bench_.store.reader(), job, 1).value().at(0);
+  ask(Method::Post, "/v1/jobs/a/executions/" + run.id() + "/replay?respect_concurrency=true");
+  ASSERT_EQ(control_.runs.size(), 1U);
+  const state::RunOptions& options = control_.runs[0];
+  EXPECT_EQ(options.inputs->args, std::vector<std::string>{"x"});
+  EXPECT_EQ(options.repeats, run.id());
+  EXPECT_EQ(options.scheduled_at, at(kStart));
+  EXPECT_TRUE(options.respect_concurrency);
+}
+
+TEST_F(ExecutionsTest, a_run_that_is_gone_cannot_be_replayed) {
+  add(R"({"name":"a","schedule":"@every 1s"})");
+  EXPECT_EQ(ask(Method::Post, "/v1/jobs/a/executions/1-n/replay").status, 404);
+  EXPECT_EQ(ask(Method::Post, "/v1/jobs/b/executions/1-n/replay").status, 404);
+  EXPECT_TRUE(control_.runs.empty());
+}
+
+TEST_F(ExecutionsTest, a_write_finds_what_other_servers_know_already) {
+  int questions = 0;
+  on_catch_up_ = [this, &questions] {
+    ++questions;
+    bench_.set_job(state::testing_support::job_named("late"));
+  };
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/late").status, 404);
+  EXPECT_EQ(questions, 0);
+  EXPECT_EQ(ask(Method::Delete, "/v1/jobs/late").status, 200);
+  EXPECT_EQ(questions, 1);
+  EXPECT_EQ(ask(Method::Post, "/v1/jobs/late/executions/1-n/cancel").status, 404);
+  EXPECT_EQ(questions, 2);
+}
+
+}  // namespace
+}  // namespace dkron::api

@@ -1,0 +1,83 @@
+#include "roles/api/runs/explain_child.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+
+namespace dkron::api {
+namespace {
+
+using state::RunRecord;
+
+// How far up a chain of single parents the cause is looked for.
+constexpr int kAncestorsLimit = 16;
+
+struct ParentRun {
+  std::string clause;  // Completes "Runs after ...".
+  std::optional<RunRecord> run{};
+};
+
+// Users ask about the time at which the first job of a chain was due, not when a child started.
+Instant chain_start(const RunRecord& run) {
+  if (!run.scheduled_at.is_zero()) return run.scheduled_at;
+  return Instant::from_unix_nanos(run.root_group).floor_seconds();
+}
+
+std::string result_clause(const RunRecord& run) {
+  const char* result = run.status == RunRecord::Status::Succeeded ? "succeeded"
+                       : run.status == RunRecord::Status::Failed  ? "failed"
+                                                                  : "is still in progress";
+  return std::string("whose last run ") + result + " (run " + std::to_string(run.group) + " at " +
+         format_rfc3339(Instant::from_unix_nanos(run.group).floor_seconds()) + ")";
+}
+
+Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Principal& caller,
+                                  const std::string& name, Instant at, int depth) {
+  if (!auth::may(caller, auth::Capability::Read, name))
+    return ParentRun{"a job that you may not read"};
+  ParentRun found{name + ", which has no recorded run up to that time"};
+  const auto job = state::find_job(reader, name);
+  if (!job) return fail(job.error());
+  if (!*job) return found;
+  const auto runs = state::list_runs(reader, (*job)->uid);
+  if (!runs) return fail(runs.error());
+  for (const RunRecord& run : *runs) {
+    if (chain_start(run) <= at) found.run = run;
+  }
+  if (found.run) found.clause = name + ", " + result_clause(*found.run);
+
+  const std::vector<std::string> parents = (*job)->all_parents();
+  if (parents.size() != 1 || depth == kAncestorsLimit) return found;
+  auto above = find_parent_run(reader, caller, parents.front(), at, depth + 1);
+  if (!above) return above;
+  if (!above->run || (found.run && found.run->root_group >= above->run->root_group)) return found;
+  // The chain stopped before it reached this parent.
+  return ParentRun{name + ", which runs after " + above->clause, above->run};
+}
+
+}  // namespace
+
+Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
+                                  const model::Job& job, Instant at) {
+  std::string text;
+  std::int64_t root_group = 0;
+  for (const std::string& name : job.all_parents()) {
+    const auto parent = find_parent_run(reader, caller, name, at, 0);
+    if (!parent) return fail(parent.error());
+    text += (text.empty() ? "Runs after " : ", and after ") + parent->clause;
+    if (parent->run) root_group = std::max(root_group, parent->run->root_group);
+  }
+  text += ".";
+  const auto runs = state::list_runs(reader, job.uid);
+  if (!runs) return fail(runs.error());
+  const auto own = std::ranges::find(*runs, root_group, &RunRecord::root_group);
+  if (own != runs->end() && own->has_node)
+    text += " It was then launched as run " + std::to_string(own->group) + ".";
+  return text;
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,17 @@
+// Explains a dependent job by the runs of its parents. Reads the disk: worker threads only.
+#pragma once
+
+#include <string>
+
+#include "domain/auth/authorize.h"
+#include "domain/model/jobs/job.h"
+#include "storage/store/store.h"
+
+namespace dkron::api {
+
+// Names each parent's last run as of `at` with its result, and the job's run that followed, if any:
+// "Runs after db-backup, whose last run failed (run 17 at 2026-01-05T02:00:00Z)."
+Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
+                                  const model::Job& job, Instant at);
+
+}  // namespace dkron::api

@@ -1,0 +1,65 @@
+// The result of one run, and a job's next scheduled times.
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "core/state/runs/run_history.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/next_runs.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/api.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::int64_t kNextTimesLimit = 1'000;
+
+std::string next_times_json(const model::Job& job, Instant now, std::size_t count) {
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  std::string body = "[";
+  if (!schedule) return body + "]";
+  for (const Instant time : model::next_runs(job, TimeZone::local(), now, count)) {
+    if (body.size() > 1) body += ',';
+    model::append_json_string(
+        &body, format_rfc3339(time, schedule->zone().to_civil(time).utc_offset_seconds));
+  }
+  return body + "]";
+}
+
+}  // namespace
+
+void Api::add_job_run_routes() {
+  router_.add(net::Method::Get, "/v1/jobs/:job/runs/:group", auth::on_job(auth::Capability::Logs),
+              [this](const ExchangePtr& exchange) {
+                const auto group = go::parse_int(exchange->parameter(1));
+                if (!group) return exchange->error(400, "a run is identified by its group_id");
+                on_worker(exchange, [this, group = *group](const ExchangePtr& e) {
+                  const auto job = read_job(e, e->parameter(0));
+                  if (!job) return;
+                  const auto runs = state::list_runs(*services_.store.snapshot(), job->uid);
+                  if (!runs) return e->error(runs.error());
+                  const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+                  e->json(200, "{\"group_id\":\"" + std::to_string(group) + "\",\"result\":" +
+                                   (run == runs->end() ? "null" : go::quote(run->result())) + "}");
+                });
+              });
+
+  router_.add(net::Method::Get, "/v1/jobs/:job/next", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                const std::int64_t count = exchange->has_query("count")
+                                               ? go::parse_int(exchange->query("count")).value_or(0)
+                                               : 5;
+                if (count < 1 || count > kNextTimesLimit) {
+                  return exchange->error(
+                      400, "count must be between 1 and " + std::to_string(kNextTimesLimit));
+                }
+                on_worker(exchange, [this, count](const ExchangePtr& e) {
+                  const auto job = read_job(e, e->parameter(0));
+                  if (!job) return;
+                  e->json(200, next_times_json(*job, services_.clock.wall(),
+                                               static_cast<std::size_t>(count)));
+                });
+              });
+}
+
+}  // namespace dkron::api

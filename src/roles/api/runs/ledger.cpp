@@ -1,0 +1,305 @@
+// The launch ledger: every due instant of a job with its outcome, and "why did it (not) run?".
+//
+// Dkron differs: the original keeps no trace of an activation that did not run.
+#include <algorithm>
+
+#include "core/state/changes.h"
+#include "core/state/cluster/scheduler_pause.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "roles/api/api.h"
+#include "roles/api/paging.h"
+#include "roles/api/runs/explain_child.h"
+#include "roles/api/runs/ledger_entries.h"
+
+namespace dkron::api {
+namespace {
+
+using store::LedgerRow;
+
+constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
+constexpr Duration kLongestOutage = hours(24);
+
+std::string_view outcome_name(const LedgerEntry& entry) {
+  if (entry.is_backfill) return "backfilled";
+  if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
+  switch (entry.row.outcome()) {
+    case LedgerRow::LAUNCHED: return "launched";
+    case LedgerRow::LATE: return "late";
+    case LedgerRow::SKIPPED: return "skipped";
+    case LedgerRow::MISSED: return "missed";
+    default: return "unknown";
+  }
+}
+
+std::string_view reason_sentence(LedgerRow::Reason reason) {
+  switch (reason) {
+    case LedgerRow::CONCURRENCY:
+      return "another run was in progress, and the job's concurrency policy did not allow this one "
+             "to start or be queued";
+    case LedgerRow::DISABLED: return "the job was disabled";
+    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
+    case LedgerRow::EXPIRED: return "the job's expires_at had passed";
+    case LedgerRow::NO_TARGET: return "no node matched the job's tags";
+    case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
+    case LedgerRow::UNKNOWN_TIMEZONE:
+      return "the leader does not have the job's time zone; install a current tzdata package on "
+             "every server";
+    case LedgerRow::OUTSIDE_WINDOW:
+      return "the cluster could not launch jobs at that time, and the job's missed-run window had "
+             "passed when scheduling resumed";
+    case LedgerRow::SUPERSEDED:
+      return "it could not be launched before the next scheduled time (there was no leader, or the "
+             "leader could not commit), and the job's missed-run policy is latest";
+    case LedgerRow::POLICY_SKIP:
+      return "it could not be launched in time and the job's missed-run policy is skip";
+    case LedgerRow::OVERLOAD: return "more runs were due than could be started";
+    case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
+    case LedgerRow::RESTORED:
+      return "the cluster was restored or recovered with data from before that time (unless it had "
+             "already run before the restore or recovery)";
+    default: return "of a reason that this version of dkron does not recognize";
+  }
+}
+
+void append_group(std::string* out, std::string_view name, std::int64_t group) {
+  *out += ",\"";
+  *out += name;
+  *out += group == 0 ? "\":null" : "\":\"" + std::to_string(group) + "\"";
+}
+
+void append_row(std::string* out, const LedgerEntry& entry) {
+  const LedgerRow& row = entry.row;
+  *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
+  model::append_json_member(out, "until", format_rfc3339(model::get_time(row.last())));
+  *out += ",\"count\":" + std::to_string(row.count());
+  if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
+  model::append_json_member(out, "outcome", outcome_name(entry));
+  model::append_json_member(out, "reason", state::reason_name(row.reason()));
+  append_group(out, "group", row.group());
+  append_group(out, "blocked_by", row.blocked_by());
+  if (!row.blocked_by_job().empty())
+    model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
+  if (!entry.result.empty()) {
+    model::append_json_member(out, "result", entry.result);
+  } else if (entry.has_run()) {
+    *out += ",\"result\":null";
+  }
+  *out += '}';
+}
+
+// Whether the job's schedule, as it is now, has an activation at `at`.
+bool is_activation(Instant at, const model::Job& job) {
+  const auto schedule = model::parse_or_estimate_schedule(job, TimeZone::local());
+  if (!schedule) return false;
+  switch (schedule->kind()) {
+    case cron::Schedule::Kind::Fields: return schedule->next_after(at - nanoseconds(1)) == at;
+    case cron::Schedule::Kind::Every: {
+      const Instant known = job.last_instant.is_zero() ? job.next : job.last_instant;
+      return !known.is_zero() && (at - known) % schedule->interval() == Duration(0);
+    }
+    case cron::Schedule::Kind::At:
+    case cron::Schedule::Kind::After: return schedule->instant() == at;
+    case cron::Schedule::Kind::Manually: return false;
+  }
+  return false;
+}
+
+std::string name_blocker(const LedgerRow& row) {
+  const std::string run = "run " + std::to_string(row.blocked_by());
+  return row.blocked_by_job().empty() ? run : run + " of job " + row.blocked_by_job();
+}
+
+std::string explain_launched(const LedgerRow& row) {
+  const std::string text = "It was launched as run " + std::to_string(row.group());
+  if (row.reason() == LedgerRow::QUEUED) return text + " after " + name_blocker(row) + " finished.";
+  return text + (row.outcome() == LedgerRow::LATE ? ", late." : ".");
+}
+
+std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
+  const std::string when = format_rfc3339(at);
+  if (at > now) {
+    return when + " is in the future; " +
+           (job.next.is_zero()
+                ? "the job has no next scheduled time."
+                : "the job's next scheduled time is " + format_rfc3339(job.next) + ".");
+  }
+  if (!is_activation(at, job)) return "The job's current schedule does not include " + when + ".";
+  if (!job.last_instant.is_zero() && at <= job.last_instant) {
+    return "The ledger has no row for " + when +
+           ": that time is before the job or its current schedule was created, or the row has been "
+           "removed.";
+  }
+  if (job.disabled) return "It did not run because the job is disabled.";
+  if (at < job.starts_at) return "It did not run because that time is before the job's starts_at.";
+  if (!job.next.is_zero() && job.next <= at)
+    return "It is due, but the leader has not recorded an outcome yet.";
+  return "Nothing is recorded for " + when + ": the job did not have this schedule then.";
+}
+
+std::string explain_paused(const LedgerEntry& entry, Instant at,
+                           const store::SchedulerState& scheduler) {
+  if (entry.is_pending) {
+    return "It has not run because the scheduler has been paused " +
+           state::describe(scheduler.pause()) + ". `dkron scheduler resume` decides its outcome.";
+  }
+  // A resume that skips also covers the times that were already due when the pause began.
+  const auto pause = std::ranges::find_if(scheduler.past(), [at](const auto& past) {
+    return at <= model::get_time(past.until()) &&
+           (past.skips_missed() || at >= model::get_time(past.since()));
+  });
+  const bool is_known = pause != scheduler.past().end();
+  const std::string cause =
+      "because the scheduler was paused" + (is_known ? " " + state::describe(*pause) : "");
+  if (entry.has_run())
+    return "It was launched late as run " + std::to_string(entry.row.group()) + " " + cause + ".";
+  if (!is_known) return "It did not run " + cause + ".";
+  return "It did not run " + cause +
+         (pause->skips_missed() ? ", and was resumed with --missed=skip."
+                                : ", and the job's missed-run policy did not make up for it.");
+}
+
+std::string explain(const LedgerEntry& entry, Instant at, const store::SchedulerState& scheduler) {
+  const LedgerRow& row = entry.row;
+  if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
+  if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
+  if (entry.has_run()) return explain_launched(row);
+  if (row.reason() == LedgerRow::QUEUED) {
+    return "It is waiting for " + name_blocker(row) + " to finish" +
+           (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
+  }
+  return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
+}
+
+// The state does not know how long before a recovery its survivor had stopped receiving changes.
+std::string recovery_caveat(const LedgerEntry& entry, Instant at,
+                            const store::Recoveries& recoveries) {
+  if (entry.is_pending || entry.row.outcome() != LedgerRow::MISSED ||
+      entry.row.reason() == LedgerRow::RESTORED)
+    return {};
+  for (const store::Recovery& recovery : recoveries.list()) {
+    const Instant recovered_at = model::get_time(recovery.at());
+    if (recovered_at < at || recovered_at - at > kLongestOutage) continue;
+    return " However, the cluster was recovered from an outage at " +
+           format_rfc3339(recovered_at.floor_seconds()) +
+           ", and a server that was lost may have run it without leaving a record.";
+  }
+  return {};
+}
+
+// A range says nothing of the times between its instants.
+bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
+  return at == model::get_time(row.first()) || at == model::get_time(row.last()) ||
+         is_activation(at, job);
+}
+
+// The failed execution that was recorded for a time without a target names what excluded each node.
+Result<std::string> no_target_cause(const store::Reader& reader, const model::Job& job,
+                                    const LedgerRow& row, Instant at) {
+  if (row.reason() != LedgerRow::NO_TARGET) return std::string();
+  auto executions = state::list_executions(reader, job, UINT32_MAX);
+  if (!executions) return fail(executions.error());
+  for (model::Execution& execution : *executions) {
+    if (execution.scheduled_at != at || !execution.node_name.empty()) continue;
+    if (auto read = state::read_output(reader, job.uid, &execution); !read)
+      return fail(read.error());
+    const std::size_t start = execution.output.find('(');
+    if (start == std::string::npos) break;
+    return " At that time: " +
+           execution.output.substr(start + 1, execution.output.size() - start - 2) + ".";
+  }
+  return std::string();
+}
+
+void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
+  if (!row->blocked_by_job().empty() &&
+      !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
+    row->set_blocked_by_job("(hidden)");
+}
+
+Result<std::string> explanation_json(const store::Reader& reader, const auth::Principal& caller,
+                                     const model::Job& job, Instant at, Instant now) {
+  auto found = find_ledger_entry(reader, job, at, now);
+  if (!found) return fail(found.error());
+  const auto scheduler = state::read_scheduler(reader);
+  if (!scheduler) return fail(scheduler.error());
+  std::optional<LedgerEntry>& entry = *found;
+  if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
+  Result<std::string> text;
+  if (entry) {
+    hide_blocker(caller, &entry->row);
+    const auto recoveries = state::read_recoveries(reader);
+    if (!recoveries) return fail(recoveries.error());
+    const auto cause = no_target_cause(reader, job, entry->row, at);
+    if (!cause) return cause;
+    text = explain(*entry, at, *scheduler) + *cause + recovery_caveat(*entry, at, *recoveries);
+  } else if (job.is_child() && at <= now) {
+    text = explain_child(reader, caller, job, at);
+  } else {
+    text = explain_unrecorded(at, job, now);
+  }
+  if (!text) return text;
+  const auto backfilled = find_backfill_entry(reader, job, at);
+  if (!backfilled) return fail(backfilled.error());
+  if (*backfilled) {
+    *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
+            std::to_string((*backfilled)->row.group()) + ".";
+    if (!entry) entry = *backfilled;
+  }
+  std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
+  model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
+  model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
+  model::append_json_member(&body, "text", *text);
+  if (entry) {
+    body += ",\"row\":";
+    append_row(&body, *entry);
+  }
+  return body + "}";
+}
+
+}  // namespace
+
+// Both routes combine several rows, so they read one snapshot of the store.
+void Api::add_ledger_routes() {
+  router_.add(net::Method::Get, "/v1/jobs/:job/ledger", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  const auto reader = services_.store.snapshot();
+                  const auto job = state::require_job(*reader, e->parameter(0));
+                  if (!job) return e->error(job.error());
+                  auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
+                  if (!entries) return e->error(entries.error());
+                  const Page page = read_page(*e, kLedgerPageLength);
+                  std::string body = "[";
+                  for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
+                    if (body.size() > 1) body += ',';
+                    hide_blocker(e->grant().principal(), &(*entries)[i].row);
+                    append_row(&body, (*entries)[i]);
+                  }
+                  e->add_header("X-Total-Count", std::to_string(entries->size()));
+                  e->json(200, body + "]");
+                });
+              });
+
+  router_.add(net::Method::Get, "/v1/jobs/:job/explain", auth::on_job(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                const auto at = parse_rfc3339(exchange->query("at"));
+                if (!at) {
+                  exchange->error(
+                      400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
+                  return;
+                }
+                on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
+                  const auto reader = services_.store.snapshot();
+                  const auto job = state::require_job(*reader, e->parameter(0));
+                  if (!job) return e->error(job.error());
+                  auto body = explanation_json(*reader, e->grant().principal(), *job, at,
+                                               services_.clock.wall());
+                  if (!body) return e->error(body.error());
+                  e->json(200, std::move(*body));
+                });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,227 @@
+#include "roles/api/runs/ledger_entries.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <utility>
+
+#include "core/scheduler/plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::api {
+namespace {
+
+using model::get_time;
+using store::LedgerRow;
+
+// A time that has been due for longer is not merely about to be launched.
+constexpr Duration kLaunchDelay = seconds(1);
+
+LedgerEntry with_range(LedgerEntry entry, const scheduler::Step& range) {
+  model::set_time(entry.row.mutable_first(), range.first);
+  model::set_time(entry.row.mutable_last(), range.last);
+  entry.row.set_count(range.count);
+  entry.row.set_count_is_minimum(range.count_is_minimum);
+  return entry;
+}
+
+// A range of which it is only known that it has at least one scheduled time.
+scheduler::Step uncounted_range(Instant first, Instant last) {
+  return {.first = first, .last = last, .count_is_minimum = true, .next = {}};
+}
+
+LedgerEntry backfill_entry(const state::BackfilledRuns::value_type& backfilled) {
+  const auto& [at, run] = backfilled;
+  LedgerEntry entry = with_range({}, {.first = at, .last = at, .next = {}});
+  entry.row.set_group(run.group());
+  entry.is_backfill = true;
+  entry.result = run.result().empty() ? "running" : run.result();
+  return entry;
+}
+
+void sort_newest_first(std::vector<LedgerEntry>* entries) {
+  std::ranges::stable_sort(*entries, std::greater<>(),
+                           [](const LedgerEntry& entry) { return get_time(entry.row.last()); });
+}
+
+class LedgerCorrector {
+ public:
+  static Result<LedgerCorrector> read(const store::Reader& reader, const model::Job& job,
+                                      Instant now) {
+    const auto runs = state::list_runs(reader, job.uid);
+    if (!runs) return fail(runs.error());
+    const auto pause = state::read_scheduler_pause(reader);
+    if (!pause) return fail(pause.error());
+    LedgerCorrector corrector;
+    // A run for a time in the future was launched by a wrong clock, and that time is still to come.
+    for (const state::RunRecord& run : *runs) {
+      corrector.results_.emplace(run.group, run.result());
+      if (run.has_node && !run.scheduled_at.is_zero() && run.scheduled_at <= now)
+        corrector.runs_.emplace(run.scheduled_at, run.group);
+    }
+    if (auto schedule = model::parse_schedule(job, TimeZone::local()))
+      corrector.schedule_.emplace(std::move(*schedule));
+    corrector.decided_until_ = job.last_instant;
+    if (*pause) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
+    } else if (job.wait_for_node > Duration(0) && now - job.next > kLaunchDelay) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
+    }
+    return corrector;
+  }
+
+  // Takes and returns the newest first.
+  std::vector<LedgerEntry> correct(const std::vector<LedgerRow>& rows) const {
+    std::vector<LedgerEntry> entries;
+    if (pending_) add_parts_without_run(*pending_, &entries);
+    for (auto run = runs_.upper_bound(decided_until_); run != runs_.end(); ++run)
+      entries.push_back(launched(*run));
+    for (const LedgerRow& row : rows) {
+      const LedgerEntry entry{row};
+      if (entry.has_run()) {
+        entries.push_back(entry);
+        continue;
+      }
+      add_parts_without_run(entry, &entries);
+      const auto [begin, end] = runs_within(row);
+      for (auto run = begin; run != end; ++run) {
+        entries.push_back(launched(*run));
+        // The reason still shows that the run is known only from its node.
+        if (row.reason() == LedgerRow::RESTORED) entries.back().row.set_reason(row.reason());
+      }
+    }
+    for (LedgerEntry& entry : entries) {
+      const auto result = results_.find(entry.row.group());
+      if (result != results_.end()) entry.result = result->second;
+    }
+    sort_newest_first(&entries);
+    return entries;
+  }
+
+  std::optional<LedgerEntry> find_run(Instant at) const {
+    const auto run = runs_.find(at);
+    return run == runs_.end() ? std::nullopt : std::optional(launched(*run));
+  }
+
+ private:
+  using Runs = std::map<Instant, std::int64_t>;  // The group of each scheduled time.
+
+  static LedgerEntry launched(const Runs::value_type& run) {
+    const auto& [at, group] = run;
+    LedgerEntry entry = with_range({}, {.first = at, .last = at, .next = {}});
+    // A group is the time of its launch.
+    const bool is_late = Instant::from_unix_nanos(group) > at + scheduler::kOnTime;
+    entry.row.set_outcome(is_late ? LedgerRow::LATE : LedgerRow::LAUNCHED);
+    entry.row.set_group(group);
+    return entry;
+  }
+
+  std::pair<Runs::const_iterator, Runs::const_iterator> runs_within(const LedgerRow& row) const {
+    const Instant first = get_time(row.first());
+    return {runs_.lower_bound(first), runs_.upper_bound(std::max(first, get_time(row.last())))};
+  }
+
+  scheduler::Step range_of(Instant first, Instant limit) const {
+    return scheduler::missed_range(*schedule_, first,
+                                   scheduler::newest_due(*schedule_, first, limit),
+                                   scheduler::MissReason::Paused);
+  }
+
+  Instant first_after(Instant first, Instant limit) const {
+    if (first.is_zero() || first > limit) return first;
+    return scheduler::following(*schedule_, scheduler::newest_due(*schedule_, first, limit));
+  }
+
+  std::optional<LedgerEntry> find_pending(const model::Job& job, Instant now,
+                                          LedgerRow::Reason reason) const {
+    if (!schedule_ || job.disabled) return std::nullopt;
+    const Instant first = first_after(job.next, job.last_instant);
+    if (first.is_zero() || first > now) return std::nullopt;
+    LedgerEntry entry = with_range({.row = {}, .is_pending = true}, range_of(first, now));
+    entry.row.set_reason(reason);
+    return entry;
+  }
+
+  // False when the schedule has been changed since the row was written.
+  bool fits_schedule(const LedgerRow& row) const {
+    if (!schedule_) return false;
+    const scheduler::Step range = range_of(get_time(row.first()), get_time(row.last()));
+    return range.last == get_time(row.last()) &&
+           (row.count_is_minimum() || range.count == row.count());
+  }
+
+  void add_parts_without_run(const LedgerEntry& entry, std::vector<LedgerEntry>* entries) const {
+    const auto [begin, end] = runs_within(entry.row);
+    if (begin == end) return entries->push_back(entry);
+    Instant next = get_time(entry.row.first());
+    const Instant last = get_time(entry.row.last());
+    const auto add = [&](const scheduler::Step& part) {
+      entries->push_back(with_range(entry, part));
+    };
+    if (!fits_schedule(entry.row)) {
+      const Instant last_run = std::prev(end)->first;
+      if (next < begin->first) add(uncounted_range(next, begin->first - nanoseconds(1)));
+      if (last_run < last) add(uncounted_range(last_run + nanoseconds(1), last));
+      return;
+    }
+    for (auto run = begin; run != end; ++run) {
+      if (!next.is_zero() && next < run->first) add(range_of(next, run->first - nanoseconds(1)));
+      next = first_after(next, run->first);
+    }
+    if (!next.is_zero() && next <= last) add(range_of(next, last));
+  }
+
+  Runs runs_;
+  std::map<std::int64_t, std::string_view> results_;  // By group.
+  std::optional<cron::Schedule> schedule_;
+  Instant decided_until_;
+  std::optional<LedgerEntry> pending_;
+};
+
+}  // namespace
+
+Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader,
+                                                     const model::Job& job, Instant now) {
+  const auto corrector = LedgerCorrector::read(reader, job, now);
+  if (!corrector) return fail(corrector.error());
+  const auto page = state::list_ledger(reader, job.uid, 0, UINT64_MAX);
+  if (!page) return fail(page.error());
+  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
+  if (!backfilled) return fail(backfilled.error());
+  std::vector<LedgerEntry> entries;
+  for (const auto& run : *backfilled) entries.push_back(backfill_entry(run));
+  for (LedgerEntry& entry : corrector->correct(page->rows)) entries.push_back(std::move(entry));
+  sort_newest_first(&entries);
+  return entries;
+}
+
+Result<std::optional<LedgerEntry>> find_backfill_entry(const store::Reader& reader,
+                                                       const model::Job& job, Instant at) {
+  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
+  if (!backfilled) return fail(backfilled.error());
+  const auto run = backfilled->find(at);
+  return run == backfilled->end() ? std::nullopt : std::optional(backfill_entry(*run));
+}
+
+Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader,
+                                                     const model::Job& job, Instant at,
+                                                     Instant now) {
+  const auto corrector = LedgerCorrector::read(reader, job, now);
+  if (!corrector) return fail(corrector.error());
+  const auto row = state::find_outcome(reader, job.uid, at);
+  if (!row) return fail(row.error());
+  std::vector<LedgerRow> rows;
+  if (*row) rows.push_back(**row);
+  std::optional<LedgerEntry> found;
+  for (LedgerEntry& entry : corrector->correct(rows)) {
+    if (at < get_time(entry.row.first()) || at > get_time(entry.row.last())) continue;
+    if (!found || entry.has_run()) found = std::move(entry);
+  }
+  return found ? found : corrector->find_run(at);
+}
+
+}  // namespace dkron::api

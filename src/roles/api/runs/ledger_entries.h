@@ -1,0 +1,49 @@
+// The ledger as the API reports it: the stored rows, corrected by what else the state knows.
+//
+// 1. A scheduled time that has a run is reported as launched, whatever its row says. After a
+//    recovery, nodes report runs that only the lost servers had recorded, and a node can do so long
+//    after the leader has recorded their times as missed.
+// 2. While the scheduler is paused, the times that are due but have no row yet are pending. So
+//    are those that wait for a node.
+// 3. A time that a backfill has run has a further entry.
+//
+// Reads the disk: worker threads only.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "domain/model/jobs/job.h"
+#include "storage/store/store.h"
+#include "store.pb.h"
+
+namespace dkron::api {
+
+struct LedgerEntry {
+  store::LedgerRow row;
+  bool is_pending = false;  // The row's outcome has no meaning then.
+  bool is_backfill = false;
+  std::string
+      result{};  // Of its run, as RunRecord::result(). Empty: there is none, or it is not kept.
+
+  bool has_run() const {
+    return !is_pending &&
+           (row.outcome() == store::LedgerRow::LAUNCHED || row.outcome() == store::LedgerRow::LATE);
+  }
+};
+
+// Newest first.
+Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader,
+                                                     const model::Job& job, Instant now);
+
+// The latest backfill run for that time.
+Result<std::optional<LedgerEntry>> find_backfill_entry(const store::Reader& reader,
+                                                       const model::Job& job, Instant at);
+
+// The entry whose range includes `at`, which need not be one of its scheduled times.
+Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader,
+                                                     const model::Job& job, Instant at,
+                                                     Instant now);
+
+}  // namespace dkron::api

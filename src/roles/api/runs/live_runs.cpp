@@ -1,0 +1,270 @@
+// What runs write, while it grows and behind their end, and ending them early.
+//
+// Dkron differs: the original can do neither.
+#include <utility>
+
+#include "core/state/views.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/unicode.h"
+#include "roles/api/api.h"
+#include "roles/api/event_stream.h"
+#include "roles/api/write_options.h"
+
+namespace dkron::api {
+namespace {
+
+// Between two looks at an output that does not grow.
+constexpr Duration kLookAgain = milliseconds(500);
+
+// A character of which the run has not written or the node not sent everything is left for the next
+// part.
+void read_characters(const Services& services, const std::string& node, const model::RunKey& run,
+                     std::uint64_t offset, RunBackend::OnOutput done) {
+  services.runs.read_output(node, run, offset, 0,
+                            [done = std::move(done)](Result<model::OutputPart> part) {
+                              if (part)
+                                part->text.resize(model::whole_characters(part->text).size());
+                              done(std::move(part));
+                            });
+}
+
+}  // namespace
+
+// One client that follows one run: reads its output from the node, part by part and no faster than
+// the client does, until its end is recorded.
+class Api::Follower : public std::enable_shared_from_this<Api::Follower> {
+ public:
+  Follower(Services& services, model::Job job, const model::Execution& run)
+      : services_(services),
+        job_(std::move(job)),
+        id_(run.id()),
+        node_(run.node_name),
+        key_{job_.uid, run.group, run.attempt},
+        timer_(services.loop.make_timer()),
+        stream_(std::make_shared<net::BodyStream>()) {}
+
+  const std::shared_ptr<net::BodyStream>& stream() const { return stream_; }
+
+  void look() {
+    const auto self = shared_from_this();
+    read_characters(services_, node_, key_, offset_,
+                    [self](Result<model::OutputPart> part) { self->take(std::move(part)); });
+  }
+
+ private:
+  void take(Result<model::OutputPart> part) {
+    if (!stream_->is_open()) return;
+    if (part && !part->text.empty()) {
+      offset_ = part->offset + part->text.size();
+      std::string json = "{\"offset\":" + std::to_string(part->offset) + ",\"text\":";
+      model::append_json_string(&json, part->text);
+      stream_->when_taken(
+          [self = shared_from_this()] { self->services_.loop.post([self] { self->look(); }); });
+      stream_->write(event_text("output", json + '}'));
+      return;
+    }
+    // The comment shows whether the client is still there.
+    if (!stream_->write(":\n\n")) return;
+    const auto self = shared_from_this();
+    if (part && part->is_known) {
+      timer_->start(kLookAgain, [self] { self->look(); });
+    } else if (!services_.workers.try_post([self, post = services_.loop.poster()] {
+                 auto run =
+                     state::find_execution(self->services_.store.reader(), self->job_, self->id_);
+                 post([self, run = std::move(run)] { self->end(run); });
+               })) {
+      timer_->start(kLookAgain, [self] { self->look(); });
+    }
+  }
+
+  // The last event holds the whole record, so nothing depends on what came before.
+  void end(const Result<std::optional<model::Execution>>& run) {
+    const auto self = shared_from_this();
+    if (!run || (*run && (*run)->finished_at.is_zero())) {
+      timer_->start(kLookAgain, [self] { self->look(); });
+      return;
+    }
+    std::string json = "{}";
+    if (*run) {
+      json.clear();
+      model::append_execution(&json, **run, TimeZone::utc());
+    }
+    stream_->write(event_text("end", json));
+    stream_->end();
+  }
+
+  Services& services_;
+  const model::Job job_;
+  const std::string id_;
+  const std::string node_;
+  const model::RunKey key_;
+  std::uint64_t offset_ = 0;
+  std::unique_ptr<Timer> timer_;
+  std::shared_ptr<net::BodyStream> stream_;
+};
+
+// Sends what a run has written so far, part by part, from its node; of one that has ended the
+// record when the node has no more.
+class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender> {
+ public:
+  OutputSender(Services& services, ExchangePtr exchange, const model::RunKey& key,
+               model::Execution run)
+      : services_(services), exchange_(std::move(exchange)), key_(key), run_(std::move(run)) {}
+
+  void next() {
+    const auto taken = [self = shared_from_this()](Result<model::OutputPart> part) {
+      self->take(std::move(part));
+    };
+    if (run_.finished_at.is_zero())
+      return read_characters(services_, run_.node_name, key_, offset_, taken);
+    services_.runs.read_output(run_.node_name, key_, offset_, 0, taken);
+  }
+
+ private:
+  void take(Result<model::OutputPart> part) {
+    const bool has_more = part && !part->text.empty();
+    if (stream_ == nullptr) {
+      if (!part && run_.finished_at.is_zero()) return exchange_->error(part.error());
+      if (!has_more) {
+        return exchange_->text(
+            200, missing(run_.output_bytes - std::min(run_.output_bytes, run_.output.size())) +
+                     run_.output);
+      }
+      begin();
+    }
+    if (!has_more) {
+      if (!part)
+        stream_->write("\ndkron: cannot read the rest of the output: " + part.error().message +
+                       "\n");
+      return stream_->end();
+    }
+    const std::string text = missing(part->offset - offset_) + part->text;
+    offset_ = part->offset + part->text.size();
+    stream_->when_taken(
+        [self = shared_from_this()] { self->services_.loop.post([self] { self->next(); }); });
+    stream_->write(text);
+  }
+
+  // Stands where something was dropped.
+  static std::string missing(std::uint64_t bytes) {
+    return bytes == 0 ? ""
+                      : "dkron: " + std::to_string(bytes) + (bytes == 1 ? " byte" : " bytes") +
+                            " omitted; only the end of a long output is kept\n";
+  }
+
+  void begin() {
+    stream_ = std::make_shared<net::BodyStream>();
+    net::Response response;
+    response.headers = {{"Content-Type", "text/plain; charset=utf-8"}};
+    response.stream = stream_;
+    exchange_->send(std::move(response));
+  }
+
+  Services& services_;
+  const ExchangePtr exchange_;
+  const model::RunKey key_;
+  const model::Execution run_;
+  std::uint64_t offset_ = 0;
+  std::shared_ptr<net::BodyStream> stream_;
+};
+
+// Answers itself when there is no such run.
+void Api::find_run(const ExchangePtr& exchange, OnRun found) {
+  RouteHandler again;
+  if (exchange->request().method != net::Method::Get)
+    again = [this, found](const ExchangePtr& e) { find_run(e, found); };
+  on_worker(exchange, [this, found = std::move(found), again](const ExchangePtr& e) {
+    auto job = read_job(e, e->parameter(0), again);
+    if (!job) return;
+    auto run = state::find_execution(services_.store.reader(), *job, e->parameter(1));
+    if (!run) {
+      e->error(run.error());
+    } else if (!*run) {
+      answer_missing(e, "execution " + e->parameter(1), again);
+    } else {
+      services_.loop.post([e, found, job = std::move(*job), run = std::move(**run)]() mutable {
+        found(e, std::move(job), std::move(run));
+      });
+    }
+  });
+}
+
+void Api::cancel_runs(const ExchangePtr& exchange, state::CancelWish wish) {
+  wish.job_name = exchange->parameter(0);
+  wish.by = caller_of(*exchange);
+  wish.proof = exchange->grant().principal().proof;
+  const auto answer = [exchange](std::uint32_t count) {
+    exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
+  };
+  const bool is_whole_job = wish.group == 0;
+  services_.control.cancel_runs(wish, [this, exchange, answer, is_whole_job,
+                                       wish](const Result<std::uint32_t>& count) {
+    if (count) return answer(*count);
+    const Error error = count.error();
+    const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
+    if (!has_none || !is_whole_job) return exchange->error(error);
+    services_.runs.cancel_jobless(wish.job_name, wish.by, [exchange, answer, error](auto ended) {
+      if (ended == 0) return exchange->error(error);
+      answer(ended);
+    });
+  });
+}
+
+// `services` outlives what it is given to.
+OutputFeed::Sources Api::output_sources(const Services& services) {
+  using Runs = std::vector<OutputFeed::Sources::Run>;
+  OutputFeed::Sources sources{services.loop, {}, {}};
+  sources.list_runs = [&services](std::function<void(Runs)> done) {
+    services.runs.busy([&services, done = std::move(done)](Busy busy) {
+      Runs runs;
+      state::JobRef job;
+      for (model::Execution& run : busy.executions) {
+        if (services.index.find(run.job_name, &job)) runs.emplace_back(job.uid, std::move(run));
+      }
+      done(std::move(runs));
+    });
+  };
+  sources.read_output = [&services](const std::string& node, const model::RunKey& run,
+                                    std::uint64_t offset, std::uint64_t newest_bytes,
+                                    OutputFeed::OnOutput done) {
+    services.runs.read_output(node, run, offset, newest_bytes, std::move(done));
+  };
+  return sources;
+}
+
+void Api::follow(const ExchangePtr& exchange, model::Job job, const model::Execution& run) {
+  const auto follower = std::make_shared<Follower>(services_, std::move(job), run);
+  answer_events(exchange, follower->stream());
+  follower->look();
+}
+
+void Api::add_live_run_routes() {
+  router_.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
+              [this](const ExchangePtr& exchange) { cancel_runs(exchange, {}); });
+  router_.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
+              auth::on_job(auth::Capability::Cancel), [this](const ExchangePtr& exchange) {
+                find_run(exchange, [this](const ExchangePtr& e, const model::Job&,
+                                          const model::Execution& run) {
+                  if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
+                    e->error(409, "execution " + run.id() + " has already finished");
+                  } else {
+                    cancel_runs(e, {"", run.group, run.node_name, ""});
+                  }
+                });
+              });
+  router_.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",
+              auth::on_job(auth::Capability::Logs), [this](const ExchangePtr& exchange) {
+                find_run(exchange,
+                         [this](const ExchangePtr& e, model::Job job, const model::Execution& run) {
+                           if (e->flag("follow")) return follow(e, std::move(job), run);
+                           const model::RunKey key{job.uid, run.group, run.attempt};
+                           if (!run.output_truncated && !run.finished_at.is_zero())
+                             return e->text(200, run.output);
+                           std::make_shared<OutputSender>(services_, e, key, run)->next();
+                         });
+              });
+  router_.add(net::Method::Get, "/v1/events", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) { events_.serve(exchange); });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,69 @@
+// GET /v1/recent-runs: the results of the last runs of several jobs in one request.
+#include <boost/json.hpp>
+
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+#include "roles/api/api.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kRecentRunsJobLimit = 100;
+constexpr std::size_t kRecentRunsPerJob = 10;
+
+Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::uint64_t uid) {
+  const auto records = state::list_runs(reader, uid);
+  if (!records) return fail(records.error());
+  boost::json::array runs;
+  for (auto record = records->rbegin();
+       record != records->rend() && runs.size() < kRecentRunsPerJob; ++record) {
+    const Instant launched_at = Instant::from_unix_nanos(record->group);
+    boost::json::object run{{"group", std::to_string(record->group)},
+                            {"result", record->result()},
+                            {"launched_at", format_rfc3339(launched_at)},
+                            {"finished_at", nullptr}};
+    if (record->status != state::RunRecord::Status::InProgress)
+      run["finished_at"] = format_rfc3339(launched_at + record->length);
+    runs.push_back(std::move(run));
+  }
+  return runs;
+}
+
+// A job that the caller may not see is left out like one that does not exist.
+Result<std::string> read_recent_runs(const store::Reader& reader, const Exchange& exchange) {
+  std::vector<std::string> names;
+  for (const net::QueryParameter& parameter : exchange.request().query) {
+    if (parameter.name == "job") names.push_back(parameter.value);
+  }
+  if (names.empty() || names.size() > kRecentRunsJobLimit) {
+    return fail(ErrorCode::InvalidArgument,
+                "the request names " + std::to_string(names.size()) + " jobs; name 1 to " +
+                    std::to_string(kRecentRunsJobLimit) + ", as in ?job=backup&job=report");
+  }
+  boost::json::object jobs;
+  for (const std::string& name : names) {
+    if (!exchange.grant().allows(auth::Capability::Read, name)) continue;
+    const auto job = state::find_job(reader, name);
+    if (!job) return fail(job.error());
+    if (!*job) continue;
+    auto runs = list_recent_runs(reader, (*job)->uid);
+    if (!runs) return fail(runs.error());
+    jobs[name] = std::move(*runs);
+  }
+  return boost::json::serialize(jobs);
+}
+
+}  // namespace
+
+void Api::add_recent_runs_route() {
+  router_.add(net::Method::Get, "/v1/recent-runs", auth::on_some_jobs(auth::Capability::Read),
+              [this](const ExchangePtr& exchange) {
+                on_worker(exchange, [this](const ExchangePtr& e) {
+                  auto body = read_recent_runs(services_.store.reader(), *e);
+                  if (!body) return e->error(body.error());
+                  e->json(200, std::move(*body));
+                });
+              });
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,34 @@
+// What was accepted though it is probably not meant, as the client (`X-Dkron-Warning`) and the log
+// are told. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "roles/api/exchange.h"
+#include "roles/api/services.h"
+
+namespace dkron::api {
+
+// Clients refuse answers whose headers are much longer; what does not fit is left out, visibly.
+inline constexpr std::size_t kWarningLimitBytes = 4'096;
+
+inline constexpr std::string_view kMalformedText =
+    "the request is not valid UTF-8; invalid characters were replaced with U+FFFD";
+
+// Those of a job as it is stored.
+std::vector<std::string> find_warnings(const Services& services, const model::Job& stored);
+
+// Why the job cannot run now. If find_warnings() reports the same cause, the texts are equal.
+std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job);
+
+// `job_name` may be "": of no single job.
+void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings);
+
+// Does nothing when there are none.
+void add_warning_header(const ExchangePtr& exchange, const std::vector<std::string>& warnings);
+
+}  // namespace dkron::api

@@ -1,0 +1,260 @@
+// What clients ask about definitions (see control.h).
+#include "core/scheduler/plan.h"
+#include "core/state/calendars/calendars.h"
+#include "core/state/commands.h"
+#include "core/state/jobs/transaction.h"
+#include "core/state/views.h"
+#include "domain/model/jobs/job_warnings.h"
+#include "domain/model/rows.h"
+#include "extensions/executor/secret_settings.h"
+#include "roles/leader/control.h"
+#include "roles/leader/executor_warnings.h"
+
+namespace dkron::leader {
+
+using model::set_time;
+using state::OnDone;
+using state::OnJob;
+
+namespace {
+
+// What an edit must not lose: the state machine records it, should the edit move activations.
+store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedule>& schedule,
+                            Instant now) {
+  store::Overdue overdue;
+  overdue.set_schedule_revision(stored.schedule_revision);
+  Instant first = stored.next;
+  if (!schedule || first.is_zero()) return overdue;
+  if (first <= stored.last_instant) {
+    first = scheduler::following(*schedule,
+                                 scheduler::newest_due(*schedule, first, stored.last_instant));
+  }
+  if (first.is_zero() || first > now) return overdue;
+  const auto range =
+      scheduler::missed_range(*schedule, first, scheduler::newest_due(*schedule, first, now),
+                              scheduler::MissReason::Superseded);
+  set_time(overdue.mutable_first(), range.first);
+  set_time(overdue.mutable_last(), range.last);
+  overdue.set_count(range.count);
+  overdue.set_count_is_minimum(range.count_is_minimum);
+  return overdue;
+}
+
+bool has_run_history(const model::Job& job) {
+  return model::to_restored(job).ByteSizeLong() > 0;
+}
+
+}  // namespace
+
+Result<void> LeaderControl::validate(const model::Job& job) const {
+  if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
+  return executor::check_job_settings(services_.executors, job);
+}
+
+std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
+  std::vector<std::string> warnings = executor_warnings(job, services_.executors, services_.peers);
+  for (std::string& warning :
+       model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall()))
+    warnings.push_back(std::move(warning));
+  for (const auto& [name, settings] : job.processors) {
+    if (const auto checked = services_.check_processor(name, settings); !checked)
+      warnings.push_back(checked.error().message);
+  }
+  return warnings;
+}
+
+std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& job) const {
+  return leader::find_run_obstacle(job, services_.executors, services_.peers);
+}
+
+void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
+  if (auto valid = validate(job); !valid) return done(fail(valid.error()));
+  if (options.is_restore || !has_run_history(job))
+    return propose_job(std::move(job), options, std::move(done));
+  // A new job keeps its history and an update ignores it. The index can be overtaken by another
+  // create, so the history is written only under the condition that the job is still absent.
+  using Kind = state::Condition::Kind;
+  const Kind condition = options.write.only_if.kind;
+  state::SetJobOptions first = options;
+  state::JobRef ref;
+  first.is_restore = condition == Kind::Absent ||
+                     (condition == Kind::None && !services_.runner.index.find(job.name, &ref));
+  if (first.is_restore) first.write.only_if.kind = Kind::Absent;
+  if (condition != Kind::None) return propose_job(std::move(job), first, std::move(done));
+  // The first result is remembered under the request's ID. The next ID is that of runoncreate.
+  if (options.write.repeatable.request_id != 0) options.write.repeatable.request_id += 2;
+  propose_job(job, first, [this, job, options, done = std::move(done)](Result<model::Job> stored) {
+    if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
+    propose_job(job, options, done);
+  });
+}
+
+void LeaderControl::propose_job(model::Job job, const state::SetJobOptions& options, OnJob done) {
+  OnCommands propose = [this, name = job.name, write = options.write,
+                        done = std::move(done)](Result<Commands> commands) mutable {
+    if (!commands) return done(fail(commands.error()));
+    propose_for_job(state::with_options(std::move(commands->front()), name, write), name,
+                    std::move(done));
+  };
+  std::vector<model::Job> jobs;
+  jobs.push_back(std::move(job));
+  make_set_commands(std::move(jobs), options.is_restore, options.write.by, std::move(propose));
+}
+
+void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
+                                 OnDone done) {
+  for (const model::Job& job : jobs) {
+    if (auto valid = validate(job); !valid) return done(fail(valid.error()));
+  }
+  const std::string by =
+      options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
+  make_set_commands(std::move(jobs), true, by,
+                    [this, options, done = std::move(done)](const Result<Commands>& commands) {
+                      if (!commands) return done(fail(commands.error()));
+                      store::TransactionCommand all;
+                      for (const raft::Command& command : *commands) state::add_step(command, &all);
+                      all.set_fingerprint(options.repeatable.fingerprint);
+                      propose_void(state::make_command(state::Kind::Transaction, all,
+                                                       options.repeatable.request_id),
+                                   done);
+                    });
+}
+
+// What is stored of the jobs decides about their activations; new ones cost no look at the store.
+void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_restore,
+                                      const std::string& by, OnCommands callback) {
+  const auto make = [this, is_restore, by](std::vector<model::Job> all,
+                                           const StoredJobs& stored) -> Result<Commands> {
+    Commands commands;
+    for (model::Job& job : all) {
+      const auto known = stored.find(job.name);
+      auto command = make_set_command(
+          std::move(job), known == stored.end() ? nullptr : &known->second, is_restore, by);
+      if (!command) return fail(command.error());
+      commands.push_back(std::move(*command));
+    }
+    return commands;
+  };
+  std::vector<std::string> known;
+  state::JobRef ref;
+  bool has_calendars = false;
+  for (const model::Job& job : jobs) {
+    if (services_.runner.index.find(job.name, &ref)) known.push_back(job.name);
+    has_calendars = has_calendars || !job.only_on.empty() || !job.not_on.empty();
+  }
+  if (known.empty() && !has_calendars) return callback(make(std::move(jobs), {}));
+  struct Found {
+    std::vector<model::Job> jobs;
+    StoredJobs stored;
+  };
+  look_up<Found>(
+      [jobs = std::move(jobs), known](const store::Reader& reader) -> Result<Found> {
+        Found found{jobs, {}};
+        for (model::Job& job : found.jobs) {
+          if (auto read = state::read_days(reader, &job); !read) return fail(read.error());
+        }
+        auto stored = find_jobs(reader, known);
+        if (!stored) return fail(stored.error());
+        found.stored = std::move(*stored);
+        return found;
+      },
+      [make, callback = std::move(callback)](Result<Found> found) {
+        if (!found) return callback(fail(found.error()));
+        callback(make(std::move(found->jobs), found->stored));
+      });
+}
+
+Result<raft::Command> LeaderControl::make_set_command(model::Job job, const model::Job* stored,
+                                                      bool is_restore,
+                                                      const std::string& by) const {
+  const Instant now = services_.runner.clock.wall();
+  store::SetJobCommand command;
+  const TimeZone& zone = services_.runner.server_zone;
+  Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
+  if (stored != nullptr) {
+    before = model::parse_schedule(*stored, zone);
+    *command.mutable_overdue() = find_overdue(*stored, before, now);
+    // The phase of an @every job hangs on its last activation.
+    if (stored->schedule == job.schedule) job.last_instant = stored->last_instant;
+  }
+  *command.mutable_definition() = model::to_definition(job);
+  if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {
+    return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
+  }
+  if (const auto schedule = model::parse_schedule(job, zone)) {
+    const Instant next = before ? model::next_after_edit(*stored, *before, job, *schedule, now)
+                                : model::next_activation(job, *schedule, now);
+    if (!next.is_zero()) set_time(command.mutable_next(), next);
+  }
+  command.set_calendars_revision(job.calendars_revision);
+  set_time(command.mutable_now(), now);
+  set_time(command.mutable_definition()->mutable_changed_at(), now);
+  command.mutable_definition()->set_changed_by(state::caller_text(by));
+  command.set_is_restore(is_restore);
+  if (is_restore) *command.mutable_restored() = model::to_restored(job);
+  return state::make_command(state::Kind::SetJob, command);
+}
+
+void LeaderControl::delete_job(std::string name, state::WriteOptions options, OnDone done) {
+  store::DeleteJobCommand command;
+  command.set_name(name);
+  propose_void(
+      state::with_options(state::make_command(state::Kind::DeleteJob, command), name, options),
+      std::move(done));
+}
+
+void LeaderControl::toggle_job(std::string name, state::ToggleWish wish,
+                               state::WriteOptions options, OnJob done) {
+  toggle_job(name, wish, options, kOvertakenTries, std::move(done));
+}
+
+// The activation is computed from the schedule as it was read; the state machine refuses it for
+// another.
+void LeaderControl::toggle_job(const std::string& name, state::ToggleWish wish,
+                               const state::WriteOptions& options, int tries, OnJob done) {
+  read_job(name, [this, name, wish, options, tries,
+                  done = std::move(done)](Result<std::optional<model::Job>> job) mutable {
+    if (!job || !*job) {
+      done(job ? fail(ErrorCode::NotFound, "job " + name + " not found") : fail(job.error()));
+      return;
+    }
+    store::ToggleJobCommand command;
+    command.set_name(name);
+    command.set_wish(wish == state::ToggleWish::Flip     ? store::ToggleJobCommand::FLIP
+                     : wish == state::ToggleWish::Enable ? store::ToggleJobCommand::ENABLE
+                                                         : store::ToggleJobCommand::DISABLE);
+    command.set_by(state::caller_text(options.by));
+    const Instant now = services_.runner.clock.wall();
+    set_time(command.mutable_now(), now);
+    const auto schedule = model::parse_or_estimate_schedule(**job, services_.runner.server_zone);
+    *command.mutable_overdue() = find_overdue(**job, schedule, now);
+    model::Job enabled = std::move(**job);
+    enabled.disabled = false;
+    if (schedule) {
+      const Instant next = model::next_activation(enabled, *schedule, now);
+      if (!next.is_zero()) set_time(command.mutable_next_if_enabled(), next);
+    }
+    propose_for_job(
+        state::with_options(state::make_command(state::Kind::ToggleJob, command), name, options),
+        name,
+        [this, name, wish, options, tries, done = std::move(done)](Result<model::Job> answer) {
+          const bool overtaken = !answer && answer.error().code == ErrorCode::Conflict &&
+                                 !state::is_failed_condition(answer.error());
+          if (overtaken && tries > 1) {
+            toggle_job(name, wish, options, tries - 1, done);
+          } else {
+            done(std::move(answer));
+          }
+        });
+  });
+}
+
+void LeaderControl::delete_executions(std::string name, state::WriteOptions options, OnDone done) {
+  store::DeleteExecutionsCommand command;
+  command.set_name(name);
+  propose_void(state::with_options(state::make_command(state::Kind::DeleteExecutions, command),
+                                   name, options),
+               std::move(done));
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,139 @@
+#include "roles/leader/leader.h"
+
+#include <utility>
+#include <variant>
+
+#include "lib/base/log.h"
+#include "roles/leader/run_requirement.h"
+
+namespace dkron::leader {
+
+Leader::Leader(Services services)
+    : services_(std::move(services)),
+      remote_(remote_services()),
+      nodes_(services_.make_nodes(remote_)),
+      runner_services_{services_.loop,    services_.clock,       services_.workers,
+                       services_.store,   services_.index,       *nodes_,
+                       services_.propose, services_.server_zone, services_.random,
+                       services_.counters},
+      groups_(services_.clock),
+      launcher_(runner_services_, groups_),
+      runner_(runner_services_, groups_),
+      backfiller_(runner_services_, groups_),
+      success_watch_(runner_services_),
+      office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
+               [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
+               services_.recall_runs}),
+      control_({runner_services_, groups_, services_.executors, services_.peers,
+                [this] { return is_established() && !services_.is_stalled(); },
+                [this] { return services_.raft.status().leader_name; }, services_.check_processor}),
+      results_(runner_services_, services_.node_name, services_.process_output),
+      members_timer_(services_.loop.make_timer()) {}
+
+RemoteRuns::Services Leader::remote_services() {
+  return {.loop = services_.loop,
+          .clock = services_.clock,
+          .peers = services_.peers,
+          .client = services_.client,
+          .identity = [this] { return services_.raft.identity(); },
+          .lost_after = services_.lost_run_timeout,
+          .on_began = std::bind_front(&Leader::on_run_began, this),
+          .on_started = std::bind_front(&Leader::on_run_started, this),
+          .on_result =
+              [this](std::uint64_t uid, model::Execution execution, rpc::OnDone done) {
+                services_.deliver_result({std::move(execution), uid},
+                                         rpc::ignore_response(std::move(done)));
+              },
+          .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
+          .offers = services_.dispatch_retries,
+          .requirement =
+              [this](const model::Job& job, const cluster::Peer& node) {
+                return run_requirement(job, services_.executors, node);
+              },
+          .adapt =
+              [this](model::Job* job, state::ClusterVersion node_version) {
+                adapt_to_node(job, node_version, services_.executors);
+              },
+          .vault = services_.vault};
+}
+
+void Leader::add_duty(Duty duty) {
+  duties_.push_back(std::move(duty));
+}
+
+void Leader::start_duties() {
+  for (const Duty& duty : duties_) {
+    if (duty.start) duty.start();
+  }
+}
+
+void Leader::stop_duties() {
+  for (const Duty& duty : duties_) {
+    if (duty.stop) duty.stop();
+  }
+  remote_.stop();
+}
+
+void Leader::on_raft_change() {
+  const Duration now = services_.clock.steady();
+  if (!wait_for_members_until_) wait_for_members_until_ = now + kMembersTimeout;
+  if (!has_members_ && services_.has_checked_epoch())
+    has_members_ = now >= *wait_for_members_until_ || services_.has_met_members();
+  if (has_members_) return office_.on_role_change();
+  members_timer_->start(kMembersPoll, [this] { on_raft_change(); });
+}
+
+void Leader::on_applied(const state::Change& change) {
+  state::notify(launcher_, change);
+  state::notify(control_, change);
+  state::notify(remote_, change);
+  state::notify(runner_, change);
+  state::notify(backfiller_, change);
+  state::notify(success_watch_, change);
+  if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
+  if (is_established()) log_change(change);
+}
+
+void Leader::on_run_began(std::uint64_t uid, const model::Execution& execution) {
+  services_.on_run_began(uid, execution);
+  if (!is_established() || !execution.finished_at.is_zero()) return;
+  const Duration now = services_.clock.steady();
+  if (now - prompt_starts_since_ >= seconds(1)) {
+    prompt_starts_since_ = now;
+    prompt_starts_ = 0;
+  }
+  if (++prompt_starts_ <= kPromptStartsPerSecond || control_.is_awaited(execution.group))
+    results_.record_start(
+        uid, execution, [](const auto&) {}, false);
+}
+
+// A start that is not recorded is only not shown: the result carries it too.
+void Leader::on_run_started(std::uint64_t uid, const model::Execution& execution) {
+  if (!is_established()) return;
+  results_.record_start(uid, execution,
+                        telemetry::timed(services_.timings.set_execution, [](const auto&) {}));
+}
+
+// Alerts written for Dkron 4 match these lines.
+void Leader::log_change(const state::Change& change) const {
+  const auto* finished = std::get_if<state::AttemptFinished>(&change);
+  if (finished != nullptr && finished->execution.node_name.empty()) {
+    log::error("job: Error running job",
+               {{"job", finished->execution.job_name}, {"error", "no node matches"}});
+  }
+  if (const auto* disabled = std::get_if<state::JobAutoDisabled>(&change)) {
+    log::warning("job: Disabled the job",
+                 {{"job", disabled->job_name}, {"reason", disabled->reason}});
+  }
+  if (const auto* overdue = std::get_if<state::SuccessOverdue>(&change)) {
+    log::warning("job: No successful run within the expected time",
+                 {{"job", overdue->job_name}, {"within", format_duration(overdue->within)}});
+  }
+  const auto* skipped = std::get_if<state::InstantsSkipped>(&change);
+  if (skipped != nullptr && skipped->reason == store::LedgerRow::CONCURRENCY) {
+    log::info("job: Skipping concurrent execution (found running execution in storage)",
+              {{"job", skipped->job_name}});
+  }
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,79 @@
+// Office: what a server does because it leads, from winning leadership to losing it.
+//
+// Takes office in steps: a barrier (everything committed before is applied here), behind a recovery
+// the nodes are asked for runs that nobody else knows, then the open work is read from the store
+// and taken over by the runner, then the scheduler starts; so nothing that is due is launched
+// before every open run has been handed to its node. Nothing of the former leader's memory is
+// needed. Until the last step the server refuses what only a leader may do. Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "core/runner/backfiller.h"
+#include "core/runner/launcher.h"
+#include "core/runner/ledger_cleaner.h"
+#include "core/runner/runner.h"
+#include "core/runner/state_cleaner.h"
+#include "core/runner/success_watch.h"
+#include "lib/telemetry/timings.h"
+#include "storage/raft/node.h"
+
+namespace dkron::leader {
+
+class Office {
+ public:
+  struct Services {
+    raft::Node& raft;
+    runner::Services runner;
+    runner::Launcher& launcher;
+    runner::Runner& runs;
+    runner::Backfiller& backfiller;
+    runner::SuccessWatch& success_watch;
+    std::function<void()> on_taken;
+    std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
+    const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
+    // What nodes know and the state does not (run_recall.h); null: nothing.
+    std::function<void(std::function<void(runner::Decided)>)> recall{};
+  };
+  explicit Office(Services services)
+      : services_(std::move(services)),
+        ledger_cleaner_(services_.runner),
+        state_cleaner_(services_.runner) {}
+
+  // Looks at the raft role and acts; to be called after each change of it.
+  void on_role_change();
+  // What it has in memory is of a state that is gone: takes office anew.
+  void on_state_replaced();
+  // No new runs from now on, nor retries and children: they stand in the state for the next leader.
+  // Results of what is under way are still recorded.
+  void stop_launching();
+  bool is_held() const { return is_held_; }
+
+ private:
+  void take();
+  void initialise_cluster();
+  void read_open_work();
+  void take_over(Result<state::OpenWork> work);
+  void enter(std::size_t open_runs);
+  void lay_down();
+  void stop_proposers();
+  void observe(telemetry::Timer telemetry::Timings::*timer, Duration since) const;
+  void try_again_later(const char* step, const Error& error);
+
+  Services services_;
+  runner::LedgerCleaner ledger_cleaner_;
+  runner::StateCleaner state_cleaner_;
+  bool is_leader_ = false;
+  bool is_held_ = false;
+  bool may_launch_ = true;
+  std::uint64_t term_ = 0;  // In which it leads.
+  Duration elected_at_{0};
+  runner::Decided decided_;
+  std::uint64_t tenure_ = 0;  // Tells callbacks of an earlier leadership.
+  std::unique_ptr<Timer> again_timer_;
+};
+
+}  // namespace dkron::leader

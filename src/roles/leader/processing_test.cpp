@@ -1,0 +1,100 @@
+#include "roles/leader/processing.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+
+#include "core/state/test_support.h"
+#include "lib/net/test_support.h"
+
+namespace dkron::leader {
+namespace {
+
+using state::testing_support::Bench;
+using state::testing_support::job_named;
+
+// Keeps what it gets until it is released.
+class Keeper final : public processor::Processor {
+ public:
+  Keeper(std::atomic<int>* begun, std::shared_future<void> released)
+      : begun_(*begun), released_(std::move(released)) {}
+  std::string_view name() const override { return "keeper"; }
+  std::string destination(const processor::Settings&) const override { return {}; }
+  Result<std::string> process(const model::Execution& execution,
+                              const processor::Settings&) override {
+    ++begun_;
+    released_.wait();
+    return "note of " + execution.node_name;
+  }
+
+ private:
+  std::atomic<int>& begun_;
+  const std::shared_future<void> released_;
+};
+
+class ProcessingTest : public testing::Test {
+ protected:
+  ProcessingTest() {
+    store::SetJobCommand job;
+    *job.mutable_definition() = job_named("a");
+    (*job.mutable_definition()->mutable_processors())["keeper"];
+    bench_.apply(state::Kind::SetJob, job);
+    bench_.launch("a", 7, {"n1", "n2"});
+    Processing::ProcessorList all;
+    all.push_back(std::make_unique<Keeper>(&begun_, release_.get_future().share()));
+    thread_.run([&] {
+      processing_ =
+          std::make_unique<Processing>(thread_.loop(), bench_.store, metrics_, std::move(all));
+    });
+  }
+  ~ProcessingTest() override {
+    thread_.run([this] { processing_.reset(); });
+  }
+  std::future<std::string> process(const std::string& node) {
+    const auto output = std::make_shared<std::promise<std::string>>();
+    thread_.run([&] {
+      model::Execution run;
+      run.job_name = "a";
+      run.node_name = node;
+      run.group = 7;
+      run.attempt = 1;
+      run.finished_at = system_clock().wall();
+      processing_->process(bench_.definition("a").uid(), run,
+                           [output](const model::Execution& e) { output->set_value(e.output); });
+    });
+    return output->get_future();
+  }
+
+  Bench bench_;
+  telemetry::Metrics metrics_;
+  std::atomic<int> begun_ = 0;
+  std::promise<void> release_;
+  net::test::LoopThread thread_;
+  std::unique_ptr<Processing> processing_;
+};
+
+TEST_F(ProcessingTest, a_result_that_is_reported_again_joins_the_one_on_its_way) {
+  std::vector<std::future<std::string>> outputs;
+  for (const char* node : {"n1", "n1", "n2", "n1"}) outputs.push_back(process(node));
+  release_.set_value();
+  for (const char* node : {"n1", "n1", "n2", "n1"}) {
+    EXPECT_EQ(outputs.front().get(), std::string("note of ") + node);
+    outputs.erase(outputs.begin());
+  }
+  EXPECT_EQ(begun_, 2);
+}
+
+TEST_F(ProcessingTest, only_a_result_that_will_be_recorded_is_processed) {
+  release_.set_value();
+  bench_.apply(state::Kind::Done, bench_.done_of("a", 7, true, "n1"));
+  store::DoneCommand lost = bench_.done_of("a", 7, false, "n2");
+  lost.set_lost(true);
+  bench_.apply(state::Kind::Done, lost);
+  EXPECT_EQ(process("n1").get(), "");
+  EXPECT_EQ(process("n2").get(), "note of n2");
+  EXPECT_EQ(process("n3").get(), "");
+}
+
+}  // namespace
+}  // namespace dkron::leader

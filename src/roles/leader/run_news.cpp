@@ -1,0 +1,258 @@
+#include "roles/leader/run_news.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/views.h"
+#include "lib/base/log.h"
+
+namespace dkron::leader {
+
+using model::News;
+
+namespace {
+
+// Reads what is told.
+constexpr const char* kReadingLane = "store";
+
+// Adds what the store has of the job and its run. False: the job was deleted.
+Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Report* report) {
+  auto job = state::find_job(reader, uid);
+  if (!job) return fail(job.error());
+  if (!*job) return false;
+  report->job = std::move(**job);
+  if (report->execution.finished_at.is_zero()) return true;
+  if (auto read = state::read_output(reader, uid, &report->execution); !read)
+    return fail(read.error());
+  auto all = state::list_executions(reader, report->job, UINT32_MAX);
+  if (!all) return fail(all.error());
+  for (model::Execution& e : *all) {
+    if (e.group == report->execution.group) report->group.push_back(std::move(e));
+  }
+  return true;
+}
+
+// Whether an instant without a run is a surprise: not when the job itself says so, nor when the run
+// waits for its turn, nor when it is told as a failure.
+bool is_missed(store::LedgerRow::Reason reason) {
+  switch (reason) {
+    case store::LedgerRow::CONCURRENCY:
+    case store::LedgerRow::OUTSIDE_WINDOW:
+    case store::LedgerRow::SUPERSEDED:
+    case store::LedgerRow::POLICY_SKIP:
+    case store::LedgerRow::OVERLOAD:
+    case store::LedgerRow::EDITED:
+    case store::LedgerRow::UNKNOWN_TIMEZONE:
+    case store::LedgerRow::RESTORED: return true;
+    default: return false;
+  }
+}
+
+bool is_silent(const config::Notifications& settings) {
+  return settings.mail_host.empty() && settings.webhook.endpoint.empty() &&
+         settings.pre_webhook.endpoint.empty() && settings.cronitor_endpoint.empty();
+}
+
+}  // namespace
+
+// A piece of work on its way through queues, which may drop it anywhere: when they are full, and
+// when the server ends.
+struct RunNews::Errand {
+  Errand(notify::Notification one, std::string about)
+      : notification(std::move(one)), job_name(std::move(about)) {}
+  Errand(const Errand&) = delete;
+  Errand& operator=(const Errand&) = delete;
+  ~Errand() {
+    if (is_over) return;
+    log::error("notifier: Dropped an unsent notification",
+               {{"notification", notification.what}, {"job_name", job_name}});
+  }
+
+  const notify::Notification notification;
+  const std::string job_name;
+  std::size_t tries = 0;
+  bool is_over = false;
+};
+
+RunNews::RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
+                 std::string node_name, config::Notifications settings)
+    : loop_(loop),
+      post_(loop.poster()),
+      store_(store),
+      index_(index),
+      node_name_(std::move(node_name)) {
+  set(std::move(settings));
+}
+RunNews::~RunNews() {
+  *self_ = nullptr;
+  lanes_.wait_idle(kPartingLimit);
+  is_given_up_ = true;
+}
+
+void RunNews::set(config::Notifications settings) {
+  for (const std::string& fault : notify::find_faults(settings))
+    log::error("notifications: Invalid template or setting", {{"error", fault}});
+  is_silent_ = is_silent(settings);
+  settings_ = std::make_shared<const config::Notifications>(std::move(settings));
+}
+
+void RunNews::on_begin(std::uint64_t uid, const model::Execution& execution) {
+  tell(uid, News::Begin, execution);
+}
+
+void RunNews::on_no_leader(std::string why) {
+  notify::Report report;
+  report.news = News::NoLeader;
+  report.reporting_node = node_name_;
+  report.execution.output = std::move(why);
+  send_all(notify::tell(*settings_, std::move(report)), "");
+}
+
+void RunNews::on_change(const state::AttemptOpened& change) {
+  const model::Job& job = *change.job;
+  if (change.attempt > 1 || change.scheduled_at.is_zero() || change.is_repetition ||
+      !wants(job, News::Late))
+    return;
+  // A group's number is the time of its launch.
+  const Duration lag = Instant::from_unix_nanos(change.group) - change.scheduled_at;
+  if (lag <= job.late_after) return;
+  model::Execution run;
+  run.job_name = job.name;
+  run.node_name = change.node;
+  run.group = change.group;
+  run.scheduled_at = change.scheduled_at;
+  run.output = "The run was scheduled for " + format_rfc3339(change.scheduled_at) +
+               " and was launched " + format_duration(lag) + " late.";
+  tell(job.uid, News::Late, std::move(run));
+}
+
+void RunNews::on_change(const state::RunTooLong& change) {
+  model::Execution run = change.execution;
+  run.output = "The run was launched at " + format_rfc3339(Instant::from_unix_nanos(run.group)) +
+               " and is still running.";
+  tell(change.uid, News::TooLong, std::move(run));
+}
+
+void RunNews::on_change(const state::InstantsSkipped& change) {
+  if (change.first.is_zero() || !is_missed(change.reason)) return;
+  model::Execution run;
+  run.job_name = change.job_name;
+  run.scheduled_at = change.first;
+  const std::string reason(state::reason_name(change.reason));
+  run.output = std::string("No run was launched for the scheduled ") +
+               (change.last == change.first ? "time " : "times ") + format_rfc3339(change.first);
+  if (change.last != change.first) {
+    run.output += " through " + format_rfc3339(change.last) + " (" + std::to_string(change.count) +
+                  " in all)";
+  }
+  run.output += ": " + reason + ".";
+  notify::Report report;
+  report.reason = reason;
+  tell(change.uid, News::Missed, std::move(run), std::move(report));
+}
+
+void RunNews::on_change(const state::JobAutoDisabled& change) {
+  model::Execution run;
+  run.job_name = change.job_name;
+  run.started_at = change.at;
+  run.output = "The job was disabled because " + change.reason +
+               ". To schedule it again, run `dkron job enable " + change.job_name + "`.";
+  notify::Report report;
+  report.reason = change.reason;
+  tell(change.uid, News::Disabled, std::move(run), std::move(report));
+}
+
+void RunNews::on_change(const state::SuccessOverdue& change) {
+  model::Execution run;
+  run.job_name = change.job_name;
+  run.started_at = change.deadline;
+  run.output = "The job has not succeeded within " + format_duration(change.within) + ". " +
+               (change.last_success.is_zero()
+                    ? "It has no successful run."
+                    : "Its last success was at " +
+                          format_rfc3339(change.last_success.floor_seconds()) + ".");
+  tell(change.uid, News::NoSuccess, std::move(run));
+}
+
+void RunNews::on_change(const state::AttemptFinished& change) {
+  if (change.has_retry) return;
+  const News news = !change.execution.success ? News::Failure
+                    : change.is_recovery      ? News::Recovery
+                                              : News::Success;
+  notify::Report report;
+  if (change.last_of != nullptr) {
+    report.job = *change.last_of;
+    report.group = {change.execution};
+  }
+  tell(change.uid, news, change.execution, std::move(report));
+}
+
+void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
+                   notify::Report report) {
+  state::JobSummary job;
+  if (is_silent_ && !(index_.find(uid, &job) && job.has_webhook)) return;
+  report.news = news;
+  report.execution = std::move(execution);
+  report.reporting_node = node_name_;
+  const std::size_t size_bytes = report.execution.output.size();
+  // Until it is known what there is to send.
+  const auto errand = std::make_shared<Errand>(
+      notify::Notification{std::string(to_string(news)), kReadingLane, size_bytes, {}},
+      report.execution.job_name);
+  lanes_.try_post(
+      kReadingLane,
+      [this, errand, uid, report = std::move(report), settings = settings_]() mutable {
+        const Result<bool> is_there =
+            report.job.uid != 0 ? Result<bool>(true) : complete(store_.reader(), uid, &report);
+        if (!is_there)
+          log::error("notifier: Could not read the run", {{"error", is_there.error()}});
+        errand->is_over = true;
+        if (!is_there || !*is_there) return;
+        // Without its time zone the job never runs again, so its default notifications apply too.
+        if (report.reason == state::reason_name(store::LedgerRow::UNKNOWN_TIMEZONE) &&
+            !wants(report.job, News::Missed))
+          report.news = News::Failure;
+        send_all(notify::tell(*settings, std::move(report)), errand->job_name);
+      },
+      size_bytes);
+}
+
+void RunNews::send_all(std::vector<notify::Notification> all, const std::string& job_name) {
+  for (notify::Notification& one : all) send(std::make_shared<Errand>(std::move(one), job_name));
+}
+
+void RunNews::send(const ErrandPtr& errand) {
+  const auto work = [this, errand] {
+    const Result<void> sent = errand->notification.send(is_given_up_);
+    ++errand->tries;
+    errand->is_over = sent.has_value();
+    if (sent || sent.error().code == ErrorCode::Canceled) return;
+    const bool is_last =
+        sent.error().code != ErrorCode::Unavailable || errand->tries > kPauses.size();
+    errand->is_over = is_last;
+    log::error("notifier: error sending " + errand->notification.what,
+               {{"job_name", errand->job_name},
+                {"error", sent.error()},
+                {"next_try", is_last ? "none" : format_duration(kPauses[errand->tries - 1])}});
+    if (is_last) return;
+    post_([self = self_, errand] {
+      if (*self != nullptr) (*self)->send_later(errand);
+    });
+  };
+  lanes_.try_post(errand->notification.destination, work, errand->notification.size_bytes);
+}
+
+void RunNews::send_later(const ErrandPtr& errand) {
+  const std::size_t size_bytes = errand->notification.size_bytes;
+  if (timers_.size() >= kWaitingLimit || waiting_bytes_ + size_bytes > kWaitingBytes) return;
+  waiting_bytes_ += size_bytes;
+  const std::uint64_t id = ++last_timer_;
+  timers_[id] = loop_.make_timer();
+  timers_[id]->start(kPauses[errand->tries - 1], [this, id, errand, size_bytes] {
+    const auto timer = timers_.extract(id);
+    waiting_bytes_ -= size_bytes;
+    send(errand);
+  });
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,43 @@
+// ConsistentReads: lets a read wait until this server holds everything that was acknowledged before
+// the read was asked for (linearizable reads at any server).
+//
+// The leader's answer to read_index says how far that is. One question is under way at a time:
+// those who come meanwhile share the next one. Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "coordination/rpc/calls.h"
+#include "roles/server/applied_log.h"
+
+namespace dkron::server {
+
+class ConsistentReads {
+ public:
+  static constexpr Duration kLimit = seconds(5);       // Until the log has come; then Timeout.
+  static constexpr std::size_t kWaitingLimit = 4'096;  // Then Overloaded.
+
+  struct Services {
+    AppliedLog& log;
+    std::function<void(rpc::ServerService::OnIndex)> ask;  // The leader, or this server as such.
+  };
+  explicit ConsistentReads(Services services) : services_(std::move(services)) {}
+
+  // Ok: what is read from now on is consistent.
+  void wait(std::function<void(Result<void>)> done);
+
+ private:
+  using Waiting = std::vector<std::function<void(Result<void>)>>;
+  void ask();
+  void on_index(Result<std::uint64_t> index);
+  void answer(const Result<void>& result);
+
+  Services services_;
+  Waiting next_;     // For the next question.
+  Waiting current_;  // For the one under way.
+};
+
+}  // namespace dkron::server

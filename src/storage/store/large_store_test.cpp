@@ -1,0 +1,80 @@
+#include <gtest/gtest.h>
+#include <rocksdb/sst_partitioner.h>
+
+#include <fstream>
+
+#include "lib/base/test_directory.h"
+#include "storage/store/generations.h"
+#include "storage/store/keys.h"
+#include "storage/store/kind_partitioner.h"
+#include "storage/store/store.h"
+
+namespace dkron::store {
+namespace {
+
+std::uint64_t bytes_read_by_this_thread() {
+  std::ifstream file("/proc/thread-self/io");
+  std::string name;
+  std::uint64_t bytes = 0;
+  file >> name >> bytes;
+  EXPECT_EQ(name, "rchar:");
+  return bytes;
+}
+
+TEST(LargeStore, a_look_up_reads_a_few_blocks_however_many_rows_its_file_has) {
+  constexpr std::uint64_t kRows = 500'000;
+  constexpr std::uint64_t kLooks = 1'000;
+  const testing_support::TemporaryDirectory directory;
+  const auto store = Store::open(directory.path()).value();
+  for (std::uint64_t uid = 0; uid < kRows; ++uid) store->batch().put(keys::state(uid), "row");
+  ASSERT_TRUE(store->commit());
+  ASSERT_TRUE(store->flush());
+
+  const std::uint64_t before = bytes_read_by_this_thread();
+  for (std::uint64_t uid = 0; uid < kRows; uid += kRows / kLooks)
+    ASSERT_EQ(store->reader().get(keys::state(uid)).value(), "row");
+  EXPECT_LT((bytes_read_by_this_thread() - before) / kLooks, 16'384U);
+}
+
+TEST(LargeStore, the_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
+  constexpr std::uint64_t kJobs = 150'000;
+  const testing_support::TemporaryDirectory directory;
+  const auto store = Store::open(directory.path()).value();
+  for (std::uint64_t uid = 0; uid < kJobs; ++uid)
+    store->batch().put(keys::state(uid), std::string(250, 's'));
+  ASSERT_TRUE(store->commit());
+  ASSERT_TRUE(store->flush());
+  const auto bytes_read_by_second_pass = [&] {
+    std::uint64_t before = 0;
+    for (int pass = 0; pass < 2; ++pass) {
+      before = bytes_read_by_this_thread();
+      for (std::uint64_t uid = 0; uid < kJobs; uid += 10)
+        EXPECT_TRUE(store->reader().get(keys::state(uid)).value());
+    }
+    return bytes_read_by_this_thread() - before;
+  };
+
+  EXPECT_GT(bytes_read_by_second_pass(), 500'000U);
+  store->size_cache_for(kJobs);
+  EXPECT_LT(bytes_read_by_second_pass(), 4'096U);
+  store->size_cache_for(0);
+  EXPECT_LT(store->memory_bytes(), 20'000'000U);
+}
+
+TEST(LargeStore, compactions_split_files_between_kinds_of_rows_in_every_generation) {
+  const auto partitioner = make_kind_partitioner()->CreatePartitioner({});
+  const auto splits = [&partitioner](const std::string& before, const std::string& after) {
+    const bool is_split = partitioner->ShouldPartition({before, after, 0}) == rocksdb::kRequired;
+    EXPECT_EQ(partitioner->CanDoTrivialMove(before, after), !is_split);
+    return is_split;
+  };
+  EXPECT_FALSE(splits("j/a", "j/b"));
+  EXPECT_TRUE(splits("j/b", "k/a"));
+  EXPECT_FALSE(splits(in_generation(1, "j/a"), in_generation(1, "j/b")));
+  EXPECT_TRUE(splits(in_generation(1, "j/b"), in_generation(1, "k/a")));
+  EXPECT_TRUE(splits(in_generation(1, "j/a"), in_generation(2, "j/a")));
+  EXPECT_TRUE(splits("", "\xff"));
+}
+
+}  // namespace
+}  // namespace dkron::store

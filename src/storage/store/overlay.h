@@ -1,0 +1,47 @@
+// Overlay: a Batch as a sorted map of changes over a Reader.
+//
+// However often a key changes, one change per key is left for the commit. `undo_` remembers what
+// each write replaced, so that a save point costs nothing. One thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/store/store.h"
+
+namespace dkron::store {
+
+class Overlay final : public Batch {
+ public:
+  using Change = std::optional<std::string>;  // Nullopt: the key is erased.
+  using Changes = std::map<std::string, Change, std::less<>>;
+
+  explicit Overlay(const Reader& base) : base_(base) {}
+
+  Result<std::optional<std::string>> get(std::string_view key) const override;
+  Result<void> scan(std::string_view from, std::string_view to,
+                    const Visitor& visit) const override;
+  void put(std::string_view key, std::string_view value) override;
+  void erase(std::string_view key) override { change(key, std::nullopt); }
+  // Key by key: callers keep the ranges small (a job's own rows).
+  void erase_range(std::string_view from, std::string_view to) override;
+  void set_save_point() override { save_points_.push_back(undo_.size()); }
+  void roll_back_to_save_point() override;
+
+  const Changes& changes() const { return changes_; }
+  void clear();
+
+ private:
+  void change(std::string_view key, Change value);
+
+  const Reader& base_;
+  Changes changes_;
+  std::vector<std::pair<std::string, std::optional<Change>>> undo_;
+  std::vector<std::size_t> save_points_;
+};
+
+}  // namespace dkron::store

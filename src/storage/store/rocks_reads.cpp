@@ -1,0 +1,56 @@
+#include "storage/store/rocks_reads.h"
+
+#include <rocksdb/db.h>
+
+#include <memory>
+
+namespace dkron::store {
+namespace {
+
+std::string_view view(const rocksdb::Slice& bytes) {
+  return {bytes.data(), bytes.size()};
+}
+
+// Tells the iterator where to stop, so that it does not walk deleted rows behind the range.
+struct Bounded {
+  explicit Bounded(std::string_view to, const rocksdb::Snapshot* snapshot)
+      : upper(rocksdb::Slice(to)) {
+    options.iterate_upper_bound = &upper;
+    options.snapshot = snapshot;
+  }
+  rocksdb::Slice upper;
+  rocksdb::ReadOptions options;
+};
+
+}  // namespace
+
+tl::unexpected<Error> failure(const rocksdb::Status& status) {
+  const auto code = status.IsCorruption() ? ErrorCode::Corrupt
+                    : status.IsNoSpace()  ? ErrorCode::Unavailable
+                                          : ErrorCode::Io;
+  return fail(code, "store: " + status.ToString());
+}
+
+Result<std::optional<std::string>> get_row(rocksdb::DB* db, const rocksdb::Snapshot* snapshot,
+                                           std::string_view key) {
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot;
+  std::string value;
+  const auto status = db->Get(options, rocksdb::Slice(key), &value);
+  if (status.IsNotFound()) return std::nullopt;
+  if (!status.ok()) return failure(status);
+  return std::optional(std::move(value));
+}
+
+Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::string_view from,
+                       std::string_view to, const Reader::Visitor& visit) {
+  const Bounded bounded(to, snapshot);
+  const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
+  for (it->Seek(rocksdb::Slice(from)); it->Valid() && view(it->key()) < to; it->Next()) {
+    if (!visit(view(it->key()), view(it->value()))) return {};
+  }
+  if (!it->status().ok()) return failure(it->status());
+  return {};
+}
+
+}  // namespace dkron::store

@@ -1,0 +1,300 @@
+// `dkron acl ...`: its flags and output. acl_calls.h sends the requests.
+#include <boost/json.hpp>
+#include <cstdio>
+
+#include "domain/auth/policy.h"
+#include "domain/model/wire.h"
+#include "lib/base/clock.h"
+#include "lib/base/text/saved_text.h"
+#include "tools/cli/access/acl_calls.h"
+#include "tools/cli/api_command.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/rpc_call.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kAclOptions{
+    kCallOptions[0], Option{kApiAddr.name, Type::String, "",
+                            "Address of a server's HTTP API, to use instead of --rpc-addr\n"
+                            "(environment: DKRON_API_ADDR)"}};
+constexpr Option kPolicyName{"name", Type::String, "", "Name of the policy"};
+constexpr Option kAccessor{"accessor", Type::String, "", "Accessor ID of the token"};
+constexpr std::array kAclFormatOptions{kFormat};
+constexpr std::array kPolicyApplyOptions{
+    kPolicyName,
+    Option{"rules-file", Type::String, "", "JSON file with the rules, or - for standard input"}};
+constexpr std::array kPolicyInfoOptions{kPolicyName, kFormat};
+constexpr std::array kPolicyDeleteOptions{kPolicyName};
+constexpr std::array kTokenInfoOptions{kAccessor, kFormat};
+constexpr std::array kTokenDeleteOptions{kAccessor};
+constexpr std::array kTokenCreateOptions{
+    Option{"name", Type::String, "", "Name of the token, for job history and the audit log"},
+    Option{"type", Type::String, "client", "Type of the token: client or management"},
+    Option{"policy", Type::Strings, "default", "Policy of a client token. Can be repeated."},
+    Option{"ttl", Type::String, "", "How long the token is valid, such as 30m or 720h"},
+    Option{"expires", Type::String, "", "When the token expires, such as 2030-01-02T03:04:05Z"},
+    kFormat};
+
+// The argument, or the flag that can replace it.
+Result<std::string> acl_subject(const Flags& flags, const Option& flag) {
+  const std::string name(flag.name);
+  if (flags.has(name) && !flags.positional.empty())
+    return usage_error("give the " + name + " either as an argument or with --" + name);
+  std::string subject = flags.positional.empty() ? flags.get(name, {}) : flags.positional.front();
+  if (subject.empty()) return usage_error("the " + name + " is required");
+  return subject;
+}
+
+const char* token_type_name(const AclToken& token) {
+  return token.type() == types::v1::TOKEN_TYPE_MANAGEMENT ? "management" : "client";
+}
+
+std::string token_policy_names(const AclToken& token) {
+  std::string names;
+  for (const std::string& name : token.policies())
+    names.append(names.empty() ? "" : ",").append(name);
+  return names;
+}
+
+std::string token_time(const google::protobuf::Timestamp& time, const char* if_absent) {
+  const Instant instant = model::get_wire_time(time);
+  return instant.is_zero() ? if_absent : format_rfc3339(instant);
+}
+
+// "2024-10-06 11:03:36.605368 +0000 UTC", as Dkron Pro prints it.
+std::string token_time_as_in_go(const google::protobuf::Timestamp& time) {
+  std::string text = token_time(time, "");
+  if (text.empty()) return text;
+  text[text.find('T')] = ' ';
+  return text.replace(text.size() - 1, 1, " +0000 UTC");
+}
+
+json::object token_to_json(const AclToken& token) {
+  json::array policies;
+  for (const std::string& name : token.policies()) policies.emplace_back(name);
+  json::object object{{"accessor", token.accessor()},   {"name", token.name()},
+                      {"type", token_type_name(token)}, {"policies", std::move(policies)},
+                      {"create_time", nullptr},         {"expire_time", nullptr}};
+  if (token.has_create_time()) object["create_time"] = token_time(token.create_time(), "");
+  if (token.has_expire_time()) object["expire_time"] = token_time(token.expire_time(), "");
+  if (!token.secret().empty()) object["secret"] = token.secret();
+  return object;
+}
+
+json::object policy_to_json(const AclPolicy& policy) {
+  return {{"Name", policy.name()}, {"Rules", policy.rules()}, {"Builtin", policy.builtin()}};
+}
+
+// The format is checked before the request, so that a new secret cannot get lost.
+Result<int> show_token(const Flags& flags, const std::function<Result<AclToken>()>& request) {
+  const auto as_json = wants_json(flags, kAclFormatOptions);
+  const auto token = as_json ? request() : fail(as_json.error());
+  if (!token) return fail(token.error());
+  if (*as_json) {
+    print_line(formatted(flags, json::serialize(token_to_json(*token))));
+    return 0;
+  }
+  print_line("Accessor ID: " + token->accessor());
+  print_line("Secret: " + (token->secret().empty() ? "<hidden>" : token->secret()));
+  print_line("Name: " + escape_control_characters(token->name()));
+  print_line(std::string("Type: ") + token_type_name(*token));
+  if (token->has_create_time())
+    print_line("CreateTime: " + token_time_as_in_go(token->create_time()));
+  if (token->has_expire_time())
+    print_line("ExpireTime: " + token_time_as_in_go(token->expire_time()));
+  print_line("Policies: " + token_policy_names(*token));
+  return 0;
+}
+
+template <class Item, class ToRow>
+Result<int> show_acl_list(const Flags& flags, Result<std::vector<Item>> (*fetch)(const Flags&),
+                          json::object (*to_object)(const Item&),
+                          const std::vector<std::string>& head, ToRow to_row) {
+  const auto as_json = wants_json(flags, kAclFormatOptions);
+  const auto items = as_json ? fetch(flags) : fail(as_json.error());
+  if (!items) return fail(items.error());
+  json::array objects;
+  std::vector<std::vector<std::string>> rows;
+  for (const Item& item : *items) {
+    if (*as_json) objects.push_back(to_object(item));
+    if (!*as_json) rows.push_back(to_row(item));
+  }
+  *as_json ? print_line(formatted(flags, json::serialize(objects)))
+           : print(format_table(head, rows));
+  return 0;
+}
+
+Result<Instant> read_expiry_flags(const Flags& flags) {
+  if (flags.has("expires")) {
+    const auto time = parse_rfc3339(flags.get("expires", {}));
+    if (!time || time->is_zero())
+      return usage_error("--expires must be a time such as 2030-01-02T03:04:05Z");
+    return time;
+  }
+  if (!flags.has("ttl")) return Instant();
+  const auto length = parse_duration(flags.get("ttl", {}));
+  if (!length || *length <= Duration(0))
+    return usage_error("--ttl must be a positive duration such as 30m or 720h");
+  return system_clock().wall() + *length;
+}
+
+Result<int> create_acl_token(const Flags& flags) {
+  const std::string type = flags.get("type", kTokenCreateOptions);
+  if (type != "client" && type != "management")
+    return usage_error("--type must be client or management");
+  const auto expiry = read_expiry_flags(flags);
+  if (!expiry) return fail(expiry.error());
+  AclToken token;
+  token.set_name(flags.get("name", {}));
+  if (find_invalid_utf8(token.name())) return usage_error("--name is not valid UTF-8");
+  token.set_type(type == "client" ? types::v1::TOKEN_TYPE_CLIENT
+                                  : types::v1::TOKEN_TYPE_MANAGEMENT);
+  if (!expiry->is_zero()) model::set_wire_time(token.mutable_expire_time(), *expiry);
+  if (flags.has("policy") && type != "client")
+    return usage_error("--policy is only for client tokens; a management token may do everything");
+  if (!flags.has("policy") && type == "client") {
+    token.add_policies("default");
+    std::fputs(
+        "warning: without --policy the token gets the policy \"default\". Unless you have replaced "
+        "it, that allows writing any job and using any secret\n",
+        stderr);
+  }
+  for (const std::string& name : list_values(flags, "policy")) {
+    if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
+    token.add_policies(name);
+  }
+  return show_token(flags, [&] { return request_token(flags, token); });
+}
+
+Result<int> list_acl_tokens(const Flags& flags) {
+  return show_acl_list(
+      flags, fetch_tokens, token_to_json, {"Accessor ID", "Name", "Type", "Policies", "Expires"},
+      [](const AclToken& token) -> std::vector<std::string> {
+        return {token.accessor(), token.name(), token_type_name(token), token_policy_names(token),
+                token_time(token.expire_time(), "never")};
+      });
+}
+
+Result<int> show_acl_token(const Flags& flags) {
+  return show_token(flags, [&flags] {
+    return acl_subject(flags, kAccessor).and_then(std::bind_front(fetch_token, flags));
+  });
+}
+
+Result<int> delete_acl_token(const Flags& flags) {
+  const auto accessor = acl_subject(flags, kAccessor);
+  if (!accessor) return fail(accessor.error());
+  if (auto done = request_token_deletion(flags, *accessor); !done) {
+    if (done.error().message.find("token not found") != std::string::npos)
+      done.error().message += "; use an accessor ID from `dkron acl token list`";
+    return fail(done.error());
+  }
+  print_line("Deleted token " + *accessor);
+  return 0;
+}
+
+Result<int> apply_acl_policy(const Flags& flags) {
+  const auto name = acl_subject(flags, kPolicyName);
+  if (!name) return fail(name.error());
+  if (auto valid = auth::check_policy_name(*name); !valid) return fail(valid.error());
+  const std::string file = flags.get("rules-file", {});
+  if (file.empty()) return usage_error("--rules-file is required");
+  const auto rules = read_input(file).and_then(decode_saved_text);
+  if (!rules) return fail(rules.error());
+  const auto parsed = auth::parse_policy(*rules);
+  if (!parsed) return fail(ErrorCode::Corrupt, file + ": " + parsed.error().message);
+  for (const std::string& warning : parsed->warnings)
+    std::fprintf(stderr, "warning: %s\n", escape_control_characters(warning).c_str());
+  AclPolicy policy;
+  policy.set_name(*name);
+  policy.set_rules(*rules);
+  if (auto sent = send_policy(flags, policy); !sent) return fail(sent.error());
+  print_line("Applied policy " + *name);
+  return 0;
+}
+
+Result<int> list_acl_policies(const Flags& flags) {
+  return show_acl_list(flags, fetch_policies, policy_to_json, {"Name", "Built-in"},
+                       [](const AclPolicy& policy) -> std::vector<std::string> {
+                         return {policy.name(), policy.builtin() ? "true" : "false"};
+                       });
+}
+
+Result<int> show_acl_policy(const Flags& flags) {
+  const auto as_json = wants_json(flags, kAclFormatOptions);
+  if (!as_json) return fail(as_json.error());
+  auto policy = acl_subject(flags, kPolicyName).and_then(std::bind_front(fetch_policy, flags));
+  if (!policy) return fail(policy.error());
+  if (*as_json) {
+    print_line(formatted(flags, json::serialize(policy_to_json(*policy))));
+  } else {
+    std::erase(*policy->mutable_rules(), '\r');
+    print_line("Name: " + policy->name() + "\nRules:\n" + policy->rules());
+  }
+  return 0;
+}
+
+Result<int> delete_acl_policy(const Flags& flags) {
+  const auto name = acl_subject(flags, kPolicyName);
+  if (!name) return fail(name.error());
+  if (auto done = request_policy_deletion(flags, *name); !done) return fail(done.error());
+  print_line("Deleted policy " + *name);
+  return 0;
+}
+
+Command acl_subcommand(std::string name, std::string summary, std::string arguments,
+                       std::span<const Option> options,
+                       std::function<Result<int>(const Flags&)> run) {
+  Command command{std::move(name), std::move(summary), "", std::move(arguments),
+                  options,         std::move(run),     {}};
+  command.rules = {{"api-addr", FlagRule::Kind::Excludes, "rpc-addr"},
+                   {"ttl", FlagRule::Kind::Excludes, "expires"}};
+  command.target_flags = {"name", "accessor", "rules-file", "type"};
+  for (const Option& option : options) {
+    const std::string flag(option.name);
+    if (flag == "name" || flag == "rules-file" || flag == "type" || flag == "policy")
+      command.short_flags[{'-', flag.front()}] = "--" + flag;
+  }
+  return command;
+}
+
+}  // namespace
+
+Command acl_command() {
+  Command bootstrap =
+      acl_subcommand("bootstrap", "Create the first management token", "", kAclFormatOptions,
+                     [](const Flags& flags) {
+                       return show_token(flags, [&flags] { return request_bootstrap(flags); });
+                     });
+  bootstrap.description =
+      "Creates the first management token and prints its secret. This works once. If you lose\n"
+      "all management tokens, create the file acl-bootstrap-reset in a server's data directory\n"
+      "and send the command to that server.";
+  Command policy{"policy", "Manage ACL policies", "", "", {}, nullptr, {}};
+  policy.commands = {
+      acl_subcommand("apply", "Create or replace a policy", "[NAME]", kPolicyApplyOptions,
+                     apply_acl_policy),
+      acl_subcommand("delete", "Delete a policy", "NAME", kPolicyDeleteOptions, delete_acl_policy),
+      acl_subcommand("info", "Show a policy", "NAME", kPolicyInfoOptions, show_acl_policy),
+      acl_subcommand("list", "List policies", "", kAclFormatOptions, list_acl_policies)};
+  Command token{"token", "Manage ACL tokens", "", "", {}, nullptr, {}};
+  token.commands = {
+      acl_subcommand("create", "Create a token and print its secret", "", kTokenCreateOptions,
+                     create_acl_token),
+      acl_subcommand("delete", "Revoke a token", "ACCESSOR", kTokenDeleteOptions, delete_acl_token),
+      acl_subcommand("info", "Show a token", "ACCESSOR", kTokenInfoOptions, show_acl_token),
+      acl_subcommand("list", "List tokens", "", kAclFormatOptions, list_acl_tokens),
+      acl_subcommand("self", "Show the token in use", "", kAclFormatOptions,
+                     [](const Flags& flags) {
+                       return show_token(flags, [&flags] { return fetch_token(flags, ""); });
+                     })};
+  Command group{"acl", "Manage ACL tokens and policies", "", "", {}, nullptr, {}};
+  group.commands = {std::move(bootstrap), std::move(policy), std::move(token)};
+  group.shared = kAclOptions;
+  group.is_ours = true;
+  return group;
+}
+
+}  // namespace dkron::cli

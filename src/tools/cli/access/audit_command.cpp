@@ -1,0 +1,76 @@
+// `dkron audit`: lists the audit log.
+#include <array>
+#include <boost/json.hpp>
+#include <string>
+#include <vector>
+
+#include "tools/cli/api_command.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+// Each is a query parameter of the same name.
+constexpr std::array kAuditFilters{
+    Option{"caller", Type::String, "",
+           "Only callers whose name contains this text, or this accessor"},
+    Option{"kind", Type::String, "", "Only this kind: write, run, login, recovery, export or read"},
+    Option{"limit", Type::Int, "100", "Maximum number of records, up to 10000"},
+    Option{"result", Type::String, "", "Only this result: ok, denied, failed or unknown"},
+    Option{"since", Type::String, "",
+           "Only records from this time on, or this recent, such as 24h"},
+    Option{"target", Type::String, "", "Only records about this job, token, policy or secret"},
+    Option{"until", Type::String, "", "Only records before this time, or older than this"}};
+
+const std::vector<Option>& audit_options() {
+  static const std::vector<Option> kAll = [] {
+    std::vector<Option> all{kApiAddr, kFormat};
+    all.insert(all.end(), kAuditFilters.begin(), kAuditFilters.end());
+    return all;
+  }();
+  return kAll;
+}
+
+std::string audit_table(const json::array& records) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : records) {
+    const json::object* record = value.if_object();
+    if (record == nullptr) continue;
+    std::vector<std::string>& row = rows.emplace_back(1, time_of(*record, "time"));
+    for (const char* field : {"caller", "address", "action", "target", "result"}) {
+      const std::string text = text_of(*record, field);
+      row.push_back(text.empty() ? "-" : text);
+    }
+    row.push_back(text_of(*record, "detail"));
+  }
+  return format_table({"TIME", "CALLER", "FROM", "ACTION", "TARGET", "RESULT", "DETAIL"}, rows);
+}
+
+Result<int> run_audit(const Flags& flags) {
+  std::string path = "/v1/audit";
+  for (const Option& filter : kAuditFilters) {
+    const std::string value = flags.get(filter.name, audit_options());
+    if (value.empty()) continue;
+    path += path.find('?') == std::string::npos ? '?' : '&';
+    path.append(filter.name).append("=").append(net::encode_query(value));
+  }
+  return print_list(flags, audit_options(), path, audit_table);
+}
+
+}  // namespace
+
+Command audit_command() {
+  Command command;
+  command.name = "audit";
+  command.summary = "Show who changed or ran what, and who was denied";
+  command.description =
+      "Lists the audit log of the cluster, newest first: writes, manual runs, logins, exports,\n"
+      "recoveries and denied requests. It needs a management token or a path rule for /v1/audit.";
+  command.options = audit_options();
+  command.run = run_audit;
+  command.is_ours = true;
+  return command;
+}
+
+}  // namespace dkron::cli

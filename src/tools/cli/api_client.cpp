@@ -1,0 +1,237 @@
+#include "tools/cli/api_client.h"
+
+#include "lib/base/text/go_text.h"
+#include "tools/cli/api_addresses.h"
+#include "tools/cli/credentials.h"
+
+namespace dkron::cli {
+namespace {
+
+using Response = Result<net::FetchResult>;
+
+constexpr int kUnauthorized = 401;
+constexpr int kServiceUnavailable = 503;
+
+std::string describe_failure(const std::string& base_url, const Error& cause) {
+  const std::string address = without_credentials(base_url);
+  const std::string what = cause.code == ErrorCode::Unavailable
+                               ? "cannot reach the HTTP API at " + address
+                               : "the request to the HTTP API at " + address + " failed";
+  const std::string port(implied_port(base_url));
+  if (port.empty()) return what + ": " + cause.message;
+  return what + ": " + cause.message + " (the address has no port, so port " + port +
+         " was used; dkron listens on 8080 by default)";
+}
+
+// Empty unless the failure suggests that the TLS settings of client and server differ.
+std::string_view tls_advice(const std::string& base_url, const Error& cause) {
+  const auto mentions = [&cause](std::string_view text) {
+    return cause.message.find(text) != std::string::npos;
+  };
+  if (mentions("unknown authority"))
+    return "Set --trusted-ca-file or DKRON_TRUSTED_CA_FILE to the certificate of the server's CA";
+  if (base_url.starts_with("http://") && (mentions("connection reset") || mentions("EOF")))
+    return "If the server uses TLS, start the address with https://";
+  return {};
+}
+
+// A server also responds with 503 to a write that may have been committed. The text of that
+// response never starts with these words.
+bool is_refused_without_effect(const net::FetchResult& response) {
+  return response.body.starts_with("no leader");
+}
+
+}  // namespace
+
+// Takes one request from server to server.
+class ApiClient::Failover {
+ public:
+  Failover(const ApiClient& client, net::FetchOptions request)
+      : client_(client), request_(std::move(request)) {
+    request_.connect_timeout = kProbeTimeout;
+    request_.on_connected = [this] { was_sent_ = true; };
+    if (!request_.on_body) return;
+    request_.on_body = [this, on_body = std::move(request_.on_body)](std::string_view bytes) {
+      has_delivered_body_ = true;
+      return on_body(bytes);
+    };
+  }
+
+  Response run() {
+    const std::optional<std::size_t> previous = std::exchange(client_.current_, std::nullopt);
+    if (previous && attempt(*previous)) return std::move(outcome_);
+    std::vector<std::size_t> not_ready;
+    for (std::size_t server = 0; server < client_.base_urls_.size(); ++server) {
+      if (server == previous) continue;
+      const Response readiness = probe(server);
+      if (!readiness) {
+        note(describe_failure(client_.base_urls_[server], readiness.error()));
+      } else if (!is_success(*readiness)) {
+        not_ready.push_back(server);
+      } else if (attempt(server)) {
+        return std::move(outcome_);
+      }
+    }
+    for (const std::size_t server : not_ready) {
+      if (attempt(server)) return std::move(outcome_);
+    }
+    const std::string text = "no server could handle the request:" + failures_;
+    if (was_refused_) return net::FetchResult{kServiceUnavailable, {}, text};
+    return fail(ErrorCode::Unavailable, text + "\n" + client_.advice_);
+  }
+
+ private:
+  Response probe(std::size_t server) const {
+    net::FetchOptions request;
+    request.url = "/health/ready";
+    request.timeout = kProbeTimeout;
+    return client_.send_to(server, std::move(request));
+  }
+
+  // True if outcome_ is final, false if the request may go to another server.
+  bool attempt(std::size_t server) {
+    was_sent_ = false;
+    outcome_ = client_.send_to(server, request_);
+    const std::string& url = client_.base_urls_[server];
+    const bool is_repeatable = request_.method == "GET" && !has_delivered_body_;
+    if (outcome_) {
+      if (outcome_->status != kServiceUnavailable ||
+          !(is_repeatable || is_refused_without_effect(*outcome_))) {
+        client_.current_ = server;
+        return true;
+      }
+      was_refused_ = true;
+      note(without_credentials(url) + " responded: " + error_text(*outcome_));
+      return false;
+    }
+    note(describe_failure(url, outcome_.error()));
+    if (!was_sent_ || is_repeatable) return false;
+    const std::string what = has_delivered_body_
+                                 ? "the response was interrupted:"
+                                 : "the request may have taken effect, so it was not repeated:";
+    outcome_ = fail(ErrorCode::Unavailable, what + failures_);
+    return true;
+  }
+
+  void note(const std::string& failure) { failures_ += "\n  " + failure; }
+
+  const ApiClient& client_;
+  net::FetchOptions request_;
+  Response outcome_;
+  std::string failures_;  // One line for each server that was tried.
+  bool was_sent_ = false;
+  bool was_refused_ = false;
+  bool has_delivered_body_ = false;
+};
+
+ApiClient::ApiClient(const std::string& addresses, TlsFiles tls, Fetch fetch)
+    : base_urls_(split_api_addresses(addresses)), tls_(std::move(tls)), fetch_(std::move(fetch)) {}
+
+ApiClient ApiClient::pinned_to(const std::string& base_url) const {
+  ApiClient pinned = *this;
+  pinned.base_urls_ = {base_url};
+  pinned.current_.reset();
+  return pinned;
+}
+
+Response ApiClient::ask(const std::string& method, const std::string& path, std::string body,
+                        Duration timeout, const net::Headers& headers) const {
+  net::FetchOptions request;
+  request.method = method;
+  request.url = path;
+  request.timeout = timeout;
+  request.body = std::move(body);
+  request.headers = headers;
+  if (!request.body.empty()) request.headers.emplace_back("Content-Type", "application/json");
+  return send(std::move(request));
+}
+
+Result<std::string> ApiClient::call(const std::string& method, const std::string& path,
+                                    std::string body, Duration timeout) const {
+  auto answer = ask(method, path, std::move(body), timeout);
+  if (!answer) return fail(answer.error());
+  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  return std::move(answer->body);
+}
+
+Response ApiClient::get_list(const std::string& path) const {
+  auto answer = ask_for_list("GET", path, {}, minutes(5));
+  if (answer && !is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  return answer;
+}
+
+Response ApiClient::ask_for_list(const std::string& method, const std::string& path,
+                                 std::string body, Duration timeout) const {
+  net::FetchOptions request;
+  request.method = method;
+  request.url = path;
+  request.timeout = timeout;
+  request.body = std::move(body);
+  if (!request.body.empty()) request.headers.emplace_back("Content-Type", "application/json");
+  request.body_limit_bytes = std::size_t{1024} * 1024 * 1024;
+  auto answer = send(std::move(request));
+  if (answer && answer->body_truncated)
+    return fail(ErrorCode::TooLarge, "the list is larger than 1 GiB");
+  return answer;
+}
+
+Result<void> ApiClient::download(const std::string& path,
+                                 std::function<bool(std::string_view)> on_body) const {
+  net::FetchOptions request;
+  request.url = path;
+  request.timeout = Duration(0);
+  request.on_body = std::move(on_body);
+  const auto answer = send(std::move(request));
+  if (!answer) return fail(answer.error());
+  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  return {};
+}
+
+std::string ApiClient::error_text(const net::FetchResult& answer) {
+  const std::string location(net::find_header(answer.headers, "Location"));
+  if (answer.status / 100 == 3 && !location.empty()) {
+    return "the server redirects to " + without_credentials(location) +
+           ", but credentials are not sent after a redirect. Use the final address";
+  }
+  const std::string text = answer.body.empty()
+                               ? "the server responded with status " + std::to_string(answer.status)
+                               : answer.body;
+  if (answer.status != kUnauthorized) return text;
+  return std::string(go::trim_space(text)) + ". " + kCredentialsAdvice;
+}
+
+Response ApiClient::send(net::FetchOptions request) const {
+  if (auto checked = check_api_addresses(base_urls_); !checked) return fail(checked.error());
+  if (find_authorization_) {
+    if (auto usable = find_authorization_(base_url()); !usable) return fail(usable.error());
+  }
+  if (base_urls_.size() > 1) return Failover(*this, std::move(request)).run();
+  Response response = send_to(0, std::move(request));
+  if (response) return response;
+  const std::string advice(tls_advice(base_url(), response.error()));
+  return fail(ErrorCode::Unavailable, describe_failure(base_url(), response.error()) + ". " +
+                                          (advice.empty() ? advice_ : advice));
+}
+
+Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const {
+  const std::string& url = base_urls_[server];
+  request.url.insert(0, url);
+  request.hides_url = url != without_credentials(url);
+  request.ca_file = tls_.trusted;
+  request.certificate_file = tls_.certificate;
+  request.key_file = tls_.key;
+  const std::string authorization =
+      find_authorization_ ? find_authorization_(url).value_or("") : "";
+  // Credentials in the URL take the Authorization header, usually for a proxy.
+  constexpr std::string_view kBearer = "Bearer ";
+  if (!authorization.empty() && !request.hides_url) {
+    request.headers.emplace_back("Authorization", authorization);
+    request.redirect_limit = 0;
+  } else if (authorization.starts_with(kBearer)) {
+    request.headers.emplace_back("X-Dkron-Token", authorization.substr(kBearer.size()));
+    request.redirect_limit = 0;
+  }
+  return fetch_(request);
+}
+
+}  // namespace dkron::cli

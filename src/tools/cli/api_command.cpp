@@ -1,0 +1,156 @@
+#include "tools/cli/api_command.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <iterator>
+
+#include "domain/config/config.h"
+#include "lib/base/file.h"
+#include "lib/base/text/saved_text.h"
+#include "tools/cli/credentials.h"
+#include "tools/cli/time_text.h"
+#include "tools/jobfile/tree.h"
+
+namespace dkron::cli {
+
+ApiClient client_of(const Flags& flags) {
+  const char* variable = std::getenv("DKRON_API_ADDR");
+  const bool from_variable = !flags.has("api-addr") && variable != nullptr && *variable != '\0';
+  ApiClient client =
+      client_for(from_variable ? variable : flags.get("api-addr", kPlainOptions), flags);
+  client.set_advice(
+      "Check that the server is running, or set another address with --api-addr or DKRON_API_ADDR");
+  return client;
+}
+
+ApiClient client_for(const std::string& address, const Flags& flags) {
+  const bool uses_tls = address.find("https://") != std::string::npos;
+  auto settings = read_client_settings(flags);
+  if (!settings) {
+    if (uses_tls || flags.has("config") || std::getenv("DKRON_CONFIG") != nullptr) {
+      std::fprintf(stderr,
+                   "warning: continuing without the configured certificates and credentials: %s\n",
+                   settings.error().message.c_str());
+    }
+    settings = read_client_settings(flags, false).value_or(ClientSettings());
+  }
+  ApiClient::TlsFiles tls;
+  if (uses_tls) tls = {settings->trusted_file, settings->certificate_file, settings->key_file};
+  ApiClient client(address, std::move(tls));
+  const bool has_tls_flag =
+      flags.has("cert-file") || flags.has("key-file") || flags.has("trusted-ca-file");
+  client.set_authorization([settings = std::move(*settings), lacks_tls = has_tls_flag && !uses_tls](
+                               const std::string& base_url) -> Result<std::string> {
+    if (lacks_tls)
+      return usage_error("certificate flags require an API address that starts with https://");
+    return find_authorization(settings, base_url);
+  });
+  return client;
+}
+
+Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {
+  const std::string format = flags.get("format", options);
+  if (format == "json" || format == "yaml") return true;
+  const auto option = std::ranges::find(options, kFormat.name, &Option::name);
+  if (option->standard != kFormat.standard)
+    return usage_error("--format must be json or yaml");
+  if (format != "table") return usage_error("--format must be table, json or yaml");
+  return false;
+}
+
+std::string formatted(const Flags& flags, const std::string& json_text) {
+  if (flags.get("format", std::array{kFormat}) != "yaml") return json_text;
+  // Text that is not JSON is printed as it is.
+  return jobfile::json_to_yaml(json_text).value_or(json_text);
+}
+
+Result<int> print_document(const Flags& flags, const std::string& path) {
+  if (auto format = wants_json(flags, std::array{kDocumentFormat}); !format)
+    return fail(format.error());
+  const auto body = client_of(flags).call("GET", path + "?pretty");
+  if (!body) return fail(body.error());
+  print_line(formatted(flags, *body));
+  return 0;
+}
+
+Result<json::value> parse(const std::string& text) {
+  json::error_code error;
+  auto value = json::parse(text, error);
+  if (error)
+    return fail(ErrorCode::Corrupt, "the server's response is not valid JSON: " + error.message());
+  return value;
+}
+
+std::string text_of(const json::object& object, std::string_view name) {
+  const json::value* value = object.if_contains(name);
+  if (value == nullptr || value->is_null()) return "";
+  return value->is_string() ? std::string(value->as_string()) : json::serialize(*value);
+}
+
+Instant instant_of(const json::object& object, std::string_view name) {
+  return parse_rfc3339(text_of(object, name)).value_or(Instant());
+}
+
+std::string time_of(const json::object& object, std::string_view name) {
+  const Instant time = instant_of(object, name);
+  return time.is_zero() ? "-" : readable_time(time);
+}
+
+bool is_true(const json::object& object, std::string_view name) {
+  return text_of(object, name) == "true";
+}
+
+Result<std::string> read_input(const std::string& file) {
+  constexpr std::size_t kFileLimitBytes = std::size_t{16} * 1024 * 1024;
+  if (file != "-") return read_file(file, kFileLimitBytes);
+  std::string text;
+  for (std::istreambuf_iterator<char> next(std::cin), end; next != end; ++next) {
+    if (text.size() == kFileLimitBytes)
+      return fail(ErrorCode::TooLarge, "standard input is larger than 16 MiB");
+    text += *next;
+  }
+  return text;
+}
+
+std::string count_text(std::uint64_t count, std::string_view noun) {
+  return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
+}
+
+void print(const std::string& text) {
+  std::fwrite(text.data(), 1, text.size(), stdout);
+}
+
+void print_line(std::string text) {
+  if (!text.ends_with('\n')) text += '\n';
+  print(escape_control_characters_in_lines(text));
+}
+
+Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
+                       const std::function<std::string(const json::array&)>& to_table) {
+  const auto as_json = wants_json(flags, options);
+  if (!as_json) return fail(as_json.error());
+  const auto list = client_of(flags).get_list(path);
+  if (!list) return fail(list.error());
+  const auto value = parse(list->body);
+  if (!value) return fail(value.error());
+  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  if (*as_json) {
+    print_line(formatted(flags, list->body));
+  } else {
+    print(to_table(value->as_array()));
+  }
+  const auto shown = static_cast<std::int64_t>(value->as_array().size());
+  const std::int64_t total = config::read_int(net::find_header(list->headers, "X-Total-Count"));
+  if (shown < total) {
+    std::fflush(stdout);
+    const std::string note = "note: showing " + std::to_string(shown) + " of " +
+                             std::to_string(total) + "; raise --limit to see more\n";
+    std::fputs(note.c_str(), stderr);
+  }
+  return 0;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,60 @@
+// What the commands that talk to the REST API share: options, the client, answers as JSON,
+// printing.
+//
+// No state.
+#pragma once
+
+#include <array>
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "tools/cli/api_client.h"
+#include "tools/cli/command.h"
+
+namespace dkron::cli {
+
+namespace json = boost::json;
+using config::Flags;
+using config::Option;
+using config::Type;
+
+inline constexpr Option kApiAddr{"api-addr", Type::String, "http://127.0.0.1:8080",
+                                 "Address of a server's HTTP API, or up to 16 separated by commas\n"
+                                 "(environment: DKRON_API_ADDR)"};
+inline constexpr Option kFormat{"format", Type::String, "table",
+                                "Output format: table, json or yaml"};
+inline constexpr Option kDocumentFormat{"format", Type::String, "json",
+                                        "Output format: json or yaml"};
+inline constexpr std::array kPlainOptions{kApiAddr};
+inline constexpr std::array kDocumentOptions{kApiAddr, kDocumentFormat};
+
+ApiClient client_of(const Flags& flags);  // The flag, else the environment, else the default.
+// With the certificates and credentials of credentials.h.
+ApiClient client_for(const std::string& address, const Flags& flags);
+// Whether --format asks for data (JSON or YAML) instead of a table; `options` are the command's.
+Result<bool> wants_json(const Flags& flags, std::span<const Option> options);
+// The JSON text, converted to YAML if --format asks for that.
+std::string formatted(const Flags& flags, const std::string& json_text);
+// For a command with kDocumentFormat: prints what a GET of `path` returns.
+Result<int> print_document(const Flags& flags, const std::string& path);
+
+Result<json::value> parse(const std::string& text);                      // An answer of the server.
+std::string text_of(const json::object& object, std::string_view name);  // "" when absent.
+Instant instant_of(const json::object& object, std::string_view name);   // Zero when absent.
+std::string time_of(const json::object& object, std::string_view name);  // "-" when absent.
+bool is_true(const json::object& object, std::string_view name);
+
+Result<std::string> read_input(const std::string& file);  // "-": standard input.
+// "1 job", "2 jobs". The plural of `noun` must be regular.
+std::string count_text(std::uint64_t count, std::string_view noun);
+void print(const std::string& text);
+void print_line(std::string text);  // Ends with one line break; escapes control characters.
+// What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0.
+Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
+                       const std::function<std::string(const json::array&)>& to_table);
+
+}  // namespace dkron::cli

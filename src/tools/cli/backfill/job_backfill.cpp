@@ -1,0 +1,169 @@
+// `dkron job backfill`: starts, follows and cancels a job's backfill.
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <utility>
+
+#include "domain/config/config.h"
+#include "lib/base/clock.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/progress_bar.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kBackfillOptions{
+    kApiAddr,
+    kFormat,
+    Option{"from", Type::String, "",
+           "First time of the range: an RFC 3339 time, a date, or -DURATION from now"},
+    Option{"to", Type::String, "", "Last time of the range, in the same forms, or now"},
+    Option{"missed-only", Type::Bool, "", "Run only the times that were missed or skipped"},
+    Option{"parallel", Type::Int, "1", "Number of runs at a time, up to 100"},
+    Option{"dry-run", Type::Bool, "", "List the times, and run nothing"},
+    Option{"wait", Type::Bool, "",
+           "Wait for the backfill to end, and exit with status 1 unless every run succeeded"},
+    Option{"cancel", Type::Bool, "", "Cancel the job's backfill and its runs"}};
+
+constexpr Duration kBackfillPollInterval = milliseconds(250);
+// A backfill continues through a failover, so the command does too.
+constexpr Duration kBackfillOutageLimit = minutes(2);
+
+std::uint64_t backfill_count(const json::object& backfill, std::string_view field) {
+  return static_cast<std::uint64_t>(config::read_int(text_of(backfill, field)));
+}
+
+Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
+                                    const std::string& name) {
+  json::object request{{"missed_only", flags.is_on("missed-only")},
+                       {"dry_run", flags.is_on("dry-run")},
+                       {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
+  const auto from = read_job_time(client, name, flags.get("from", kBackfillOptions));
+  const auto to = from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from;
+  if (!to) return fail(to.error());
+  request["from"] = format_rfc3339(from->first);
+  // Today's date ends now.
+  const Instant now = system_clock().wall().floor_seconds();
+  request["to"] = format_rfc3339(std::clamp(now, to->first, to->last));
+  auto response =
+      object_from(client.call("POST", job_path(name) + "/backfill", json::serialize(request)));
+  if (!response) return response;
+  if (const json::array* warnings = (*response)["warnings"].if_array()) {
+    for (const json::value& warning : *warnings) {
+      if (warning.is_string()) print_notes("warning: ", {std::string(warning.get_string())});
+    }
+  }
+  return response;
+}
+
+std::string backfill_preview_text(json::object preview) {
+  std::string text;
+  if (const json::array* times = preview["times"].if_array()) {
+    for (const json::value& time : *times) {
+      if (time.is_string()) text.append(time.get_string()).append("\n");
+    }
+  }
+  return text + "job " + text_of(preview, "job") + ": a backfill would run " +
+         count_text(backfill_count(preview, "total"), "time");
+}
+
+Result<json::object> wait_for_backfill(const ApiClient& client, const std::string& name,
+                                       json::object backfill) {
+  ProgressBar progress("Backfilling " + name);
+  Duration reached_at = system_clock().steady();
+  while (text_of(backfill, "status") == "running" || backfill_count(backfill, "running") > 0) {
+    const std::uint64_t finished =
+        backfill_count(backfill, "succeeded") + backfill_count(backfill, "failed");
+    const std::string waits_for = text_of(backfill, "waiting_for");
+    progress.update(static_cast<double>(finished) / static_cast<double>(std::max<std::uint64_t>(
+                                                        backfill_count(backfill, "total"), 1)),
+                    waits_for.empty() ? "" : "waiting for " + waits_for);
+    let_pass(kBackfillPollInterval);
+    const auto response = client.ask("GET", job_path(name) + "/backfill?consistent=true");
+    if (is_server_away(response) && system_clock().steady() - reached_at < kBackfillOutageLimit)
+      continue;
+    if (!response) return fail(response.error());
+    if (!ApiClient::is_success(*response))
+      return fail(ErrorCode::Io, ApiClient::error_text(*response));
+    reached_at = system_clock().steady();
+    auto current = object_from(response->body);
+    if (!current) return current;
+    if (text_of(*current, "id") != text_of(backfill, "id"))
+      return fail(ErrorCode::Conflict, "the backfill has ended, and another one has started");
+    backfill = std::move(*current);
+  }
+  return backfill;
+}
+
+Result<int> backfill_job(const Flags& flags) {
+  const auto name = single_name(flags);
+  const auto as_json = name ? wants_json(flags, kBackfillOptions) : fail(name.error());
+  if (!as_json) return fail(as_json.error());
+  const ApiClient client = client_of(flags);
+  auto backfill = flags.has("from")
+                      ? start_backfill(flags, client, *name)
+                      : object_from(client.call(flags.is_on("cancel") ? "DELETE" : "GET",
+                                                job_path(*name) + "/backfill"));
+  const bool waits = flags.is_on("wait");
+  if (backfill && waits) backfill = wait_for_backfill(client, *name, std::move(*backfill));
+  if (!backfill) return fail(backfill.error());
+  if (*as_json) {
+    print_line(formatted(flags, json::serialize(*backfill)));
+  } else if (flags.is_on("dry-run")) {
+    print_line(backfill_preview_text(*backfill));
+  } else {
+    print_line("job " + *name + ": backfill " + backfill_summary(*backfill));
+    if (flags.has("from") && !waits)
+      print_line("To follow it, run `dkron job backfill " + *name + " --wait`.");
+  }
+  const bool is_complete =
+      backfill_count(*backfill, "succeeded") == backfill_count(*backfill, "total");
+  return waits && !is_complete && !flags.is_on("cancel") ? 1 : 0;
+}
+
+}  // namespace
+
+std::string backfill_summary(const json::object& backfill) {
+  const std::string status = text_of(backfill, "status");
+  std::string text =
+      status == "cancelled" ? "cancelled by " + text_of(backfill, "cancelled_by") : status;
+  text += ", " + count_text(backfill_count(backfill, "total"), "time") + " from " +
+          time_of(backfill, "from") + " to " + time_of(backfill, "to") + ": " +
+          text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") +
+          (status == "cancelled" ? " failed or cancelled" : " failed");
+  if (backfill_count(backfill, "running") > 0)
+    text += ", " + text_of(backfill, "running") + " running";
+  if (backfill_count(backfill, "pending") > 0)
+    text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
+  const std::string waits_for = text_of(backfill, "waiting_for");
+  if (!waits_for.empty()) text += "; waiting for " + waits_for;
+  if (waits_for.starts_with("a gap"))
+    text += ". If the schedule has no such gap, disable the job until the backfill ends";
+  return text;
+}
+
+Command job_backfill_command() {
+  constexpr auto kRequires = FlagRule::Kind::Requires;
+  constexpr auto kExcludes = FlagRule::Kind::Excludes;
+  return {.name = "backfill",
+          .summary = "Run a job for past scheduled times",
+          .description =
+              "Runs a job once for each scheduled time from --from to --to, both included, up to\n"
+              "10,000 times. A date is that whole day in the job's time zone, or else in yours.\n"
+              "Without a range, shows the job's running or most recent backfill.",
+          .arguments = "NAME",
+          .options = kBackfillOptions,
+          .run = backfill_job,
+          .commands = {},
+          .rules = {{"from", kRequires, "to"},
+                    {"to", kRequires, "from"},
+                    {"missed-only", kRequires, "from"},
+                    {"parallel", kRequires, "from"},
+                    {"dry-run", kRequires, "from"},
+                    {"dry-run", kExcludes, "wait"},
+                    {"cancel", kExcludes, "from"}}};
+}
+
+}  // namespace dkron::cli

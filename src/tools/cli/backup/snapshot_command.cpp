@@ -1,0 +1,333 @@
+// `dkron snapshot ...`: the state of a cluster as a file (docs/operations/backup.md).
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <set>
+
+#include "coordination/recover/report.h"
+#include "core/archive/s3_files.h"
+#include "domain/model/jobs/job_json.h"
+#include "domain/model/rows.h"
+#include "store.pb.h"
+#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kSaveOptions{
+    kApiAddr,
+    Option{"stale", Type::Bool, "",
+           "Save without contacting the leader. The latest changes may be missing."},
+    Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
+constexpr std::array kSnapshotJobsOptions{kDocumentFormat};
+constexpr std::array kSnapshotListOptions{kFormat};
+constexpr std::array kSnapshotInspectOptions{kFormat,
+                                             Option{"jobs", Type::Bool, "", "Also list the jobs"}};
+
+using recover::ToldEntry;
+
+// Entries of the server's log of which nobody there knows whether they were committed.
+Result<std::vector<ToldEntry>> find_uncertain(const ApiClient& client) {
+  const auto text = client.call("GET", "/v1/recovery/report", {}, minutes(2));
+  if (!text) return fail(text.error());
+  auto report = recover::parse_report(*text);
+  if (!report) return fail(report.error());
+  return std::move(report->uncertain);
+}
+
+std::string tell_left_out(const std::vector<ToldEntry>& entries, std::uint64_t saved_index) {
+  std::string lines;
+  for (const ToldEntry& entry : entries) {
+    if (entry.index <= saved_index) continue;
+    for (const std::string& command : entry.commands) {
+      lines += "  " + std::to_string(entry.index) + "  " + command + "\n";
+    }
+  }
+  if (lines.empty()) return lines;
+  return "warning: the snapshot omits the following log entries, which are not known to be "
+         "committed.\nIf quorum is permanently lost, `dkron recover` on that server can keep "
+         "them:\n" +
+         lines;
+}
+
+Result<int> save_stopped(const Path& data_directory, const SnapshotLocation& location) {
+  std::string problem;
+  const auto contents = save_state_of(data_directory, location.file(), &problem);
+  if (!contents) return fail(contents.error());
+  if (auto stored = location.store(); !stored) return fail(stored.error());
+  print_line("saved and verified " + location.name() + ": " + summary_of(*contents));
+  if (!problem.empty()) print_line("warning: the latest changes may be missing: " + problem);
+  if (const auto found = recover::inspect(data_directory))
+    print(tell_left_out(found->uncertain, 0));
+  return 0;
+}
+
+Result<int> save(const Flags& flags) {
+  const auto file = single_file(flags).and_then(SnapshotLocation::of);
+  if (!file) return fail(file.error());
+  if (flags.has("data-dir")) return save_stopped(flags.get("data-dir", kSaveOptions), *file);
+  const bool is_stale = config::read_bool(flags.get("stale", kSaveOptions));
+  const ApiClient client = client_of(flags);
+  // Asked for first: whatever a leader commits meanwhile is in the snapshot then.
+  const auto uncertain = is_stale ? find_uncertain(client) : std::vector<ToldEntry>();
+  const auto contents = save_snapshot(client, file->file(), is_stale);
+  if (!contents) return fail(contents.error());
+  if (auto stored = file->store(); !stored) return fail(stored.error());
+  print_line("saved and verified " + file->name() + ": " + summary_of(*contents));
+  if (!uncertain) {
+    print_line("warning: cannot check the server's log for entries that the snapshot omits: " +
+               uncertain.error().message);
+  } else {
+    print(tell_left_out(*uncertain, contents->meta.index));
+  }
+  return 0;
+}
+
+// ---- inspect
+
+std::string to_text(const archive::Contents& contents) {
+  const archive::Meta& meta = contents.meta;
+  std::string text;
+  const auto line = [&text](std::string name, const std::string& value) {
+    name += ':';
+    name.resize(std::max<std::size_t>(name.size() + 1, 16), ' ');
+    text += name + value + "\n";
+  };
+  line("Cluster", std::to_string(meta.cluster_id));
+  line("Taken at", to_seconds_text(meta.time) + " by dkron " + meta.version);
+  line("Last entry", "term " + std::to_string(meta.term) + ", index " + std::to_string(meta.index));
+  for (const raft::Server& server : meta.servers) {
+    line("Server",
+         server.node_name + " at " + server.address + (server.is_voter ? "" : " (non-voter)"));
+  }
+  for (const auto& [kind, size] : contents.kinds) {
+    const std::string_view noun = archive::noun_of_kind(kind);
+    if (noun.empty()) continue;
+    line("Holds", count_text(size.rows, noun) + ", " + count_text(size.bytes, "byte"));
+  }
+  line("File", std::to_string(contents.file_bytes) + " bytes, checksums verified");
+  return text;
+}
+
+// Without the closing brace.
+std::string to_json(const archive::Contents& contents) {
+  std::string body = "{\"meta\":" + archive::to_json(contents.meta) +
+                     ",\"file_bytes\":" + std::to_string(contents.file_bytes) + ",\"holds\":{";
+  for (const auto& [kind, size] : contents.kinds) {
+    const std::string_view name = archive::name_of_kind(kind);
+    if (name.empty()) continue;
+    if (body.back() == '}') body += ',';
+    model::append_json_string(&body, name);
+    body += ":{\"rows\":" + std::to_string(size.rows) + ",\"bytes\":" + std::to_string(size.bytes) +
+            "}";
+  }
+  return body + "}";
+}
+
+std::string job_json(const store::JobDefinition& job) {
+  std::string body = "{\"name\":";
+  model::append_json_string(&body, job.name());
+  body += ",\"schedule\":";
+  model::append_json_string(&body, job.schedule());
+  body += ",\"executor\":";
+  model::append_json_string(&body, job.executor());
+  body += ",\"parent_job\":";
+  model::append_json_string(&body, job.parent_job());
+  return body + (job.disabled() ? ",\"disabled\":true}" : ",\"disabled\":false}");
+}
+
+std::string job_line(const store::JobDefinition& job) {
+  std::string when;
+  for (const std::string& parent : model::parents_of(job))
+    when += (when.empty() ? "after " : ", ") + parent;
+  if (when.empty()) when = job.schedule();
+  return "  " + job.name() + ": " + when + (job.disabled() ? " (disabled)" : "") + "\n";
+}
+
+// As they come, however many they are.
+Result<void> append_jobs(const Path& file, bool as_json, std::string* out) {
+  bool is_first = true;
+  const auto read = archive::decode(file, [&](const archive::Row& row) {
+    store::JobDefinition job;
+    if (!row.key.starts_with("j/") || !job.ParseFromString(row.value)) return;
+    if (as_json && !is_first) *out += ',';
+    is_first = false;
+    *out += as_json ? job_json(job) : job_line(job);
+  });
+  return read ? Result<void>() : fail(read.error());
+}
+
+Result<int> inspect_snapshot(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSnapshotInspectOptions);
+  if (!as_json) return fail(as_json.error());
+  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
+  if (!file) return fail(file.error());
+  const auto contents = archive::decode(file->file());
+  if (!contents) return fail(contents.error());
+  std::string text = *as_json ? to_json(*contents) : to_text(*contents);
+  const bool with_jobs = config::read_bool(flags.get("jobs", kSnapshotInspectOptions));
+  if (with_jobs) {
+    text += *as_json ? ",\"jobs\":[" : "Jobs:\n";
+    if (auto read = append_jobs(file->file(), *as_json, &text); !read) return fail(read.error());
+    if (*as_json) text += ']';
+  }
+  print(*as_json ? formatted(flags, text + "}\n") : text);
+  return 0;
+}
+
+// ---- jobs
+
+// For `dkron job apply`, so that single jobs can be taken from a backup.
+Result<int> extract_jobs(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("expected a snapshot file");
+  if (auto format = wants_json(flags, kSnapshotJobsOptions); !format) return fail(format.error());
+  std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
+  const bool takes_all = missing.empty();
+  std::string body = "[";
+  const auto file = SnapshotLocation::fetch(flags.positional[0]);
+  if (!file) return fail(file.error());
+  const auto read = archive::decode(file->file(), [&](const archive::Row& row) {
+    store::JobDefinition definition;
+    if (!row.key.starts_with("j/") || !definition.ParseFromString(row.value)) return;
+    if (!takes_all && missing.erase(definition.name()) == 0) return;
+    if (body.size() > 1) body += ',';
+    model::append_job(&body, model::to_job(definition, {}));
+  });
+  if (!read) return fail(read.error());
+  if (!missing.empty())
+    return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
+  print_line(formatted(flags, model::pretty(body + "]")));
+  return 0;
+}
+
+// ---- list
+
+Result<std::vector<archive::SnapshotFile>> list_snapshot_location(const std::string& name) {
+  if (!config::is_s3_url(name)) return archive::list_files(name);
+  const auto prefix = config::parse_s3_url(name);
+  if (!prefix) return fail(prefix.error());
+  auto client = archive::S3Client::open(prefix->bucket);
+  if (!client) return fail(client.error());
+  return archive::list_objects(*client, *prefix);
+}
+
+Result<int> list_snapshots(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSnapshotListOptions);
+  if (!as_json) return fail(as_json.error());
+  if (flags.positional.size() != 1) return usage_error("expected one directory or s3:// prefix");
+  const auto files = list_snapshot_location(flags.positional.front());
+  if (!files) return fail(files.error());
+  json::array objects;
+  std::vector<std::vector<std::string>> rows;
+  for (const archive::SnapshotFile& file : *files) {
+    const std::string time = to_seconds_text(file.written_at);
+    rows.push_back({file.path.string(), time, std::to_string(file.size_bytes)});
+    objects.emplace_back(json::object{
+        {"file", file.path.string()}, {"written_at", time}, {"bytes", file.size_bytes}});
+  }
+  print_line(*as_json ? formatted(flags, json::serialize(objects))
+                      : format_table({"FILE", "WRITTEN", "BYTES"}, rows));
+  return 0;
+}
+
+// ---- verify
+
+Result<int> verify(const Flags& flags) {
+  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
+  if (!file) return fail(file.error());
+  const auto verified = archive::verify(file->file());
+  if (!verified) return fail(verified.error());
+  for (const std::string& warning : verified->report.warnings) print_line("warning: " + warning);
+  for (const std::string& problem : verified->report.problems) print_line("problem: " + problem);
+  if (!verified->report.problems.empty()) {
+    return fail(ErrorCode::Corrupt, file->name() + ": the snapshot cannot be restored");
+  }
+  print_line(file->name() + " is valid: " + summary_of(verified->contents));
+  return 0;
+}
+
+Command snapshot_subcommand(std::string name, std::string summary, std::string description,
+                            std::span<const Option> options,
+                            std::function<Result<int>(const Flags&)> run) {
+  Command command;
+  command.name = std::move(name);
+  command.summary = std::move(summary);
+  command.description = std::move(description);
+  command.arguments = "FILE";
+  command.options = options;
+  command.reads_config = std::ranges::count(options, kApiAddr.name, &Option::name) > 0;
+  command.run = std::move(run);
+  return command;
+}
+
+}  // namespace
+
+Result<std::string> single_file(const Flags& flags) {
+  if (flags.positional.size() == 1 && !flags.positional.front().empty())
+    return flags.positional.front();
+  return usage_error("expected exactly one snapshot file");
+}
+
+std::string to_seconds_text(Instant time) {
+  return format_rfc3339(Instant::from_unix(time.unix_seconds()));
+}
+
+Command snapshot_command() {
+  Command group;
+  group.name = "snapshot";
+  group.summary = "Save and restore snapshots of the cluster state";
+  Command jobs = snapshot_subcommand(
+      "jobs", "Print the jobs in a snapshot",
+      "Prints the definitions of the named jobs, or of all jobs, in the format that `dkron job\n"
+      "apply` accepts. Needs no running server.",
+      kSnapshotJobsOptions, extract_jobs);
+  jobs.arguments = "FILE [NAME...]";
+  Command listing = snapshot_subcommand(
+      "list", "List the files in a snapshot directory or S3 prefix",
+      "Lists the files in a directory or under s3://BUCKET/PREFIX, without reading them. Needs no\n"
+      "running server. The other snapshot commands accept these names as FILE.",
+      kSnapshotListOptions, list_snapshots);
+  listing.arguments = "LOCATION";
+  Command saving =
+      snapshot_subcommand("save", "Save a snapshot of the cluster state to a file",
+                          "Saves a point-in-time snapshot of the jobs, calendars, executions and "
+                          "ledgers to a file,\n"
+                          "and verifies the file.",
+                          kSaveOptions, save);
+  saving.rules = {{"api-addr", FlagRule::Kind::Excludes, "data-dir"},
+                  {"stale", FlagRule::Kind::Excludes, "data-dir"}};
+  Command restoring = snapshot_subcommand(
+      "restore", "Restore the cluster state from a snapshot",
+      "Atomically replaces the jobs, calendars, executions and ledgers of a running cluster\n"
+      "with those in a snapshot. The set of servers does not change. The command first saves\n"
+      "the current state next to FILE, shows what will change, and asks for confirmation.",
+      restore_options(), restore_snapshot);
+  restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"disable-jobs", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"node-name", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"api-addr", FlagRule::Kind::Excludes, "as-new-cluster"}};
+  group.commands = {
+      std::move(saving),
+      std::move(listing),
+      snapshot_subcommand(
+          "inspect", "Show the contents of a snapshot",
+          "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",
+          kSnapshotInspectOptions, inspect_snapshot),
+      std::move(jobs),
+      snapshot_subcommand("verify", "Check whether a snapshot can be restored",
+                          "Verifies the checksums of a snapshot, decodes all of its data, and "
+                          "checks that the data\n"
+                          "is consistent. Exits with status 1 if the snapshot cannot be restored. "
+                          "Needs no running\n"
+                          "server.",
+                          {}, verify),
+      std::move(restoring)};
+  group.is_ours = true;
+  return group;
+}
+
+}  // namespace dkron::cli

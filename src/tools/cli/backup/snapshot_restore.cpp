@@ -1,0 +1,270 @@
+// `dkron snapshot restore`: the state of a snapshot becomes that of a running cluster, or of a new
+// one.
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+#include <cstdint>
+#include <filesystem>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <iostream>
+
+#include "coordination/recover/recovery.h"
+#include "core/archive/compare.h"
+#include "core/archive/new_cluster.h"
+#include "core/archive/pages.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "tools/cli/api_addresses.h"
+#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/progress_bar.h"
+
+namespace dkron::cli {
+namespace {
+
+// A change of leadership takes seconds; every step may be repeated.
+constexpr Duration kAgainFor = seconds(30);
+constexpr int kAgainPauseMs = 200;
+
+constexpr std::array kRestoreOptions{
+    kApiAddr,
+    Option{"yes", Type::Bool, "", "Do not ask for confirmation"},
+    Option{"as-new-cluster", Type::Bool, "",
+           "Create the data directory of a new cluster. Needs no running server."},
+    Option{"disable-jobs", Type::Bool, "",
+           "With --as-new-cluster, disable all jobs in the new cluster"},
+    Option{"data-dir", Type::String, "",
+           "With --as-new-cluster, the data directory to create. It must be empty or absent."},
+    Option{"node-name", Type::String, "",
+           "With --as-new-cluster, the name of the server that will use the directory"}};
+
+// ---- The steps, see state/restore_step.h
+
+class Upload {
+ public:
+  explicit Upload(const ApiClient& client)
+      : client_(client), path_("/v1/snapshot/restore/" + std::to_string(make_id())) {}
+
+  Result<void> run(const Path& file) {
+    auto pages = archive::Pages::open(file);
+    if (!pages) return fail(pages.error());
+    if (auto begun = ask("POST", path_, {}); !begun) return begun;
+    std::error_code ignored;
+    auto sent = send(&*pages, std::filesystem::file_size(file, ignored));
+    if (!sent) (void)client_.ask("DELETE", path_);  // It would be given up later anyway.
+    return sent;
+  }
+
+ private:
+  static std::uint64_t make_id() {
+    std::uint64_t id = 0;
+    while (id == 0) id = system_random().next();
+    return id;
+  }
+
+  Result<void> send(archive::Pages* pages, std::uintmax_t file_bytes) {
+    ProgressBar progress("Restoring the snapshot");
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t number = 0;
+    std::string page;
+    while (true) {
+      const auto found = pages->next(&page);
+      if (!found) return fail(found.error());
+      if (!*found) return ask("POST", path_ + "/finish?pages=" + std::to_string(number), {});
+      if (auto sent = ask("PUT", path_ + "/" + std::to_string(++number), page); !sent) return sent;
+      sent_bytes += page.size();
+      progress.update(static_cast<double>(sent_bytes) / static_cast<double>(file_bytes));
+    }
+  }
+
+  Result<void> ask(const std::string& method, const std::string& path, const std::string& body) {
+    const Duration give_up_at = system_clock().steady() + kAgainFor;
+    while (true) {
+      const auto answer = client_.ask(method, path, body, Duration(0));
+      if (answer && ApiClient::is_success(*answer)) return {};
+      const bool may_pass = !answer || answer->status == 503;
+      if (!may_pass || system_clock().steady() >= give_up_at) {
+        return answer ? fail(ErrorCode::Internal, ApiClient::error_text(*answer))
+                      : fail(answer.error());
+      }
+      ::poll(nullptr, 0, kAgainPauseMs);
+    }
+  }
+
+  const ApiClient& client_;
+  const std::string path_;
+};
+
+// ---- What it changes
+
+void print_difference(const char* what, const archive::Difference::Jobs& jobs) {
+  if (jobs.count == 0) return;
+  std::string names;
+  for (const std::string& name : jobs.names) names += (names.empty() ? "" : ", ") + name;
+  if (jobs.count > jobs.names.size()) names += " ...";
+  print_line("  " + std::to_string(jobs.count) + " " + what + ": " + names);
+}
+
+Result<bool> is_confirmed(const Flags& flags) {
+  if (config::read_bool(flags.get("yes", kRestoreOptions))) return true;
+  if (::isatty(STDIN_FILENO) == 0) {
+    return fail(ErrorCode::Conflict,
+                "cannot ask for confirmation without a terminal, so nothing was changed. Use --yes "
+                "to confirm");
+  }
+  print("Type yes to continue: ");
+  std::fflush(stdout);
+  std::string answer;
+  return std::getline(std::cin, answer) && answer == "yes";
+}
+
+// Creates an empty file under an unused name, so that no other restore can take that name.
+Result<SnapshotLocation> reserve_safety_file(const std::string& file) {
+  std::string time = to_seconds_text(system_clock().wall());
+  std::erase_if(time, [](char c) { return c == ':' || c == '-'; });
+  const std::string stem = file + ".before-" + time;
+  // A name in S3 cannot be reserved, so it gets a random part.
+  if (config::is_s3_url(file))
+    return SnapshotLocation::of(stem + "-" + std::to_string(system_random().below(1'000'000)));
+  for (int number = 1;; ++number) {
+    const std::string name = number == 1 ? stem : stem + "-" + std::to_string(number);
+    const int fd = ::open(name.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+      ::close(fd);
+      return SnapshotLocation::of(name);
+    }
+    if (errno != EEXIST) return fail_errno(name, errno);
+  }
+}
+
+Result<void> check(const Path& file) {
+  const auto verified = archive::verify(file);
+  if (!verified) return fail(verified.error());
+  if (verified->report.problems.empty()) return {};
+  return fail(ErrorCode::Corrupt, file.string() + ": the snapshot cannot be restored: " +
+                                      verified->report.problems.front());
+}
+
+Result<void> show_difference(const Path& before, const Path& after,
+                             const archive::Contents& present) {
+  const auto difference = archive::compare(before, after);
+  if (!difference) return fail(difference.error());
+  const auto reader = archive::Reader::open(after);
+  if (!reader) return fail(reader.error());
+  const archive::Meta& meta = (*reader)->meta();
+  print_line("The cluster state (" + count_text(present.meta.jobs, "job") +
+             ") will be replaced with the snapshot from " + to_seconds_text(meta.time) + " (" +
+             count_text(meta.jobs, "job") + "):");
+  if (meta.cluster_id != present.meta.cluster_id)
+    print_line("  the snapshot is from a different cluster");
+  print_difference("added", difference->added);
+  print_difference("changed", difference->changed);
+  print_difference("removed", difference->removed);
+  print_line("  " + std::to_string(difference->same) + " unchanged");
+  return {};
+}
+
+// A directory counts as empty if it holds only the remains of an interrupted restore, or the
+// lost+found directory of a new file system.
+bool is_free(const Path& data) {
+  std::error_code error;
+  const std::filesystem::directory_iterator entries(data, error);
+  return error || std::all_of(begin(entries), end(entries), [&data](const auto& entry) {
+           return entry.path() == recover::preparation(data) ||
+                  entry.path().filename() == "lost+found";
+         });
+}
+
+// Whole or not at all, also when the directory is a mount: by the switch that recoveries use.
+Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
+                                     const std::string& node_name, archive::Jobs jobs) {
+  if (!is_free(data)) {
+    return fail(
+        ErrorCode::Conflict,
+        data.string() + " is not empty: a new cluster requires a new or empty data directory");
+  }
+  if (auto checked = check(file); !checked) return fail(checked.error());
+  if (auto made = make_directories(data); !made) return fail(made.error());
+  if (auto removed = recover::give_up(data); !removed) return fail(removed.error());
+  auto cluster =
+      archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs);
+  const auto decided = cluster ? recover::decide(data) : recover::give_up(data);
+  if (!cluster) return cluster;
+  if (!decided) return fail(decided.error());
+  if (auto finished = recover::finish(data); !finished) return fail(finished.error());
+  return cluster;
+}
+
+Result<int> make_new_cluster(const Path& file, const Flags& flags) {
+  const std::string directory = flags.get("data-dir", kRestoreOptions);
+  const std::string node_name = flags.get("node-name", kRestoreOptions);
+  if (directory.empty() || node_name.empty())
+    return usage_error("--as-new-cluster requires --data-dir and --node-name");
+  const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
+  const auto cluster =
+      fill_directory(file, directory, node_name,
+                     is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere);
+  if (!cluster) return fail(cluster.error());
+  print_line("created data directory " + directory + " for server " + node_name +
+             " in new cluster " + std::to_string(*cluster));
+  print_line("start it with: dkron agent --server --node-name=" + node_name +
+             " --data-dir=" + directory);
+  if (!is_disabled)
+    print_line(
+        "jobs are scheduled as soon as it starts; to prevent that, restore with --disable-jobs");
+  return 0;
+}
+
+}  // namespace
+
+std::span<const Option> restore_options() {
+  return kRestoreOptions;
+}
+
+Result<int> restore_snapshot(const Flags& flags) {
+  const auto source = single_file(flags).and_then(SnapshotLocation::fetch);
+  if (!source) return fail(source.error());
+  const Path& file = source->file();
+  if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
+    return make_new_cluster(file, flags);
+  if (auto checked = check(file); !checked) return fail(checked.error());
+  const ApiClient servers = client_of(flags);
+  const auto reserved = reserve_safety_file(source->name());
+  if (!reserved) return fail(reserved.error());
+  const Path& safety = reserved->file();
+  std::error_code ignored;
+  const auto present = save_snapshot(servers, safety, false);
+  if (!present) {
+    std::filesystem::remove(safety, ignored);
+    return fail(present.error());
+  }
+  // The user confirms this target, so no later request may go to another address.
+  const ApiClient client = servers.pinned_to(servers.base_url());
+  const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
+                             without_credentials(client.base_url());
+  std::fprintf(stderr, "Target: %s\n", target.c_str());
+  if (auto shown = show_difference(safety, file, *present); !shown) return fail(shown.error());
+  const auto confirmed = is_confirmed(flags);
+  if (!confirmed || !*confirmed) {
+    std::filesystem::remove(safety, ignored);
+    if (!confirmed) return fail(confirmed.error());
+    print_line("nothing was changed");
+    return 1;
+  }
+  // Anew: while the question stood, the cluster went on.
+  if (auto saved = save_snapshot(client, safety, false); !saved) return fail(saved.error());
+  if (auto stored = reserved->store(); !stored)
+    return fail(stored.error().code, stored.error().message + "; nothing was changed");
+  print_line("saved the current state to " + reserved->name());
+  std::fflush(stdout);  // What follows takes its time.
+  if (auto sent = Upload(client).run(file); !sent) return fail(sent.error());
+  print_line("restored " + source->name());
+  std::fflush(stdout);
+  std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());
+  return 0;
+}
+
+}  // namespace dkron::cli

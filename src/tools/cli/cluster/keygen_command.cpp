@@ -1,0 +1,30 @@
+#include <cstdio>
+
+#include "lib/base/random.h"
+#include "lib/base/text/base64.h"
+#include "tools/cli/commands.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::size_t kKeyBytes = 32;
+
+}  // namespace
+
+// Dkron differs: the bare key goes to stdout, so that `--encrypt "$(dkron keygen)"` works.
+Command keygen_command() {
+  Command command;
+  command.name = "keygen";
+  command.summary = "Generate an encryption key";
+  command.description =
+      "Generates a random key of 32 bytes and prints it in Base64, for use with\n"
+      "--encrypt or in a --secrets-key-file. Use a different key for each.";
+  command.reads_config = false;
+  command.run = [](const config::Flags&) -> Result<int> {
+    std::printf("%s\n", encode_base64(random_bytes(kKeyBytes)).c_str());
+    return 0;
+  };
+  return command;
+}
+
+}  // namespace dkron::cli

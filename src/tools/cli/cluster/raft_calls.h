@@ -1,0 +1,24 @@
+// The requests of `dkron raft` and `dkron leave`. Each goes to the HTTP API if --api-addr is given,
+// and otherwise to the RPC port of a node. All calls block.
+//
+// DKRON_API_ADDR does not select the API. A script that runs `dkron leave` to remove the local node
+// must not remove another server because that variable is set for other commands.
+#pragma once
+
+#include <string>
+
+#include "domain/config/flags.h"
+#include "domain/model/raft_servers.h"
+#include "lib/base/error.h"
+
+namespace dkron::cli {
+
+Result<model::RaftConfiguration> fetch_raft_configuration(const config::Flags& flags);
+Result<void> request_peer_removal(const config::Flags& flags, const std::string& id, bool force);
+// If `to` is empty, the leader picks its successor.
+Result<void> request_leadership_transfer(const config::Flags& flags, const std::string& to);
+Result<void> request_node_removal(const config::Flags& flags, const std::string& node, bool force);
+// Returns the address of the node that is leaving.
+Result<std::string> request_leave(const config::Flags& flags, bool force);
+
+}  // namespace dkron::cli

@@ -1,0 +1,133 @@
+// `dkron recover` on a terminal: inspect, plan and apply, with questions.
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+
+#include "lib/base/file.h"
+#include "lib/base/text/ascii.h"
+#include "tools/cli/cluster/recover_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr const char* kPlanFile = "recovery-plan.json";  // In the data directory.
+
+// "" at the end of the input, too.
+std::string ask(const std::string& question) {
+  std::cout << question << " " << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  while (!answer.empty() && (answer.back() == ' ' || answer.back() == '\r')) answer.pop_back();
+  return answer;
+}
+
+std::vector<recover::Inspection> collect(recover::Inspection own, const Flags& flags) {
+  std::vector<recover::Inspection> reports{std::move(own)};
+  print_line(
+      "\nWhich other servers of this cluster still have their data? For each one, enter one of:\n"
+      "  - a file with its output of `dkron recover inspect --format json`\n"
+      "  - its data directory, if that is accessible from this machine\n"
+      "  - the address of its HTTP API, if it is running");
+  for (;;) {
+    const std::string where = ask("Next server (press Enter if there are no more):");
+    if (where.empty() || where == "n" || where == "no") return reports;
+    auto report = read_report(where, flags);
+    if (!report) {
+      print_line("  " + report.error().message);
+      continue;
+    }
+    const bool is_known = std::ranges::any_of(
+        reports, [&report](const auto& other) { return other.node_name == report->node_name; });
+    if (is_known) {
+      print_line("  " + report->node_name + " is already included");
+      continue;
+    }
+    print_line("  " + report->node_name + ": " + verdict(*report));
+    reports.push_back(std::move(*report));
+  }
+}
+
+Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
+                             const std::string& file, const recover::DataDirectories& directories,
+                             const Flags& flags) {
+  recover::PlanOptions options;
+  auto plan = recover::make_plan(reports, options, system_clock().wall());
+  if (!plan) return plan;
+  print_line("\n" + describe(*plan, file, directories));
+  if (auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost) return fail(lost.error());
+  if (plan->forced.empty() ||
+      !says_yes("Discard the entries that are not known to be committed?")) {
+    return plan;
+  }
+  options.drop_uncertain = true;
+  plan = recover::make_plan(reports, options, system_clock().wall());
+  if (plan) print_line("\n" + describe(*plan, file, directories));
+  return plan;
+}
+
+Result<int> carry_out(const recover::Plan& plan, const Path& data, recover::ApplyOptions options) {
+  options.is_trial = true;
+  const auto tried = recover::apply(plan, data, options, system_clock());
+  if (!tried) return failed(tried.error());
+  print_line(describe(*tried, plan));
+  if (!says_yes("Apply the plan to this server now (step 1)?")) return 1;
+  options.is_trial = false;
+  const auto applied = recover::apply(plan, data, options, system_clock());
+  if (!applied) return failed(applied.error());
+  print_line("\n" + describe(*applied, plan));
+  return 0;
+}
+
+}  // namespace
+
+bool says_yes(const std::string& question) {
+  while (std::cin) {
+    const std::string answer = ascii_lower(ask(question + " [yes/no]"));
+    if (answer == "y" || answer == "yes") return true;
+    if (answer == "n" || answer == "no") return false;
+  }
+  return false;
+}
+
+Result<int> guide_recovery(const Flags& flags) {
+  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
+  if (::isatty(STDIN_FILENO) == 0) {
+    return usage_error(
+        "interactive recovery requires a terminal: use --api-addr with --yes for running servers, "
+        "or the inspect, plan and apply subcommands");
+  }
+  const auto directory = data_directory(flags);
+  if (!directory) return fail(directory.error());
+  const Path& data = *directory;
+  auto own = report_on(data);
+  if (!own) return failed({own.error().code, own.error().message + " (see --data-dir)"});
+  print_line("Server data in " + data.string() + ":\n\n" + describe(*own));
+  if (!is_usable(*own)) return 1;
+  if (const auto lock = lock_file(data / "LOCK", Duration(0)); !lock)
+    return failed({lock.error().code, "stop the server first: " + lock.error().message +
+                                          ". To recover running servers, use --api-addr"});
+  recover::ApplyOptions options;
+  options.by = recover::operator_name();
+  options.is_paused = config::read_bool(flags.get("paused", recover_options()));
+  const std::string file = (data / kPlanFile).string();
+  std::error_code ignored;
+  const recover::DataDirectories directories{
+      {own->node_name, std::filesystem::absolute(data, ignored).string()}};
+  const auto plan = choose(collect(*own, flags), file, directories, flags);
+  if (!plan) return failed(plan.error());
+  if (auto owned = become_owner(data); !owned) return fail(owned.error());
+  if (auto written = write_file_durably(file, recover::to_json(*plan) + "\n"); !written) {
+    return fail(written.error());
+  }
+  print_line("Saved the plan to " + file +
+             (plan->others.empty() ? "." : ". Copy it to each of the other survivors."));
+  if (plan->chosen.node != own->node_name) {
+    print_line("Apply it first on " + plan->chosen.node + ", the server that the plan chose:\n  " +
+               "dkron recover apply --plan FILE" + (options.is_paused ? " --paused" : ""));
+    return 0;
+  }
+  return carry_out(*plan, data, options);
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,126 @@
+// `dkron recover --api-addr`: the recovery of running servers.
+#include <unistd.h>
+
+#include <array>
+#include <boost/json.hpp>
+#include <thread>
+
+#include "tools/cli/cluster/recover_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Option kOnlineAddress{"api-addr", Type::String, "",
+                                "Recover running servers, through the HTTP API of any survivor"};
+constexpr Option kOnlineDryRun{"dry-run", Type::Bool, "", "Show the plan, and change nothing"};
+constexpr Option kOnlineYes{"yes", Type::Bool, "", "Apply the plan without asking"};
+constexpr std::array kOnlineOptions{kOnlineAddress, kDataDir, kOnlineDryRun, kRecoverPaused,
+                                    kOnlineYes};
+
+// Each survivor verifies the checksums of its whole state first.
+constexpr Duration kPlanTimeout = minutes(3);
+constexpr Duration kLeaderTimeout = minutes(1);
+constexpr Duration kLeaderPoll = milliseconds(100);
+constexpr Duration kPollTimeout = seconds(2);
+
+json::object object_in(const Result<net::FetchResult>& response) {
+  const auto value = response ? parse(response->body) : fail(response.error());
+  return value && value->is_object() ? value->get_object() : json::object();
+}
+
+std::string last_error_of(const ApiClient& client) {
+  return text_of(object_in(client.ask("GET", "/v1/recovery", {}, kPollTimeout)), "last_error");
+}
+
+Result<json::object> request_plan(const ApiClient& client) {
+  auto plan = client.call("POST", "/v1/recovery/plan", {}, kPlanTimeout).and_then(parse);
+  if (!plan) return failed(plan.error());
+  if (!plan->is_object() || !plan->get_object().contains("chosen") ||
+      !plan->at("chosen").is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a recovery plan");
+  return std::move(plan->get_object());
+}
+
+Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused) {
+  const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
+  const auto accepted =
+      client.call("POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
+                  json::serialize(json::object{{"id", text_of(plan, "id")}, {"paused", is_paused}}),
+                  kPlanTimeout);
+  if (!accepted) return failed(accepted.error());
+  print_line("Recovering from " + chosen + "...");
+  const auto leader = wait_for_leader(client);
+  if (!leader) {
+    return failed({leader.error().code, leader.error().message + ". Check the log of " + chosen +
+                                            " and `dkron status`"});
+  }
+  print_line("Recovered the cluster from " + chosen + ". The leader is " + *leader + ".");
+  if (is_paused) print_line("The scheduler is paused. Start it with `dkron scheduler resume`.");
+  print_line(
+      "Each survivor keeps its previous data in recovery.backup-<time>/ in its data directory.\n"
+      "Next, replace the lost servers with ones that have empty data directories.");
+  return 0;
+}
+
+}  // namespace
+
+std::span<const Option> recover_options() {
+  return kOnlineOptions;
+}
+
+// The server closes its port for a moment while it changes its data directory.
+Result<std::string> wait_for_leader(const ApiClient& client) {
+  const Duration deadline = system_clock().steady() + kLeaderTimeout;
+  // The server that responds first is still the one from before the change.
+  bool was_unreachable = false;
+  std::string reason;
+  while (system_clock().steady() < deadline) {
+    const auto response = client.ask("GET", "/health/ready", {}, kPollTimeout);
+    const json::object health = object_in(response);
+    if (text_of(health, "status") == "ready") return text_of(health, "leader");
+    was_unreachable = was_unreachable || !response;
+    reason = response ? response->body : response.error().message;
+    if (const json::value* issues = health.if_contains("issues");
+        issues != nullptr && issues->is_array() && !issues->get_array().empty() &&
+        issues->at(0).is_string())
+      reason = issues->at(0).get_string();
+    const std::string error = was_unreachable && response ? last_error_of(client) : "";
+    if (!error.empty()) return fail(ErrorCode::Internal, "the change failed: " + error);
+    std::this_thread::sleep_for(kLeaderPoll);
+  }
+  return fail(ErrorCode::Timeout,
+              "the server is not ready after " + format_duration(kLeaderTimeout) + ": " + reason);
+}
+
+Result<int> recover_online(const Flags& flags) {
+  const ApiClient servers = client_of(flags);
+  const auto plan = request_plan(servers);
+  if (!plan) return fail(plan.error());
+  // Which of several servers responds is chance, and must not decide that a recovery is undone.
+  if (servers.base_urls().size() > 1 && text_of(*plan, "overruled_epoch") != "0") {
+    return failed({ErrorCode::Conflict,
+                   "the server that responded is fenced, so this would undo a recovery. Give only "
+                   "addresses of the side that you want to recover, and only one if it is fenced"});
+  }
+  const ApiClient client = servers.pinned_to(servers.base_url());
+  print_line(text_of(*plan, "text"));
+  const bool is_paused = config::read_bool(flags.get("paused", kOnlineOptions));
+  if (is_paused)
+    print_line("With --paused, no scheduled run starts until you resume the scheduler.");
+  if (config::read_bool(flags.get("dry-run", kOnlineOptions))) {
+    print_line("\nThis was a dry run. Nothing was changed.");
+    return 0;
+  }
+  print_line(
+      "\nThe recovery is final. Lost servers that come back with their old data are fenced.");
+  if (config::read_bool(flags.get("yes", kOnlineOptions)))
+    return apply_online(client, *plan, is_paused);
+  if (::isatty(STDIN_FILENO) == 0)
+    return failed(
+        {ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});
+  if (says_yes("Recover the cluster now?")) return apply_online(client, *plan, is_paused);
+  print_line("Nothing was changed.");
+  return 1;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,106 @@
+// `dkron recover plan` and `dkron recover apply`.
+#include "coordination/recover/apart.h"
+#include "coordination/recover/fence.h"
+#include "coordination/recover/report.h"
+#include "lib/base/file.h"
+#include "tools/cli/cluster/recover_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Option kOut{"out", Type::String, "recovery-plan.json", "File to write the plan to"};
+constexpr Option kUpTo{"up-to", Type::Int, "", "Discard log entries after this index"};
+constexpr Option kDropUncertain{"drop-uncertain", Type::Bool, "",
+                                "Discard log entries that are not known to be committed"};
+constexpr Option kForcePlan{"force", Type::Bool, "",
+                            "Make a plan even if enough servers survive to form a quorum"};
+constexpr Option kPlan{"plan", Type::String, "recovery-plan.json", "File to read the plan from"};
+constexpr Option kAddress{"address", Type::String, "",
+                          "New RPC address (host:port) of this server, if it has changed"};
+constexpr Option kDryRun{"dry-run", Type::Bool, "",
+                         "Apply the plan in a temporary directory and show the result"};
+
+constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForcePlan};
+constexpr Option kDespite{"force", Type::Bool, "",
+                          "Apply the plan even if a lost server is reachable"};
+constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite, kRecoverPaused};
+
+Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
+  recover::PlanOptions options;
+  options.drop_uncertain = config::read_bool(flags.get("drop-uncertain", kPlanOptions));
+  options.despite_quorum = config::read_bool(flags.get("force", kPlanOptions));
+  if (flags.has("up-to")) {
+    const std::int64_t index = config::read_int(flags.get("up-to", kPlanOptions));
+    if (index < 1) return usage_error("--up-to must be a log index of 1 or higher");
+    options.up_to = static_cast<std::uint64_t>(index);
+  }
+  return options;
+}
+
+}  // namespace
+
+std::span<const Option> plan_options() {
+  return kPlanOptions;
+}
+std::span<const Option> apply_options() {
+  return kApplyOptions;
+}
+
+Result<int> plan_recovery(const Flags& flags) {
+  if (flags.positional.empty()) {
+    return usage_error("expected one report for each surviving server");
+  }
+  auto as_json = wants_json(flags, kPlanOptions);
+  if (!as_json) return fail(as_json.error());
+  auto options = read_plan_options(flags);
+  if (!options) return fail(options.error());
+  std::vector<recover::Inspection> reports;
+  recover::DataDirectories directories;
+  for (const std::string& where : flags.positional) {
+    auto report = read_report(where, flags);
+    if (!report) return failed(report.error());
+    std::error_code error;
+    if (std::filesystem::is_directory(where, error))
+      directories[report->node_name] = std::filesystem::absolute(where, error).string();
+    reports.push_back(std::move(*report));
+  }
+  const std::string histories = *as_json ? "" : recover::describe_histories(reports);
+  if (!histories.empty()) print_line(histories);
+  const auto plan = recover::make_plan(reports, *options, system_clock().wall());
+  // Each of them may be able to lead by itself: then the choice is all that is left to do.
+  if (!plan && !histories.empty() && plan.error().code == ErrorCode::Conflict) return 0;
+  if (!plan) return failed(plan.error());
+  const std::string file = flags.get("out", kPlanOptions);
+  const std::string text = recover::to_json(*plan);
+  print_line(*as_json ? formatted(flags, text) : describe(*plan, file, directories));
+  if (auto written = write_file_durably(file, text + "\n"); !written) return fail(written.error());
+  return 0;
+}
+
+Result<int> apply_recovery(const Flags& flags) {
+  const std::string file = flags.get("plan", kApplyOptions);
+  auto text = read_file(file, recover::kReportLimitBytes);
+  if (!text) return fail(text.error());
+  const auto plan = recover::parse_plan(*text);
+  if (!plan) return failed({plan.error().code, file + ": " + plan.error().message});
+  recover::ApplyOptions options;
+  options.by = recover::operator_name();
+  options.address = flags.get("address", kApplyOptions);
+  options.is_trial = config::read_bool(flags.get("dry-run", kApplyOptions));
+  options.is_paused = config::read_bool(flags.get("paused", kApplyOptions));
+  const auto directory = data_directory(flags);
+  if (!directory) return fail(directory.error());
+  const Path& data = *directory;
+  if (!config::read_bool(flags.get("force", kApplyOptions))) {
+    const auto fence = recover::read_fence(data);
+    const std::uint64_t overruled_epoch = fence && *fence ? (*fence)->epoch : 0;
+    if (auto lost = check_lost(*plan, overruled_epoch, flags); !lost) return fail(lost.error());
+  }
+  if (auto owned = become_owner(data); !owned) return fail(owned.error());
+  const auto applied = recover::apply(*plan, data, options, system_clock());
+  if (!applied) return failed(applied.error());
+  print_line(describe(*applied, *plan));
+  return 0;
+}
+
+}  // namespace dkron::cli

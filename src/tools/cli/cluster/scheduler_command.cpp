@@ -1,0 +1,162 @@
+// `dkron scheduler`: pausing and resuming scheduled launches, over the REST API.
+#include <array>
+#include <boost/json.hpp>
+#include <cstdlib>
+#include <string>
+#include <vector>
+
+#include "core/runner/due_jobs.h"
+#include "tools/cli/api_command.h"
+#include "tools/cli/commands.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kSchedulerOptions{kApiAddr, kFormat};
+constexpr std::array kResumeOptions{
+    kApiAddr, kFormat,
+    Option{"dry-run", Type::Bool, "", "Show what would run, and leave the scheduler paused"},
+    Option{
+        "missed", Type::String, "policy",
+        "For the times that came due: policy (each job's missed-run policy) or skip (run none)"}};
+
+Result<json::object> call_scheduler(const Flags& flags, const std::string& method,
+                                    const std::string& path) {
+  const auto body = client_of(flags).call(method, "/v1/scheduler" + path);
+  if (!body) return fail(body.error());
+  const auto value = parse(*body);
+  if (!value) return fail(value.error());
+  if (!value->is_object() || !value->as_object().contains("paused"))
+    return fail(ErrorCode::Corrupt, "the server's response has no scheduler state");
+  return value->as_object();
+}
+
+std::vector<json::object*> due_jobs_in(json::object& response) {
+  std::vector<json::object*> jobs;
+  json::value* list = response.if_contains("due_jobs");
+  if (list == nullptr || !list->is_array()) return jobs;
+  for (json::value& job : list->as_array()) {
+    if (job.is_object()) jobs.push_back(&job.as_object());
+  }
+  return jobs;
+}
+
+std::string due_jobs_report(json::object& response, const std::string& heading) {
+  std::vector<runner::DueJob> jobs;
+  for (const json::object* job : due_jobs_in(response)) {
+    const auto number = [job](std::string_view name) {
+      return static_cast<std::uint32_t>(std::strtoul(text_of(*job, name).c_str(), nullptr, 10));
+    };
+    jobs.push_back({text_of(*job, "name"),
+                    parse_rfc3339(text_of(*job, "first_due")).value_or(Instant()),
+                    number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
+                    is_true(*job, "one_off")});
+  }
+  return jobs.empty() ? "No job is due.\n" : heading + "\n" + runner::due_jobs_text(jobs);
+}
+
+std::string pause_origin(const json::object& response) {
+  const auto since = parse_rfc3339(text_of(response, "since"));
+  const std::string by = text_of(response, "by");
+  return "since " + format_rfc3339(since.value_or(Instant()).floor_seconds()) +
+         (by.empty() ? "" : " by " + by);
+}
+
+std::string scheduler_report(json::object& response, const std::string& missed) {
+  if (!is_true(response, "paused")) return "The scheduler is running.";
+  return "The scheduler has been paused " + pause_origin(response) + ".\n" +
+         due_jobs_report(response, "If it is resumed now with --missed=" + missed + ":");
+}
+
+Result<int> show_scheduler(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSchedulerOptions);
+  if (!as_json) return fail(as_json.error());
+  auto response = call_scheduler(flags, "GET", "");
+  if (!response) return fail(response.error());
+  print_line(*as_json ? formatted(flags, json::serialize(*response))
+                      : scheduler_report(*response, "policy"));
+  return 0;
+}
+
+Result<int> pause_scheduler(const Flags& flags) {
+  const auto as_json = wants_json(flags, kSchedulerOptions);
+  if (!as_json) return fail(as_json.error());
+  const auto response = call_scheduler(flags, "POST", "/pause");
+  if (!response) return fail(response.error());
+  if (*as_json) {
+    print_line(formatted(flags, json::serialize(*response)));
+  } else if (is_true(*response, "changed")) {
+    print_line("Paused the scheduler. No scheduled runs start until `dkron scheduler resume`.");
+  } else {
+    print_line("The scheduler has already been paused " + pause_origin(*response) + ".");
+  }
+  return 0;
+}
+
+Result<int> preview_resume(const Flags& flags, const std::string& missed, bool as_json) {
+  auto response = call_scheduler(flags, "GET", "?consistent=true");
+  if (!response) return fail(response.error());
+  if (missed == "skip") {
+    for (json::object* job : due_jobs_in(*response)) (*job)["runs"] = 0;
+  }
+  print_line(as_json ? formatted(flags, json::serialize(*response))
+                     : scheduler_report(*response, missed));
+  if (!as_json) print_line("Dry run: nothing was changed.");
+  return 0;
+}
+
+Result<int> resume_scheduler(const Flags& flags) {
+  const auto as_json = wants_json(flags, kResumeOptions);
+  if (!as_json) return fail(as_json.error());
+  const std::string missed = flags.get("missed", kResumeOptions);
+  if (missed != "policy" && missed != "skip") return usage_error("--missed must be policy or skip");
+  if (config::read_bool(flags.get("dry-run", kResumeOptions)))
+    return preview_resume(flags, missed, *as_json);
+  auto response = call_scheduler(flags, "POST", "/resume?missed=" + missed);
+  if (!response) return fail(response.error());
+  if (*as_json) {
+    print_line(formatted(flags, json::serialize(*response)));
+  } else if (is_true(*response, "changed")) {
+    print("Resumed the scheduler.\n" + due_jobs_report(*response, "Jobs that came due:"));
+  } else {
+    print_line("The scheduler is already running; nothing was changed.");
+  }
+  return 0;
+}
+
+}  // namespace
+
+Command scheduler_command() {
+  Command group;
+  group.name = "scheduler";
+  group.summary = "Pause and resume scheduled runs";
+  group.is_ours = true;
+  group.commands = {
+      {"pause",
+       "Stop launching scheduled runs",
+       "Stops launching scheduled runs in the whole cluster until `dkron scheduler resume`.\n"
+       "Running jobs, their retries and dependent jobs, and manual runs continue.",
+       "",
+       kSchedulerOptions,
+       pause_scheduler,
+       {}},
+      {"resume",
+       "Launch scheduled runs again",
+       "Resumes the scheduler and lists the jobs that came due during the pause. Use --dry-run\n"
+       "to see the list first.",
+       "",
+       kResumeOptions,
+       resume_scheduler,
+       {}},
+      {"status",
+       "Show whether the scheduler is paused, and which jobs are due",
+       "",
+       "",
+       kSchedulerOptions,
+       show_scheduler,
+       {}},
+  };
+  return group;
+}
+
+}  // namespace dkron::cli

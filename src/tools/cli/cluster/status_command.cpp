@@ -1,0 +1,134 @@
+// `dkron status` and `dkron members`: the state of the cluster, over the REST API.
+#include <array>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/text/saved_text.h"
+#include "tools/cli/api_command.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kStatusOptions{kApiAddr, kFormat};
+constexpr int kExitDegraded = 1;
+constexpr int kExitUnavailable = 2;
+
+std::string text_or_dash(const json::object& object, std::string_view name) {
+  const std::string text = text_of(object, name);
+  return text.empty() ? "-" : text;
+}
+
+json::array list_in_status(const json::object& health, std::string_view name) {
+  const json::value* value = health.if_contains(name);
+  return value != nullptr && value->is_array() ? value->as_array() : json::array();
+}
+
+std::string status_notes(const json::object& health, std::string_view name,
+                         const std::string& label) {
+  std::string text;
+  for (const json::value& note : list_in_status(health, name)) {
+    if (note.is_string()) text += label + std::string(note.as_string()) + "\n";
+  }
+  return text;
+}
+
+std::string status_report(const json::object& health) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : list_in_status(health, "servers")) {
+    const json::object* server = value.if_object();
+    if (server == nullptr) continue;
+    rows.push_back({text_of(*server, "name"), text_of(*server, "status"), text_of(*server, "voter"),
+                    text_or_dash(*server, "lag_entries"), text_or_dash(*server, "version")});
+  }
+  std::string text = "Status:             " + text_of(health, "status") + "\n";
+  text += "Leader:             " + text_or_dash(health, "leader") + "\n";
+  text += "Failure tolerance:  " + text_of(health, "failure_tolerance") + "\n";
+  text += "Last snapshot:      " + time_of(health, "last_snapshot_at") + " (on " +
+          text_of(health, "answered_by") + ")\n";
+  if (!rows.empty())
+    text += "\n" + format_table({"SERVER", "STATUS", "VOTER", "LAG", "VERSION"}, rows);
+  const std::string notes =
+      status_notes(health, "issues", "Issue: ") + status_notes(health, "warnings", "Warning: ");
+  return notes.empty() ? text : text + "\n" + notes;
+}
+
+Result<int> print_cluster_status(const Flags& flags, bool as_json) {
+  const auto body = client_of(flags).call("GET", "/v1/cluster/health");
+  if (!body) return fail(body.error());
+  const auto value = parse(*body);
+  if (!value) return fail(value.error());
+  const json::object* health = value->if_object();
+  if (health == nullptr || !health->contains("status"))
+    return fail(ErrorCode::Corrupt, "the server's response has no status");
+  print_line(as_json ? formatted(flags, *body) : status_report(*health));
+  const std::string status = text_of(*health, "status");
+  if (status == "healthy") return 0;
+  return status == "degraded" ? kExitDegraded : kExitUnavailable;
+}
+
+Result<int> run_status(const Flags& flags) {
+  const auto as_json = wants_json(flags, kStatusOptions);
+  if (!as_json) return fail(as_json.error());
+  const auto exit_status = print_cluster_status(flags, *as_json);
+  if (exit_status) return *exit_status;
+  // Returning the error would exit with 1, which means "degraded".
+  std::fprintf(stderr, "Error: %s\n",
+               escape_control_characters_in_lines(exit_status.error().message).c_str());
+  return kExitUnavailable;
+}
+
+std::string members_table(const json::array& members) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : members) {
+    const json::object* member = value.if_object();
+    if (member == nullptr) continue;
+    const json::value* found = member->if_contains("Tags");
+    const json::object tags =
+        found != nullptr && found->is_object() ? found->as_object() : json::object();
+    const std::string host = text_of(*member, "Addr");
+    const bool is_ipv6 = host.find(':') != std::string::npos;
+    const std::string address =
+        (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port");
+    rows.push_back({text_of(*member, "Name"), host.empty() ? "-" : address,
+                    text_of(*member, "statusText"), is_true(tags, "server") ? "server" : "agent",
+                    text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
+  }
+  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED"}, rows);
+}
+
+Result<int> run_members(const Flags& flags) {
+  return print_list(flags, kStatusOptions, "/v1/members", members_table);
+}
+
+}  // namespace
+
+Command status_command() {
+  Command command;
+  command.name = "status";
+  command.summary = "Show the health of the cluster";
+  command.description =
+      "Shows the leader, the servers, and how many more of them can fail. Exits with 0 if the\n"
+      "cluster is healthy, 1 if it is degraded, and 2 if it has no leader or the API is\n"
+      "unreachable. Warnings do not change the exit status.";
+  command.options = kStatusOptions;
+  command.run = run_status;
+  command.is_ours = true;
+  return command;
+}
+
+Command members_command() {
+  Command command;
+  command.name = "members";
+  command.summary = "List the servers and agents of the cluster";
+  command.options = kStatusOptions;
+  command.run = run_members;
+  command.is_ours = true;
+  return command;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,85 @@
+// Command: one word of the command line, its help and what it does.
+//
+// The tree is built in main.cpp; dispatch() finds the command, reads its flags and runs it, or
+// prints help. Layout and words follow the reference's (spec cli 1, 2); an error is printed once,
+// on stderr, with the usage text only when the flags were wrong; commands that the reference does
+// not have name their --help instead.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "domain/config/flags.h"
+#include "lib/base/error.h"
+
+namespace dkron::cli {
+
+// A flag that has an effect only with, or only without, another one. A Boolean flag that is set to
+// false counts as absent.
+struct FlagRule {
+  enum class Kind { Requires, Excludes };
+  std::string flag;
+  Kind kind = Kind::Requires;
+  std::string other;
+};
+
+struct Command {
+  std::string name;
+  std::string summary;      // One line for the list of commands.
+  std::string description;  // Head of the help text; empty: the summary.
+  std::string arguments;    // Shown behind the name: "NAME", "[flags]" is added.
+  std::span<const config::Option> options;
+  // Gives the exit status. An Error becomes "Error: ..." and status 1; one without a text was told
+  // already.
+  std::function<Result<int>(const config::Flags&)> run;  // Null for a group.
+  std::vector<Command> commands;
+  std::span<const config::Option> shared{};  // Flags of this command and of all below it.
+  bool is_ours = false;    // The reference has no such command; counts for those below, too.
+  bool is_hidden = false;  // Not in lists.
+  enum class Arguments {
+    Declared,  // At most those that `arguments` names. The command reports missing ones itself.
+    Any,       // The command handles any number.
+    None,      // An argument is reported as an unknown command.
+    Raw        // Flags are passed as arguments too.
+  };
+  Arguments takes = Arguments::Declared;
+  std::vector<FlagRule> rules{};  // dispatch() refuses a command line that breaks one.
+  std::string argument_advice{};  // Added to the error about an unexpected argument.
+  // Flags that name the command's target. Repeating one is refused, as it is for --api-addr.
+  std::vector<std::string> target_flags{};
+  bool reads_config = true;  // If false, --config is accepted with a warning.
+  std::map<std::string, std::string> short_flags{};  // "-n" stands for "--name".
+  int error_status = 1;  // For a command whose status 1 means something else.
+};
+
+// Those that the command declares, and -o if it has --format.
+std::map<std::string, std::string> short_flags_of(const Command& command);
+
+// A command and what leads to it.
+struct Found {
+  const Command* command;
+  std::string path;                       // "dkron raft list-peers"
+  std::vector<config::Option> inherited;  // Shared flags of the commands above.
+  bool is_ours = false;
+
+  std::vector<config::Option> options() const;  // All that it takes.
+};
+
+// Follows `words`, among which flags may stand; those that lead to a command are taken out. Stops
+// at the first word that names none.
+Found find_command(const Command& root, std::vector<std::string>* words);
+// The place of the first word that is neither a flag nor the value of one; their number: none.
+std::size_t find_word(std::span<const std::string> words, std::span<const config::Option> options);
+
+int dispatch(const Command& root, std::vector<std::string> arguments);
+
+// The items of a list flag, which may be repeated and may hold several, separated by commas.
+std::vector<std::string> list_values(const config::Flags& flags, std::string_view name);
+
+// An error of the user's command line: dispatch() says behind it where the help is.
+tl::unexpected<Error> usage_error(std::string message);
+
+}  // namespace dkron::cli

@@ -1,0 +1,44 @@
+// The commands of the program, one file each.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tools/cli/command.h"
+
+namespace dkron::cli {
+
+// `root`: the whole tree, which outlives the command.
+Command acl_command();
+Command agent_command(std::vector<std::string> command_line);
+Command audit_command();
+Command calendar_command();
+Command complete_command(const Command& root, bool with_texts);
+Command completion_command();
+Command debug_command();
+Command doc_command(const Command& root);
+Command help_command(const Command& root);
+Command http_command();
+Command import_command();
+Command job_command();
+Command keygen_command();
+Command keys_command();
+Command leave_command();
+Command login_command();
+Command logout_command();
+Command members_command();
+Command node_command();
+Command plugins_command();
+Command raft_command();
+Command recover_command();
+Command scheduler_command();
+Command secret_command();
+Command shell_command();
+Command simulate_command();
+Command snapshot_command();
+Command status_command();
+Command tls_command();
+Command version_command();
+Command health_command();
+
+}  // namespace dkron::cli

@@ -1,0 +1,250 @@
+// `dkron import`: copies the jobs of a Dkron 4 cluster, checks them, or moves them while they run.
+// The logic is in src/tools/migrate.
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <thread>
+
+#include "tools/cli/commands.h"
+#include "tools/cli/jobs/import_source.h"
+#include "tools/cli/jobs/job_upload.h"
+#include "tools/migrate/check.h"
+#include "tools/migrate/handover.h"
+#include "tools/migrate/history.h"
+#include "tools/migrate/marks.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Option kDisabled{"disabled", Type::Bool, "",
+                           "Disable the imported jobs, so that they do not run in both clusters"};
+constexpr Option kImportCheck{"check", Type::Bool, "",
+                              "Report whether each job will run here, and change nothing"};
+constexpr Option kCutover{"cutover", Type::Bool, "",
+                          "Move the jobs while they run: disable them there, and enable them here"};
+constexpr Option kRollback{"rollback", Type::Bool, "", "Reverse a cutover, finished or not"};
+constexpr Option kImportTimeout{"timeout", Type::String, "10m",
+                                "How long --cutover and --rollback wait for a running job"};
+constexpr std::array kImportOptions{kApiAddr, kDisabled, kImportCheck,
+                                    kCutover, kRollback, kImportTimeout};
+constexpr Duration kImportTimeoutLimit = hours(24);
+constexpr Duration kClockSkewLimit = seconds(30);
+constexpr const char* kKeyAdvice =
+    "note: use a different encrypt key than the Dkron 4 cluster, or moving a node can merge the "
+    "two gossip pools and cost that cluster its quorum\n";
+
+volatile std::sig_atomic_t is_import_interrupted = 0;
+
+void print_about_job(const std::string& job, const std::string& text) {
+  print_line("job " + job + ": " + text);
+  std::fflush(stdout);
+}
+
+// False if the history of some job could not be imported.
+bool import_histories(ImportSource& source, const migrate::JobList& list,
+                      const std::set<std::string>& stored, migrate::RestCluster& target) {
+  std::size_t imported = 0;
+  bool is_complete = true;
+  for (const model::Job& job : list.jobs) {
+    if (!stored.contains(job.name) || !migrate::has_history(job)) continue;
+    const auto sent =
+        source.cluster
+            ? migrate::copy_history(job, *source.cluster, migrate::Counting::Raise, target)
+            : migrate::send_history(job, std::move(source.executions[job.name]),
+                                    migrate::Counting::Raise, target);
+    if (sent) {
+      ++imported;
+      continue;
+    }
+    print_about_job(job.name, "warning: its history was not imported: " + sent.error().message);
+    // An older cluster lacks the route or the cluster version, and gets the definitions only.
+    const ErrorCode code = sent.error().code;
+    if (code == ErrorCode::NotFound) continue;
+    if (sent.error().message.find("cluster version") != std::string::npos) break;
+    is_complete = false;
+    if (code == ErrorCode::Unavailable) break;
+  }
+  if (imported > 0) print_line("Imported the history of " + count_text(imported, "job"));
+  return is_complete;
+}
+
+Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::JobList& list,
+                      migrate::RestCluster& target) {
+  // A file or a data directory may be all that is left, so it is refused only if it would do harm.
+  const auto has_moved = [&](const model::Job& job) {
+    if (migrate::mark_of(job).stage == migrate::Stage::None) return false;
+    if (source.cluster) return true;
+    const auto here = target.find_job(job.name);
+    return here && *here && !(*here)->disabled;
+  };
+  if (std::ranges::any_of(list.jobs, has_moved)) {
+    return fail(ErrorCode::Conflict,
+                "jobs of this source have been cut over, and importing them would stop them here; "
+                "use --cutover or --rollback");
+  }
+  JobUpload upload(client_of(flags), {.drop_history = true,
+                                      .disable = flags.is_on(kDisabled.name),
+                                      .advise = migrate::with_advice});
+  if (const auto added = upload.add_file(source.label, source.jobs); !added)
+    return fail(ErrorCode::Corrupt, source.label + ": " + added.error().message);
+  auto status = upload.send_all();
+  if (!status) return status;
+  if (!import_histories(source, list, upload.stored_names(), target)) status = 1;
+  if (!upload.is_empty()) std::fputs(kKeyAdvice, stderr);
+  return status;
+}
+
+void print_finding(const migrate::Finding& finding) {
+  const char* if_it_runs = finding.notes.empty() ? "will run" : "will run, with differences";
+  print_about_job(finding.job, finding.runs ? if_it_runs : "will not run");
+  for (const std::string& note : finding.notes) print_line("  " + note);
+}
+
+Result<int> check_jobs(const migrate::Forest& forest, migrate::RestCluster& target) {
+  auto trees = migrate::check_trees(forest.trees, target);
+  if (!trees) return fail(trees.error());
+  for (const migrate::Problem& problem : forest.problems)
+    trees->push_back({{problem.job, false, {problem.why}}});
+  std::size_t running = 0;
+  std::size_t failing = 0;
+  for (const auto& findings : *trees) {
+    for (const migrate::Finding& finding : findings) {
+      print_finding(finding);
+      ++(finding.runs ? running : failing);
+    }
+  }
+  print_line(count_text(running, "job") + " will run, " + std::to_string(failing) + " will not");
+  return failing == 0 ? 0 : 1;
+}
+
+// Removes the trees that must stay on the source, and returns their number.
+Result<std::size_t> hold_back_failing(migrate::Forest* forest, migrate::RestCluster& target) {
+  const auto findings = migrate::check_trees(forest->trees, target);
+  if (!findings) return fail(findings.error());
+  std::size_t held = forest->problems.size();
+  for (const migrate::Problem& problem : forest->problems)
+    print_about_job(problem.job, "stays on the source: " + problem.why);
+  for (std::size_t i = 0; i < forest->trees.size(); ++i) {
+    migrate::Tree& tree = forest->trees[i];
+    if (migrate::mark_of(tree.front()).stage != migrate::Stage::None) continue;
+    for (const migrate::Finding& finding : (*findings)[i]) {
+      if (!finding.notes.empty()) print_finding(finding);
+    }
+    if (migrate::may_move(tree, (*findings)[i])) continue;
+    print_about_job(tree.front().name, "stays on the source with its dependent jobs");
+    tree.clear();
+    ++held;
+  }
+  std::erase_if(forest->trees, [](const migrate::Tree& tree) { return tree.empty(); });
+  return held;
+}
+
+Result<void> check_clocks(migrate::RestCluster& source, migrate::RestCluster& target,
+                          const migrate::Sleep& sleep) {
+  for (migrate::RestCluster* cluster : {&source, &target}) {
+    if (auto measured = cluster->measure_clock(sleep); !measured) return measured;
+  }
+  const Duration skew = std::chrono::abs(source.now() - target.now());
+  if (skew <= kClockSkewLimit) return {};
+  return fail(ErrorCode::Conflict, "the clocks of the two clusters differ by " +
+                                       format_duration(std::chrono::round<seconds>(skew)) +
+                                       ", and the limit is 30s; synchronize them first");
+}
+
+// The first signal stops at a point where every job is scheduled somewhere; a second one kills.
+void defer_import_signals() {
+  struct sigaction action {};
+  action.sa_handler = [](int) { is_import_interrupted = 1; };
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_RESTART);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP}) sigaction(number, &action, nullptr);
+  std::signal(SIGPIPE, SIG_IGN);
+}
+
+Result<int> move_jobs(bool is_rollback, Duration timeout, migrate::Forest forest,
+                      migrate::RestCluster& source, migrate::RestCluster& target) {
+  if (auto distinct = migrate::check_distinct(source, target); !distinct)
+    return fail(distinct.error());
+  std::size_t held = 0;
+  if (!is_rollback) {
+    const auto is_paused = target.is_scheduler_paused();
+    if (!is_paused) return fail(is_paused.error());
+    if (*is_paused)
+      return fail(ErrorCode::Conflict,
+                  "the scheduler here is paused; run `dkron scheduler resume`");
+    const auto failing = hold_back_failing(&forest, target);
+    if (!failing) return fail(failing.error());
+    held = *failing;
+  }
+  const migrate::Sleep sleep = [](Duration length) { std::this_thread::sleep_for(length); };
+  if (auto close = check_clocks(source, target, sleep); !close) return fail(close.error());
+  defer_import_signals();
+  const migrate::Session session{
+      source, target, sleep, [] { return is_import_interrupted != 0; }, print_about_job, timeout};
+  const migrate::Summary summary =
+      (is_rollback ? migrate::roll_back : migrate::cut_over)(session, forest.trees);
+  const std::size_t left = summary.unfinished + held;
+  print_line(count_text(summary.moved, "tree") + (is_rollback ? " moved back, " : " moved, ") +
+             std::to_string(summary.unchanged) + " with nothing to move, " + std::to_string(left) +
+             " unfinished" + (held > 0 ? "; fix or disable the jobs that will not run" : "") +
+             (left > 0 ? "; run the command again to continue" : ""));
+  return left == 0 ? 0 : 1;
+}
+
+Result<int> import_jobs(const Flags& flags) {
+  if (flags.positional.size() != 1) {
+    return usage_error(
+        "expected exactly one source: the address of a cluster's HTTP API, a file or a data "
+        "directory");
+  }
+  const auto is_set = [&flags](const Option& option) { return flags.is_on(option.name); };
+  if (std::ranges::count_if(std::array{kDisabled, kImportCheck, kCutover, kRollback}, is_set) > 1)
+    return usage_error("use only one of --disabled, --check, --cutover and --rollback");
+  const bool moves = is_set(kCutover) || is_set(kRollback);
+  if (moves && !is_api_address(flags.positional.front()))
+    return usage_error("--cutover and --rollback need the address of a running cluster");
+  if (!moves && flags.has("timeout"))
+    return usage_error("--timeout applies only to --cutover and --rollback");
+  const auto timeout = parse_duration(flags.get("timeout", kImportOptions));
+  if (!timeout || *timeout < Duration(0) || *timeout > kImportTimeoutLimit)
+    return usage_error("--timeout must be a duration from 0s to 24h, such as 10m");
+
+  auto source = open_import_source(flags.positional.front(), moves);
+  if (!source) return fail(source.error());
+  const auto list = migrate::read_job_list(source->jobs, source->label);
+  if (!list) return fail(ErrorCode::Corrupt, source->label + ": " + list.error().message);
+  migrate::RestCluster target = cluster_behind("this cluster", client_of(flags));
+  if (is_set(kImportCheck)) return check_jobs(migrate::arrange_trees(*list), target);
+  if (!moves) return copy_jobs(flags, *source, *list, target);
+  return move_jobs(is_set(kRollback), *timeout, migrate::arrange_trees(*list), *source->cluster,
+                   target);
+}
+
+}  // namespace
+
+Command import_command() {
+  Command command;
+  command.name = "import";
+  command.summary = "Import the jobs of a Dkron 4 cluster";
+  command.description =
+      "Imports the jobs of a Dkron 4 cluster. SOURCE is the address of its HTTP API or web UI, a\n"
+      "file that holds its response to GET /v1/jobs, or the data directory of a stopped server.\n"
+      "For a data directory, the command prints the last log index. If the servers differ, import\n"
+      "from the one with the highest index. DKRON_SOURCE_TOKEN holds a token for Dkron Pro.\n\n"
+      "Jobs keep their executions, counters, status, last times and the phase of @every. Jobs\n"
+      "with the same name are replaced, so you can repeat the import.\n\n"
+      "--cutover moves each job and its dependent jobs between two scheduled times, so that none\n"
+      "is lost and none runs twice. Run it again to continue after an interruption. The guarantee\n"
+      "does not hold if either cluster stalls or changes its leader meanwhile, or if something\n"
+      "else saves jobs on the source. If the command is killed, run it again within a minute.\n"
+      "--rollback restarts the interval of @every, and does not copy edits or history back.\n\n"
+      "Give the new cluster a different encrypt key than the Dkron 4 cluster. Otherwise a node\n"
+      "that you move can merge the two gossip pools, and the Dkron 4 leader can lose its quorum\n"
+      "by making the new servers voters.";
+  command.arguments = "SOURCE";
+  command.options = kImportOptions;
+  command.run = import_jobs;
+  command.is_ours = true;
+  return command;
+}
+
+}  // namespace dkron::cli

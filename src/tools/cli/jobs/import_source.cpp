@@ -1,0 +1,141 @@
+#include "tools/cli/jobs/import_source.h"
+
+#include <cstdlib>
+#include <utility>
+
+#include "domain/model/jobs/job_json.h"
+#include "lib/base/file.h"
+#include "tools/cli/api_addresses.h"
+#include "tools/cli/api_command.h"
+#include "tools/cli/credentials.h"
+#include "tools/dkron4/data_directory.h"
+#include "tools/migrate/source_address.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::size_t kExportLimitBytes = std::size_t{1024} * 1024 * 1024;
+constexpr Duration kLeaderProbeTimeout = seconds(5);
+
+Result<ImportSource> open_data_directory(const Path& directory) {
+  if (!dkron4::is_data_directory(directory)) {
+    return fail(ErrorCode::NotFound,
+                directory.string() + " is not a Dkron 4 data directory: raft/raft.db is missing");
+  }
+  auto contents = dkron4::read_data_directory(directory);
+  if (!contents) return fail(contents.error());
+  std::string servers;
+  for (const dkron4::Server& server : contents->raft.servers)
+    servers += (servers.empty() ? "" : ", ") + server.name + " (" + server.address + ")";
+  print_line(directory.string() + " contains " + count_text(contents->jobs.size(), "job") +
+             "; last log index: " + std::to_string(contents->raft.last_index) +
+             "; servers: " + servers);
+  for (const std::string& damage : contents->raft.damaged_snapshots)
+    print_line("warning: skipped a damaged snapshot: " + damage);
+  for (const std::string& job : contents->unreadable)
+    print_line("warning: skipped unreadable " + job);
+  std::string text = "[";
+  for (const auto& [name, job] : contents->jobs) {
+    if (text.size() > 1) text += ',';
+    model::append_job(&text, job);
+  }
+  return ImportSource{directory.string(), text + "]", {}, std::move(contents->executions)};
+}
+
+// The credentials for this cluster never go to the source.
+ApiClient source_client(const std::string& address) {
+  ApiClient client(address);
+  if (const char* token = std::getenv("DKRON_SOURCE_TOKEN"); token != nullptr && *token != '\0') {
+    client.set_authorization(
+        [header = "Bearer " + std::string(token)](const std::string&) { return header; });
+  }
+  return client;
+}
+
+bool is_source_leader(const ApiClient& client) {
+  return client.call("GET", "/v1/isleader", {}, kLeaderProbeTimeout).has_value();
+}
+
+// The address is only a guess, so it gets no credentials before it has given the leader's name.
+bool is_member_at(const std::string& url, const std::string& member) {
+  const auto value = parse(member);
+  const auto response =
+      ApiClient(without_credentials(url)).ask("GET", "/v1/isleader", {}, kLeaderProbeTimeout);
+  return value && value->is_object() && response &&
+         net::find_header(response->headers, "X-Whom") == text_of(value->get_object(), "Name");
+}
+
+Result<ApiClient> find_source_leader(const ApiClient& client) {
+  for (const std::string& url : client.base_urls()) {
+    if (ApiClient server = client.pinned_to(url); is_source_leader(server)) return server;
+  }
+  const auto leader = client.call("GET", "/v1/leader", {}, kLeaderProbeTimeout);
+  const auto url = leader ? migrate::guess_leader_url(client.base_url(), *leader) : std::nullopt;
+  if (!url) return fail(ErrorCode::Unavailable, "the source names no leader");
+  if (ApiClient server = client.pinned_to(*url);
+      is_member_at(*url, *leader) && is_source_leader(server))
+    return server;
+  return fail(ErrorCode::Unavailable,
+              "the source's leader does not respond at " + without_credentials(*url));
+}
+
+Result<std::string> list_source_jobs(const ApiClient& client) {
+  auto list = client.get_list("/v1/jobs");
+  if (list) return std::move(list->body);
+  // The usual advice names the credentials for this cluster.
+  std::string why = list.error().message;
+  if (const std::size_t advice = why.find(kCredentialsAdvice); advice != std::string::npos) {
+    why.resize(advice);
+    why += "Set DKRON_SOURCE_TOKEN, or put USER:PASSWORD@ into the address";
+  }
+  return fail(list.error().code, why);
+}
+
+Result<ImportSource> open_api(const std::string& address, bool needs_leader) {
+  const ApiClient given = source_client(address);
+  const auto leader = find_source_leader(given);
+  const ApiClient& client = leader ? *leader : given;
+  auto jobs = list_source_jobs(client);
+  if (!jobs) return fail(jobs.error());
+  if (!leader && needs_leader)
+    return fail(leader.error().code, leader.error().message + "; give the leader's own address");
+  if (!leader) {
+    print_line("warning: " + leader.error().message +
+               "; reading from a server that may lack the latest changes");
+  } else if (leader->base_url() != given.base_urls().front()) {
+    print_line("Reading from the source's leader at " + without_credentials(leader->base_url()));
+  }
+  return ImportSource{without_credentials(address), std::move(*jobs),
+                      cluster_behind("the source", client)};
+}
+
+}  // namespace
+
+bool is_api_address(const std::string& source) {
+  std::error_code error;
+  return source.find(':') != std::string::npos && !std::filesystem::exists(source, error);
+}
+
+Result<ImportSource> open_import_source(const std::string& source, bool needs_leader) {
+  if (is_api_address(source)) return open_api(migrate::api_address_of(source), needs_leader);
+  std::error_code error;
+  if (std::filesystem::is_directory(source, error)) return open_data_directory(source);
+  auto text = read_file(source, kExportLimitBytes);
+  if (!text) return fail(text.error());
+  return ImportSource{source, std::move(*text)};
+}
+
+migrate::RestCluster cluster_behind(const std::string& label, ApiClient client) {
+  auto send = [client = std::move(client)](const std::string& method, const std::string& path,
+                                           std::string body) -> Result<migrate::Response> {
+    auto answer = client.ask_for_list(method, path, std::move(body));
+    if (!answer) return fail(answer.error());
+    return migrate::Response{
+        answer->status,
+        ApiClient::is_success(*answer) ? std::move(answer->body) : ApiClient::error_text(*answer),
+        std::string(net::find_header(answer->headers, "Date"))};
+  };
+  return {label, std::move(send), system_clock()};
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,276 @@
+// `dkron job apply`, `diff` and `validate`: all three make the same plan from job files.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+#include <boost/json.hpp>
+
+#include <array>
+#include <cstdio>
+#include <set>
+
+#include "lib/base/clock.h"
+#include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_store.h"
+#include "tools/jobfile/diff.h"
+
+namespace dkron::cli {
+namespace {
+
+using jobfile::Action;
+
+// For more jobs than this, one list is faster than a request for each.
+constexpr std::size_t kJobsReadSingly = 200;
+constexpr int kDiffErrorStatus = 2;
+
+constexpr Option kJobFileOption{
+    "file", Type::String, "",
+    "A job file, a directory of them, or - for standard input. Can be repeated"};
+constexpr Option kJobSetOption{"set", Type::String, "",
+                               "Name of the set that the jobs belong to, for --prune"};
+constexpr Option kPruneOption{"prune", Type::Bool, "",
+                              "Delete the jobs of the set that are not in the files"};
+constexpr Option kAllowEmptyOption{"allow-empty", Type::Bool, "",
+                                   "Let --prune delete the whole set if the files define no job"};
+constexpr std::array kJobDiffOptions{kApiAddr,     kJobFileOption,    kJobSetOption,
+                                     kPruneOption, kAllowEmptyOption, kFormat};
+constexpr std::array kJobApplyOptions{
+    kApiAddr,
+    kJobFileOption,
+    kJobSetOption,
+    kPruneOption,
+    kAllowEmptyOption,
+    Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"},
+    Option{"yes", Type::Bool, "", "Prune without asking"}};
+constexpr std::array kJobValidateOptions{
+    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}, kFormat};
+
+Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now) {
+  std::vector<std::string> paths;
+  if (flags.has("file")) paths = flags.given.find("file")->second;
+  paths.insert(paths.end(), flags.positional.begin(), flags.positional.end());
+  if (paths.empty())
+    return usage_error("expected a JSON or YAML file, a directory, or - for standard input");
+  auto definitions = jobfile::read_definitions(paths, now, [] { return read_input("-"); });
+  print_notes("warning: ", definitions.warnings);
+  print_notes("error: ", definitions.errors);
+  return definitions;
+}
+
+Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now) {
+  const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), flags.is_on("prune"), now,
+                                     flags.is_on("allow-empty")};
+  if (flags.has("set") && !model::validate_name(options.set))
+    return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
+  const auto definitions = read_job_arguments(flags, now);
+  if (!definitions) return fail(definitions.error());
+  // The list only saves requests. If it fails, the request for a single job reports why.
+  if (definitions->jobs.size() > kJobsReadSingly) static_cast<void>(store.list_set(""));
+  // A job that could not be read would seem to be missing, so such files are not compared.
+  auto plan = definitions->errors.empty()
+                  ? jobfile::make_plan(*definitions, options, executors_for_checks(), store)
+                  : jobfile::make_offline_plan(*definitions, now, executors_for_checks());
+  if (!plan) return plan;
+  print_notes("warning: ", plan->set_warnings);
+  print_notes("error: ", plan->errors);
+  const std::size_t errors = definitions->errors.size() + plan->errors.size();
+  if (errors == 0) return plan;
+  return fail(ErrorCode::Conflict,
+              "found " + count_text(errors, "error") + "; nothing was changed");
+}
+
+// Returns whether anything would change.
+bool show_job_plan(const jobfile::Plan& plan, const JobStore& store, Instant now) {
+  print_notes("warning: ", plan.warnings);
+  const std::string changes =
+      jobfile::describe_plan(plan, {executors_for_checks(), store.guess_server_zone(), now});
+  print(changes);
+  const std::size_t deletions = plan.count(Action::Delete);
+  print_line(fmt::format("{} to create, {} to update, {}{} unchanged", plan.count(Action::Create),
+                         plan.count(Action::Update),
+                         deletions == 0 ? "" : fmt::format("{} to delete, ", deletions),
+                         plan.count(Action::Keep)));
+  return !changes.empty();
+}
+
+bool is_prune_confirmed(const jobfile::Plan& plan) {
+  std::set<std::string> names;
+  for (const jobfile::JobStep& step : plan.jobs) {
+    if (step.action == Action::Delete) names.insert(step.name);
+  }
+  if (names.empty()) return true;
+  print_line(fmt::format("These jobs are in the set, but not in the files:\n  {}",
+                         fmt::join(names, "\n  ")));
+  return says_yes("Delete them and their executions?");
+}
+
+template <class Step>
+Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step) {
+  static constexpr std::string_view kOutcomes[] = {"created", "updated", "unchanged", "deleted"};
+  const std::string label =
+      fmt::format("{} {}{}", noun, step.name, step.file.empty() ? "" : " (" + step.file + ")");
+  const auto warning = step.action == Action::Keep ? std::string() : store.carry_out(step);
+  if (!warning) {
+    std::fflush(stdout);
+    return fail(ErrorCode::Io,
+                fmt::format("{}: {}\nStopped. The changes listed so far were made; the remaining "
+                            "ones were not sent",
+                            label, warning.error().message));
+  }
+  print_line(fmt::format("{} {}", label, kOutcomes[static_cast<std::size_t>(step.action)]));
+  if (!warning->empty()) print_line("  warning: " + *warning);
+  return {};
+}
+
+Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  for (const jobfile::CalendarStep& step : plan.calendars) {
+    if (auto done = apply_step(store, "calendar", step); !done) return fail(done.error());
+  }
+  for (const jobfile::JobStep& step : plan.jobs) {
+    if (auto done = apply_step(store, "job", step); !done) return fail(done.error());
+    if (step.stays_disabled)
+      print_line(
+          "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
+          "disabled to false");
+  }
+  if (plan.calendars.size() + plan.jobs.size() == 1) return 0;
+  const std::size_t deletions = plan.count(Action::Delete);
+  print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
+                         plan.count(Action::Update),
+                         deletions == 0 ? "" : fmt::format("{} deleted, ", deletions),
+                         plan.count(Action::Keep)));
+  return 0;
+}
+
+Result<int> apply_job_files(const Flags& flags) {
+  const bool is_dry_run = flags.is_on("dry-run");
+  const bool must_ask = flags.is_on("prune") && !flags.is_on("yes") && !is_dry_run;
+  if (must_ask && ::isatty(STDIN_FILENO) == 0)
+    return usage_error("--prune needs a terminal to confirm on, or --yes; nothing was changed");
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  const auto plan = plan_from_flags(flags, store, now);
+  if (!plan) return fail(plan.error());
+  if (is_dry_run) {
+    show_job_plan(*plan, store, now);
+    return 0;
+  }
+  if (must_ask && !is_prune_confirmed(*plan))
+    return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
+  return apply_job_plan(*plan, store);
+}
+
+// Returns whether anything would change.
+bool print_job_plan_data(const Flags& flags, const jobfile::Plan& plan,
+                         const jobfile::DiffContext& context) {
+  json::array changes;
+  const auto add = [&changes](const char* kind, const auto& step, const std::string& text) {
+    if (text.empty()) return;
+    const char* action = step.action == Action::Create   ? "create"
+                         : step.action == Action::Update ? "update"
+                         : step.action == Action::Delete ? "delete"
+                                                         : "reschedule";
+    changes.push_back(json::object{{"kind", kind},
+                                   {"name", step.name},
+                                   {"action", action},
+                                   {"file", step.file},
+                                   {"text", text}});
+  };
+  for (const jobfile::CalendarStep& step : plan.calendars) {
+    jobfile::Plan one;
+    one.calendars = {step};
+    add("calendar", step, jobfile::describe_plan(one, context));
+  }
+  for (const jobfile::JobStep& step : plan.jobs)
+    add("job", step, jobfile::describe_step(step, context));
+  print_notes("warning: ", plan.warnings);
+  print_line(formatted(flags, json::serialize(changes)));
+  return !changes.empty();
+}
+
+Result<int> diff_job_files(const Flags& flags) {
+  const auto as_json = wants_json(flags, kJobDiffOptions);
+  if (!as_json) return fail(as_json.error());
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  return plan_from_flags(flags, store, now).map([&](const jobfile::Plan& plan) {
+    const bool differs =
+        *as_json ? print_job_plan_data(flags, plan,
+                                       {executors_for_checks(), store.guess_server_zone(), now})
+                 : show_job_plan(plan, store, now);
+    return differs ? 1 : 0;
+  });
+}
+
+json::array notes_of(const std::vector<std::string>& first,
+                     const std::vector<std::string>& second) {
+  json::array notes(first.begin(), first.end());
+  notes.insert(notes.end(), second.begin(), second.end());
+  return notes;
+}
+
+Result<int> validate_job_files(const Flags& flags) {
+  const auto as_json = wants_json(flags, kJobValidateOptions);
+  if (!as_json) return fail(as_json.error());
+  const Instant now = system_clock().wall();
+  const auto definitions = read_job_arguments(flags, now);
+  if (!definitions) return fail(definitions.error());
+  const jobfile::Plan plan = jobfile::make_offline_plan(*definitions, now, executors_for_checks());
+  print_notes("warning: ", plan.warnings);
+  print_notes("error: ", plan.errors);
+  const std::size_t errors = definitions->errors.size() + plan.errors.size();
+  const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
+  const json::object report{{"jobs", definitions->jobs.size()},
+                            {"calendars", definitions->calendars.size()},
+                            {"errors", notes_of(definitions->errors, plan.errors)},
+                            {"warnings", notes_of(definitions->warnings, plan.warnings)}};
+  print_line(*as_json ? formatted(flags, json::serialize(report))
+                      : fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
+                                    count_text(definitions->calendars.size(), "calendar"),
+                                    count_text(errors, "error"), count_text(warnings, "warning")));
+  return errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0;
+}
+
+}  // namespace
+
+std::vector<Command> job_apply_commands() {
+  const FlagRule prune_needs_set{"prune", FlagRule::Kind::Requires, "set"};
+  const FlagRule empty_needs_prune{"allow-empty", FlagRule::Kind::Requires, "prune"};
+  std::vector<Command> commands{
+      {.name = "apply",
+       .summary = "Create or update jobs and calendars from files",
+       .description =
+           "Creates or updates the jobs and calendars in JSON or YAML files. Each FILE, like each\n"
+           "-f, is a file, a directory, or - for standard input. All files are checked first, and\n"
+           "nothing is changed if one has an error. Omitted fields return to their defaults.",
+       .arguments = "[FILE...]",
+       .options = kJobApplyOptions,
+       .run = apply_job_files,
+       .commands = {},
+       .rules = {prune_needs_set, empty_needs_prune},
+       .target_flags = {"set"}},
+      {.name = "diff",
+       .summary = "Show what applying job files would change",
+       .description =
+           "Shows the fields that `dkron job apply` would change, and how the next runs would\n"
+           "move. The exit status is 0 if nothing differs, 1 if something does, and 2 on an error.",
+       .arguments = "[FILE...]",
+       .options = kJobDiffOptions,
+       .run = diff_job_files,
+       .commands = {},
+       .rules = {prune_needs_set, empty_needs_prune},
+       .target_flags = {"set"},
+       .error_status = kDiffErrorStatus},
+      {.name = "validate",
+       .summary = "Check job files without a server",
+       .description = "",
+       .arguments = "[FILE...]",
+       .options = kJobValidateOptions,
+       .run = validate_job_files,
+       .commands = {},
+       .reads_config = false}};
+  for (Command& command : commands) command.short_flags = {{"-f", "--file"}};
+  return commands;
+}
+
+}  // namespace dkron::cli

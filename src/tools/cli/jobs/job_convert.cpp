@@ -1,0 +1,100 @@
+// `dkron job convert`: job files from the files of other schedulers.
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/time_zone.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/jobfile/convert/conversion.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kJobConvertOptions{
+    kJobFileFormat,
+    Option{"from", Type::String, "", "Format of the files: crontab, systemd or kubernetes"},
+    Option{"tag", Type::String, "",
+           "Run on one of the nodes with this tag, as key=value. Can be repeated.\n"
+           "By default, the jobs run on any one node"},
+    Option{"timezone", Type::String, "", "Time zone of the entries that name none"},
+    Option{"system", Type::Bool, "",
+           "The crontabs have a user field. By default, that is assumed for /etc/crontab,\n"
+           "files in cron.d, and files whose entries seem to name root and other users"},
+    Option{"user", Type::String, "", "Run the jobs of user crontabs as this user"}};
+
+Result<model::StringMap> read_node_tags(const std::vector<std::string>& pairs) {
+  model::StringMap tags;
+  for (const std::string& pair : pairs) {
+    const std::size_t equals = pair.find('=');
+    if (equals == 0 || equals == pair.npos) return usage_error("--tag must be key=value");
+    const bool has_count = pair.find(':', equals) != pair.npos;
+    tags[pair.substr(0, equals)] = pair.substr(equals + 1).append(has_count ? "" : ":1");
+  }
+  return tags;
+}
+
+Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const std::string& from) {
+  if (from != "crontab" && from != "systemd" && from != "kubernetes")
+    return usage_error("--from must be crontab, systemd or kubernetes");
+  if (from != "crontab" && (flags.has("system") || flags.has("user")))
+    return usage_error("--system and --user require --from crontab");
+  jobfile::ConvertOptions options{.timezone = flags.get("timezone", kJobConvertOptions),
+                                  .user = flags.get("user", kJobConvertOptions)};
+  if (const auto zone = TimeZone::load(options.timezone); !zone)
+    return usage_error("--timezone: " + zone.error().message);
+  if (flags.has("system"))
+    options.has_user_field = config::read_bool(flags.get("system", kJobConvertOptions));
+  if (!flags.has("tag")) return options;
+  auto tags = read_node_tags(list_values(flags, "tag"));
+  if (!tags) return fail(tags.error());
+  options.tags = std::move(*tags);
+  return options;
+}
+
+Result<int> convert_job_files(const Flags& flags) {
+  const std::string from = flags.get("from", kJobConvertOptions);
+  const auto options = read_convert_options(flags, from);
+  if (!options) return fail(options.error());
+  const auto as_json = wants_json_file(flags);
+  if (!as_json) return fail(as_json.error());
+  if (flags.positional.empty()) return usage_error("expected a file, or - for standard input");
+  std::vector<jobfile::InputFile> files;
+  for (const std::string& name : flags.positional) {
+    auto bytes = read_input(name);
+    if (!bytes) return fail(bytes.error());
+    files.push_back({name, std::move(*bytes)});
+  }
+  jobfile::Conversion conversion(*options, executors_for_checks(), system_clock().wall());
+  if (from == "systemd") {
+    jobfile::convert_systemd(files, &conversion);
+  } else {
+    const auto convert = from == "crontab" ? jobfile::convert_crontab : jobfile::convert_cron_jobs;
+    for (const jobfile::InputFile& file : files) convert(file, &conversion);
+  }
+  print_notes("warning: ", conversion.warnings());
+  print_notes("error: ", conversion.errors());
+  if (conversion.job_count() == 0) return fail(ErrorCode::NotFound, "no job was converted");
+  return print_job_file(jobfile::write_job_file(conversion.entries(), *as_json)).map([&](int) {
+    return conversion.errors().empty() ? 0 : 1;
+  });
+}
+
+}  // namespace
+
+Command job_convert_command() {
+  return {.name = "convert",
+          .summary = "Convert crontabs, systemd timers or CronJobs to a job file",
+          .description =
+              "Prints a job file made from crontabs, systemd timers or Kubernetes CronJob\n"
+              "manifests. Each job runs on one node. What cannot be converted is reported with\n"
+              "its line, and the exit status is 1 if a job is missing. Use - for standard input.",
+          .arguments = "FILE...",
+          .options = kJobConvertOptions,
+          .run = convert_job_files,
+          .commands = {},
+          .target_flags = {"from"},
+          .reads_config = false};
+}
+
+}  // namespace dkron::cli

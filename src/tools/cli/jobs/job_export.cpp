@@ -1,0 +1,172 @@
+// `dkron job export`, `rollback` and `schema`: stored definitions, and their format.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_store.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/jobfile/canonical.h"
+#include "tools/jobfile/diff.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kJobExportOptions{
+    kApiAddr, kJobFileFormat,
+    Option{"set", Type::String, "", "Export only the jobs that were applied under this set"}};
+constexpr std::array kJobRollbackOptions{
+    kApiAddr, Option{"to", Type::String, "", "The revision to return to, from the job's history"},
+    Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"}};
+
+template <class T>
+Result<T> require_stored(Result<jobfile::Stored<T>> stored, std::string_view noun,
+                         const std::string& name) {
+  if (!stored) return fail(stored.error());
+  if (stored->value) return std::move(*stored->value);
+  return fail(ErrorCode::NotFound,
+              fmt::format("{} {} {}", noun, name,
+                          stored->is_unknown ? "cannot be read: permission denied" : "not found"));
+}
+
+Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStore& store) {
+  const std::string set = flags.get("set", kJobExportOptions);
+  if (flags.has("set") && (set.empty() || !flags.positional.empty()))
+    return usage_error("give either job names, or --set with the name of a set");
+  if (flags.positional.empty()) {
+    auto members = store.list_set(set);
+    if (members && members->empty() && !set.empty())
+      return fail(ErrorCode::NotFound,
+                  "the set " + set + " has no job that you can read; check its name");
+    return members;
+  }
+  std::vector<model::Job> jobs;
+  for (const std::string& name : std::set(flags.positional.begin(), flags.positional.end())) {
+    if (name.empty()) return usage_error("a job name must not be empty");
+    auto job = require_stored(store.find_job(name), "job", name);
+    if (!job) return fail(job.error());
+    jobs.push_back(std::move(*job));
+  }
+  return jobs;
+}
+
+Result<int> export_jobs(const Flags& flags) {
+  const auto as_json = wants_json_file(flags);
+  if (!as_json) return fail(as_json.error());
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  auto jobs = select_exported_jobs(flags, store);
+  if (!jobs) return fail(jobs.error());
+  std::set<std::string> calendars;
+  if (flags.positional.empty() && !flags.has("set")) {
+    const auto all = store.list_calendar_names();
+    if (!all) print_notes("warning: ", {"unused calendars are left out: " + all.error().message});
+    if (all) calendars.insert(all->begin(), all->end());
+  }
+  for (const model::Job& job : *jobs) {
+    calendars.insert(job.only_on.begin(), job.only_on.end());
+    calendars.insert(job.not_on.begin(), job.not_on.end());
+  }
+  std::vector<jobfile::FileEntry> entries;
+  for (const std::string& name : calendars) {
+    const auto calendar = require_stored(store.find_calendar(name), "calendar", name);
+    if (!calendar) return fail(calendar.error());
+    entries.push_back({jobfile::canonical_calendar(name, *calendar, now)});
+  }
+  for (model::Job& job : *jobs) {
+    jobfile::assign_set("", &job);
+    // What the failure limit did is state, not part of the definition.
+    if (!job.disabled_reason.empty()) job.disabled = false;
+    entries.push_back({jobfile::canonical_job(job)});
+  }
+  return print_job_file(jobfile::write_job_file(std::move(entries), *as_json));
+}
+
+Result<model::Job> find_revision(const JobStore& store, const std::string& name,
+                                 const std::string& number) {
+  const auto revisions = store.list_revisions(name);
+  if (!revisions) return fail(revisions.error());
+  std::vector<std::string> numbers;
+  for (const JobStore::Revision& revision : *revisions) {
+    if (revision.number == number) return revision.job;
+    numbers.push_back(revision.number);
+  }
+  return usage_error(fmt::format("--to must be one of the revisions of job {}, newest first: {}",
+                                 name, fmt::join(numbers, ", ")));
+}
+
+Result<int> roll_back_job(const Flags& flags) {
+  const auto name = single_name(flags);
+  if (!name) return fail(name.error());
+  const Instant now = system_clock().wall();
+  JobStore store(client_of(flags), now);
+  const std::string number = flags.get("to", kJobRollbackOptions);
+  const auto earlier = find_revision(store, *name, number);
+  if (!earlier) return fail(earlier.error());
+  const auto plan = jobfile::make_rollback_plan(*earlier, "revision " + number, now,
+                                                executors_for_checks(), store);
+  if (!plan) return fail(plan.error());
+  print_notes("error: ", plan->errors);
+  if (!plan->errors.empty())
+    return fail(ErrorCode::Conflict, "the revision cannot be restored; nothing was changed");
+  const jobfile::JobStep& step = plan->jobs.front();
+  print(jobfile::describe_step(step, {executors_for_checks(), store.guess_server_zone(), now}));
+  if (step.action == jobfile::Action::Keep) {
+    print_line(fmt::format("job {} is already as in revision {}", *name, number));
+  } else if (!config::read_bool(flags.get("dry-run", kJobRollbackOptions))) {
+    const auto warning = store.carry_out(step);
+    if (!warning) return fail(warning.error());
+    print_line(fmt::format("job {} rolled back to revision {}", *name, number));
+    if (!warning->empty()) print_line("  warning: " + *warning);
+  }
+  if (step.after->disabled != earlier->disabled) {
+    print_line(step.after->disabled ? "  note: it stays disabled; use `dkron job enable`"
+                                    : "  note: it stays enabled; use `dkron job disable`");
+  }
+  return 0;
+}
+
+Result<int> print_job_schema(const Flags&) {
+  return print_job_file(std::string(jobfile::job_file_schema()));
+}
+
+}  // namespace
+
+std::vector<Command> job_export_commands() {
+  return {
+      {.name = "export",
+       .summary = "Print jobs and calendars as a job file",
+       .description =
+           "Prints the named jobs and the calendars that they use, without results or default\n"
+           "values. Without NAME or --set, prints all jobs and calendars.",
+       .arguments = "[NAME...]",
+       .options = kJobExportOptions,
+       .run = export_jobs,
+       .commands = {},
+       .target_flags = {"set"}},
+      {.name = "rollback",
+       .summary = "Restore an earlier definition of a job",
+       .description =
+           "Saves an earlier definition of a job as its newest revision. The job stays enabled or\n"
+           "disabled, and stays in its set. Without --to, the error lists the revisions.",
+       .arguments = "NAME",
+       .options = kJobRollbackOptions,
+       .run = roll_back_job,
+       .commands = {},
+       .target_flags = {"to"}},
+      {.name = "schema",
+       .summary = "Print the JSON Schema of job files",
+       .description = "",
+       .arguments = "",
+       .options = {},
+       .run = print_job_schema,
+       .commands = {},
+       .reads_config = false}};
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,61 @@
+#include "tools/cli/jobs/job_files.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <utility>
+
+#include "agent/executors.h"
+#include "lib/base/text/saved_text.h"
+
+namespace dkron::cli {
+namespace {
+
+// The descriptors refer to a loop and a spawner. Nothing runs, so the spawner has no connection.
+struct IdleExecutors {
+  IdleExecutors() {
+    config::Config config;
+    config.allows_privileged_containers = true;  // Each node decides that for itself.
+    agent::describe_builtin_executors(config, loop, spawner, &registry);
+  }
+
+  net::Loop loop;
+  process::Spawner spawner{loop, UniqueFd()};
+  executor::Registry registry;
+};
+
+}  // namespace
+
+void add_job_file_commands(Command* group) {
+  for (Command& command : job_apply_commands()) group->commands.push_back(std::move(command));
+  for (Command& command : job_export_commands()) group->commands.push_back(std::move(command));
+  group->commands.push_back(job_convert_command());
+  std::ranges::sort(group->commands, {}, &Command::name);
+}
+
+Result<bool> wants_json_file(const Flags& flags) {
+  const std::string format = flags.get("format", std::array{kJobFileFormat});
+  if (format != "yaml" && format != "json") return usage_error("--format must be yaml or json");
+  return format == "json";
+}
+
+const executor::Registry& executors_for_checks() {
+  static const IdleExecutors kExecutors;
+  return kExecutors.registry;
+}
+
+void print_notes(const std::string& prefix, const std::vector<std::string>& notes) {
+  std::fflush(stdout);
+  for (const std::string& note : notes)
+    std::fprintf(stderr, "%s%s\n", prefix.c_str(), escape_control_characters(note).c_str());
+}
+
+Result<int> print_job_file(const std::string& text) {
+  print(text);
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+    return fail_errno("cannot write to standard output", errno);
+  return 0;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,33 @@
+// The `dkron job` commands that work with job files: apply, diff, validate, export, rollback,
+// schema and convert. Their logic is in jobfile/.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "extensions/executor/registry.h"
+#include "tools/cli/api_command.h"
+
+namespace dkron::cli {
+
+// Adds them to the group, and sorts its commands by name.
+void add_job_file_commands(Command* group);
+
+std::vector<Command> job_apply_commands();   // job_apply.cpp
+std::vector<Command> job_export_commands();  // job_export.cpp
+Command job_convert_command();               // job_convert.cpp
+
+inline constexpr Option kJobFileFormat{"format", Type::String, "yaml",
+                                       "Output format: yaml or json"};
+Result<bool> wants_json_file(const Flags& flags);
+
+// The built-in executors, for their checks only.
+const executor::Registry& executors_for_checks();
+
+// On standard error, each on its own line after `prefix`.
+void print_notes(const std::string& prefix, const std::vector<std::string>& notes);
+// Unlike print(), it reports a full disk, which would leave a job file with only some of its jobs.
+Result<int> print_job_file(const std::string& text);
+
+}  // namespace dkron::cli

@@ -1,0 +1,167 @@
+// `dkron job list` and `dkron job executions`.
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <set>
+#include <utility>
+
+#include "domain/config/config.h"
+#include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
+#include "lib/net/http/http.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kJobListOptions{
+    kApiAddr, kFormat,
+    Option{"filter", Type::String, "",
+           "Show only jobs whose name or display name contains this text"},
+    Option{"status", Type::String, "",
+           "Show only jobs that are running, disabled or enabled, or whose last result is\n"
+           "success, failed, partially_failed or untriggered"},
+    Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
+constexpr std::array kExecutionsOptions{
+    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
+    Option{"output", Type::Bool, "", "Also show the output of each execution"}};
+
+using JobNames = std::set<std::string>;
+
+Result<JobNames> find_running_jobs(const Flags& flags) {
+  const auto response = client_of(flags).get_list("/v1/busy");
+  if (!response) return fail(response.error());
+  const auto executions = array_from(response->body);
+  if (!executions) return fail(executions.error());
+  if (const std::string why(net::find_header(response->headers, "X-Dkron-Partial")); !why.empty())
+    print_notes("warning: ", {"some running jobs may not be shown as running: " + why});
+  JobNames names;
+  for (const json::value& execution : *executions) {
+    if (execution.is_object()) names.insert(text_of(execution.get_object(), "job_name"));
+  }
+  return names;
+}
+
+std::string job_table(const json::array& jobs, const JobNames& running) {
+  const Instant now = system_clock().wall();
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : jobs) {
+    const json::object* job = value.if_object();
+    if (job == nullptr) continue;
+    const std::string name = text_of(*job, "name");
+    const std::string status = running.contains(name)      ? "running"
+                               : is_true(*job, "disabled") ? "disabled"
+                                                           : text_of(*job, "status");
+    const Instant last = std::max(instant_of(*job, "last_success"), instant_of(*job, "last_error"));
+    rows.push_back({name, job_trigger(*job), status.empty() ? "-" : status, time_of(*job, "next"),
+                    text_of(*job, "success_count"), text_of(*job, "error_count"),
+                    relative_time(last, now)});
+  }
+  return format_table({"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"}, rows);
+}
+
+Result<std::string> status_query(const std::string& status) {
+  constexpr auto kResults =
+      std::to_array<std::string_view>({"success", "failed", "partially_failed", "untriggered"});
+  if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
+  if (status == "disabled") return "&disabled=true";
+  if (status == "enabled") return "&disabled=false";
+  return usage_error("invalid value " + go::quote(status) +
+                     " for --status: use running, disabled, enabled, success, failed, "
+                     "partially_failed or untriggered");
+}
+
+// The server cannot filter by the running state.
+Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
+  const auto as_json = wants_json(flags, kJobListOptions);
+  if (!as_json) return fail(as_json.error());
+  const auto running = find_running_jobs(flags);
+  if (!running) return fail(running.error());
+  auto all = array_from(client_of(flags).get_list(path).map(&net::FetchResult::body));
+  if (!all) return fail(all.error());
+  const std::int64_t limit =
+      flags.has("limit") ? config::read_int(flags.get("limit", kJobListOptions)) : INT64_MAX;
+  json::array jobs;
+  for (json::value& job : *all) {
+    if (job.is_object() && running->contains(text_of(job.get_object(), "name")) &&
+        std::ssize(jobs) < limit)
+      jobs.push_back(std::move(job));
+  }
+  print_line(*as_json ? formatted(flags, json::serialize(jobs)) : job_table(jobs, *running));
+  return 0;
+}
+
+Result<int> list_jobs(const Flags& flags) {
+  std::string path = "/v1/jobs?_start=0";
+  if (flags.has("filter"))
+    path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
+  if (flags.get("status", kJobListOptions) == "running") return list_running_jobs(flags, path);
+  if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
+  if (flags.has("status")) {
+    const auto query = status_query(flags.get("status", kJobListOptions));
+    if (!query) return fail(query.error());
+    path += *query;
+  }
+  return print_list(flags, kJobListOptions, path, [&flags](const json::array& jobs) {
+    const auto running = find_running_jobs(flags);
+    if (!running)
+      print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
+    return job_table(jobs, running.value_or(JobNames()));
+  });
+}
+
+// The line above an output; one of which only the end is there says so.
+std::string output_title(const json::object& execution) {
+  std::string title = "\n--- " + text_of(execution, "id");
+  if (!is_true(execution, "output_truncated")) return title + "\n";
+  const std::string bytes = text_of(execution, "output_bytes");
+  return title + (bytes.empty() ? " (truncated)\n"
+                                : " (truncated: showing the end of " + bytes + " bytes)\n");
+}
+
+std::string execution_table(const json::array& executions, bool with_output) {
+  const Instant now = system_clock().wall();
+  std::vector<std::vector<std::string>> rows;
+  std::string outputs;
+  for (const json::value& value : executions) {
+    const json::object* e = value.if_object();
+    if (e == nullptr) continue;
+    rows.push_back({text_of(*e, "id"), time_of(*e, "started_at"), time_of(*e, "finished_at"),
+                    text_of(*e, "node_name"), text_of(*e, "attempt"), execution_result(*e),
+                    execution_duration(*e, now),
+                    e->contains("exit_code") ? text_of(*e, "exit_code") : "-"});
+    if (with_output) outputs.append(output_title(*e)).append(text_of(*e, "output")).append("\n");
+  }
+  return format_table(
+             {"ID", "STARTED", "FINISHED", "NODE", "ATTEMPT", "RESULT", "DURATION", "EXIT"}, rows) +
+         outputs;
+}
+
+Result<int> list_executions(const Flags& flags) {
+  const auto name = single_name(flags);
+  if (!name) return fail(name.error());
+  const bool with_output = config::read_bool(flags.get("output", kExecutionsOptions));
+  return print_list(
+      flags, kExecutionsOptions,
+      job_path(*name) + "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions),
+      [with_output](const json::array& found) { return execution_table(found, with_output); });
+}
+
+}  // namespace
+
+std::vector<Command> job_list_commands() {
+  return {{"executions",
+           "List the recent executions of a job",
+           "",
+           "NAME",
+           kExecutionsOptions,
+           list_executions,
+           {}},
+          {"list", "List jobs (also: ls)", "", "", kJobListOptions, list_jobs, {}}};
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,178 @@
+// `dkron job status` and `dkron job next`: what a job is doing, and what will run.
+#include <array>
+#include <boost/json.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "domain/config/config.h"
+#include "lib/base/clock.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kJobStatusOptions{kApiAddr, kFormat};
+constexpr std::array kJobNextOptions{
+    kApiAddr, kFormat, Option{"count", Type::Int, "10", "Number of times to show, up to 1000"}};
+constexpr std::size_t kStatusLabelColumns = 15;
+
+void add_status_line(std::string* text, std::string label, const std::string& value) {
+  if (value.empty()) return;
+  label.resize(kStatusLabelColumns, ' ');
+  text->append(label).append(value).append("\n");
+}
+
+std::string status_time(const json::object& object, std::string_view field, Instant now) {
+  const Instant time = instant_of(object, field);
+  return time.is_zero() ? "" : readable_time(time) + " (" + relative_time(time, now) + ")";
+}
+
+std::string describe_attempt(const json::object& execution, Instant now) {
+  std::string text = execution_result(execution);
+  if (execution.contains("exit_code"))
+    text += " (exit code " + text_of(execution, "exit_code") + ")";
+  if (execution.contains("node_name")) text += " on " + text_of(execution, "node_name");
+  text += (instant_of(execution, "finished_at").is_zero() ? " for " : " after ") +
+          execution_duration(execution, now) + ", execution " + text_of(execution, "id");
+  if (execution.contains("retry_at"))
+    text += ", retry " + relative_time(instant_of(execution, "retry_at"), now);
+  return text;
+}
+
+std::string job_status_text(const json::object& status, Instant now) {
+  const json::object& job = status.at("job").as_object();
+  const std::string zone = text_of(job, "timezone");
+  const std::string reason = text_of(job, "disabled_reason");
+  std::string text;
+  add_status_line(&text, "Job:", text_of(job, "name"));
+  add_status_line(
+      &text, "State:", text_of(status, "state") + (reason.empty() ? "" : " because " + reason));
+  add_status_line(&text, "Schedule:", job_trigger(job) + (zone.empty() ? "" : " (" + zone + ")"));
+  add_status_line(&text, "Next run:", status_time(job, "next", now));
+  for (const json::value& execution : status.at("running").as_array())
+    add_status_line(&text, "Now:", describe_attempt(execution.as_object(), now));
+  if (const json::object* last = status.at("last_execution").if_object())
+    add_status_line(&text, "Last attempt:", describe_attempt(*last, now));
+  add_status_line(&text, "Last success:", status_time(job, "last_success", now));
+  add_status_line(&text, "Last failure:", status_time(job, "last_error", now));
+  add_status_line(&text, "Last missed:", status_time(job, "last_missed", now));
+  add_status_line(
+      &text, "Executions:",
+      text_of(job, "success_count") + " succeeded, " + text_of(job, "error_count") + " failed");
+  if (is_true(job, "success_overdue"))
+    add_status_line(&text,
+                    "Warning:", "no success within " + text_of(job, "expect_success_within"));
+  if (const json::object* backfill = status.at("backfill").if_object())
+    add_status_line(&text, "Backfill:", backfill_summary(*backfill));
+  return text;
+}
+
+bool is_waiting_for_node(const ApiClient& client, const std::string& name) {
+  const auto rows = array_from(client.call("GET", job_path(name) + "/ledger?_start=0&_end=1"));
+  return rows && !rows->empty() && rows->front().is_object() &&
+         text_of(rows->front().get_object(), "outcome") == "waiting";
+}
+
+Result<int> show_job_status(const Flags& flags) {
+  const auto name = single_name(flags);
+  const auto as_json = name ? wants_json(flags, kJobStatusOptions) : fail(name.error());
+  if (!as_json) return fail(as_json.error());
+  const ApiClient client = client_of(flags);
+  const auto job = object_from(client.call("GET", job_path(*name)));
+  if (!job) return fail(job.error());
+  const auto executions =
+      array_from(client.get_list(job_path(*name) + "/executions?output_size_limit=0")
+                     .map(&net::FetchResult::body));
+  if (!executions)
+    print_notes("warning: ", {"executions are not shown: " + executions.error().message});
+  json::array running;
+  json::value last;
+  for (const json::value& execution : executions.value_or(json::array())) {
+    if (!execution.is_object()) continue;
+    if (instant_of(execution.get_object(), "finished_at").is_zero()) {
+      running.push_back(execution);
+    } else if (last.is_null()) {
+      last = execution;
+    }
+  }
+  const auto backfill = object_from(client.call("GET", job_path(*name) + "/backfill"));
+  const char* state = !running.empty()                     ? "running"
+                      : is_true(*job, "disabled")          ? "disabled"
+                      : is_waiting_for_node(client, *name) ? "waiting"
+                                                           : "idle";
+  const json::object status{{"state", state},
+                            {"job", *job},
+                            {"running", std::move(running)},
+                            {"last_execution", std::move(last)},
+                            {"backfill", backfill ? json::value(*backfill) : json::value()}};
+  print_line(*as_json ? formatted(flags, json::serialize(status))
+                      : job_status_text(status, system_clock().wall()));
+  return 0;
+}
+
+// Objects with the fields job and time.
+Result<json::array> find_next_times(const Flags& flags, const std::string& count) {
+  const bool is_for_all = flags.positional.empty();
+  const auto found = array_from(client_of(flags).call(
+      "GET", is_for_all ? "/v1/jobs?_sort=due&_order=ASC&_start=0&_end=" + count
+                        : job_path(flags.positional.front()) + "/next?count=" + count));
+  if (!found) return fail(found.error());
+  json::array times;
+  for (const json::value& value : *found) {
+    if (!is_for_all) {
+      times.push_back(json::object{{"job", flags.positional.front()}, {"time", value}});
+    } else if (const json::object* job = value.if_object();
+               job != nullptr && !instant_of(*job, "next").is_zero()) {
+      times.push_back(
+          json::object{{"job", text_of(*job, "name")}, {"time", text_of(*job, "next")}});
+    }
+  }
+  return times;
+}
+
+Result<int> show_next_times(const Flags& flags) {
+  const auto as_json = wants_json(flags, kJobNextOptions);
+  if (!as_json) return fail(as_json.error());
+  const std::int64_t count = config::read_int(flags.get("count", kJobNextOptions));
+  if (count < 1 || count > 1'000) return usage_error("--count must be between 1 and 1000");
+  const auto times = find_next_times(flags, std::to_string(count));
+  if (!times) return fail(times.error());
+  const Instant now = system_clock().wall();
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : *times) {
+    const json::object& entry = value.get_object();
+    // The server gives the times of one job in its own time zone.
+    rows.push_back({text_of(entry, "job"),
+                    flags.positional.empty() ? time_of(entry, "time") : text_of(entry, "time"),
+                    relative_time(instant_of(entry, "time"), now)});
+  }
+  print_line(*as_json       ? formatted(flags, json::serialize(*times))
+             : rows.empty() ? "No runs are scheduled."
+                            : format_table({"JOB", "TIME", "WHEN"}, rows));
+  return 0;
+}
+
+}  // namespace
+
+std::vector<Command> job_status_commands() {
+  return {{"status",
+           "Show what a job is doing, and how its last run ended",
+           "",
+           "NAME",
+           kJobStatusOptions,
+           show_job_status,
+           {}},
+          {"next",
+           "Show the next scheduled times",
+           "Shows the next scheduled times of a job. Without NAME, shows the jobs that run next.",
+           "[NAME]",
+           kJobNextOptions,
+           show_next_times,
+           {}}};
+}
+
+}  // namespace dkron::cli

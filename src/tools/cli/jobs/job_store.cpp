@@ -1,0 +1,183 @@
+#include "tools/cli/jobs/job_store.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "domain/model/jobs/job_json.h"
+#include "lib/net/http/http.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/jobfile/canonical.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr const char* kChangedSincePlan =
+    "it was changed by another request in the meantime; run the command again";
+
+std::string stored_calendar_path(const std::string& name) {
+  return "/v1/calendars/" + net::encode_segment(name);
+}
+
+Result<codec::JsonValue> view_response(const std::string& body, codec::ValueKind kind) {
+  std::size_t offset = 0;
+  const auto value = codec::read_json_value(body, &offset);
+  if (value && *value && (*value)->is(kind)) return **value;
+  return fail(ErrorCode::Corrupt, "the server's response is not the expected JSON");
+}
+
+// An empty list if there is no such field.
+codec::JsonValue json_field(const codec::JsonValue& map, std::string_view name) {
+  for (const auto& [key, value] : map) {
+    if (key.text() == name && !value.is(codec::ValueKind::Null)) return value;
+  }
+  return codec::JsonValue("[]");
+}
+
+Result<model::Job> read_stored_job(const codec::JsonValue& value) {
+  auto job = model::read_job(value, false);
+  if (!job) return fail(ErrorCode::Corrupt, "cannot read the server's job: " + job.error().message);
+  job->next = parse_rfc3339(json_field(value, "next").text()).value_or(Instant());
+  if (const auto reason = json_field(value, "disabled_reason"); reason.is(codec::ValueKind::String))
+    job->disabled_reason = reason.text();
+  for (const auto& child : json_field(value, "dependent_jobs"))
+    job->dependent_jobs.push_back(child.value.text());
+  return job;
+}
+
+template <class T, class Read>
+Result<jobfile::Stored<T>> to_stored(const Result<net::FetchResult>& response, Read read) {
+  if (!response) return fail(response.error());
+  if (response->status == 404 || response->status == 403)
+    return jobfile::Stored<T>{.is_unknown = response->status == 403};
+  if (!ApiClient::is_success(*response))
+    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  return read(response->body).map([](T&& value) { return jobfile::Stored<T>{std::move(value)}; });
+}
+
+Result<jobfile::Stored<model::Job>> to_stored_job(const Result<net::FetchResult>& response) {
+  return to_stored<model::Job>(response, [](const std::string& body) {
+    return view_response(body, codec::ValueKind::Map).and_then(read_stored_job);
+  });
+}
+
+template <class T, class Read>
+Result<std::vector<T>> fetch_each(const ApiClient& client, const std::string& path, Read read) {
+  const auto response = client.get_list(path);
+  if (!response) return fail(response.error());
+  const auto list = view_response(response->body, codec::ValueKind::List);
+  if (!list) return fail(list.error());
+  std::vector<T> all;
+  for (const auto& entry : *list) {
+    Result<T> item = read(entry.value);
+    if (!item) return fail(item.error());
+    all.push_back(std::move(*item));
+  }
+  return all;
+}
+
+Result<std::string> warning_of_write(const Result<net::FetchResult>& response) {
+  if (!response) return fail(response.error());
+  if (response->status == 412) return fail(ErrorCode::Conflict, kChangedSincePlan);
+  if (!ApiClient::is_success(*response))
+    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  return std::string(net::find_header(response->headers, "X-Dkron-Warning"));
+}
+
+}  // namespace
+
+Result<jobfile::Stored<model::Job>> JobStore::find_job(const std::string& name) {
+  if (const auto found = listed_.find(name); found != listed_.end())
+    return jobfile::Stored<model::Job>{found->second};
+  return to_stored_job(client_.ask("GET", job_path(name)));
+}
+
+Result<jobfile::Stored<model::Calendar>> JobStore::find_calendar(const std::string& name) {
+  return to_stored<model::Calendar>(
+      client_.ask("GET", stored_calendar_path(name)),
+      [this](const std::string& body) { return model::parse_calendar(body, now_); });
+}
+
+Result<std::vector<model::Job>> JobStore::list_set(const std::string& set) {
+  std::string path = "/v1/jobs?_start=0";
+  if (!set.empty())
+    path += std::string("&metadata%5B") + jobfile::kSetKey + "%5D=" + net::encode_segment(set);
+  auto jobs = fetch_each<model::Job>(client_, path, read_stored_job);
+  if (!jobs) return jobs;
+  // What is deleted must not depend on the server's filter.
+  std::erase_if(
+      *jobs, [&set](const model::Job& job) { return !set.empty() && jobfile::set_of(job) != set; });
+  for (const model::Job& job : *jobs) listed_[job.name] = job;
+  return jobs;
+}
+
+bool JobStore::fills_in_owner() {
+  if (!fills_in_owner_) {
+    const auto self = object_from(client_.call("GET", "/v1/acl/self"));
+    const std::string kind = self ? text_of(*self, "kind") : "";
+    fills_in_owner_ = kind == "token" || kind == "session" || kind == "jwt";
+  }
+  return *fills_in_owner_;
+}
+
+Result<std::vector<std::string>> JobStore::list_calendar_names() const {
+  return fetch_each<std::string>(client_, "/v1/calendars", [](const codec::JsonValue& calendar) {
+    return json_field(calendar, "name").text();
+  });
+}
+
+Result<std::vector<JobStore::Revision>> JobStore::list_revisions(const std::string& name) const {
+  return fetch_each<Revision>(
+      client_, job_path(name) + "/history?_start=0", [](const codec::JsonValue& version) {
+        return read_stored_job(json_field(version, "job")).map([&version](model::Job&& job) {
+          return Revision{json_field(version, "revision").text(), std::move(job)};
+        });
+      });
+}
+
+TimeZone JobStore::guess_server_zone() const {
+  const auto body = client_.call("GET", "/v1/schedule/preview?schedule=@daily&count=366");
+  const TimeZone& local = TimeZone::local();
+  if (!body) return local;
+  const auto preview = view_response(*body, codec::ValueKind::Map);
+  if (!preview) return local;
+  std::optional<Duration> first_offset;
+  for (const auto& entry : json_field(*preview, "next")) {
+    const std::string text = entry.value.text();
+    const auto time = parse_rfc3339(text);
+    const auto as_utc = parse_rfc3339(text.substr(0, 19).append("Z"));
+    if (!time || !as_utc) break;
+    if (!first_offset) first_offset = *as_utc - *time;
+    if (*as_utc - *time != seconds(local.to_civil(*time).utc_offset_seconds))
+      return TimeZone::fixed(*first_offset);
+  }
+  return local;
+}
+
+Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const {
+  return warning_of_write(client_.ask("PUT", stored_calendar_path(step.name),
+                                      jobfile::calendar_request_body(step.after)));
+}
+
+Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
+  const auto condition = condition_for(step);
+  if (!condition) return fail(condition.error());
+  return warning_of_write(
+      step.after ? client_.ask("POST", "/v1/jobs", jobfile::job_request_body(*step.after),
+                               seconds(30), *condition)
+                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), *condition));
+}
+
+// A list has no revisions, so the job is read again for its ETag.
+Result<net::Headers> JobStore::condition_for(const jobfile::JobStep& step) const {
+  if (step.may_exist) return net::Headers();
+  if (!step.before) return net::Headers{{"If-None-Match", "*"}};
+  const auto response = client_.ask("GET", job_path(step.name));
+  const auto current = to_stored_job(response);
+  if (!current) return fail(current.error());
+  if (!current->value || !jobfile::is_same_job(*current->value, *step.before))
+    return fail(ErrorCode::Conflict, kChangedSincePlan);
+  const std::string_view tag = net::find_header(response->headers, "ETag");
+  return tag.empty() ? net::Headers() : net::Headers{{"If-Match", std::string(tag)}};
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,50 @@
+// JobStore: the jobs and calendars of a cluster, read and written over the REST API.
+//
+// A job is written only if it is still as the plan saw it. Blocks; one thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "lib/base/time_zone.h"
+#include "tools/cli/api_command.h"
+#include "tools/jobfile/plan.h"
+
+namespace dkron::cli {
+
+class JobStore final : public jobfile::ClusterView {
+ public:
+  struct Revision {
+    std::string number;
+    model::Job job;
+  };
+
+  JobStore(ApiClient client, Instant now) : client_(std::move(client)), now_(now) {}
+
+  Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
+  Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
+  // An empty `set` gives all jobs. find_job() then needs no request for them.
+  Result<std::vector<model::Job>> list_set(const std::string& set) override;
+  bool fills_in_owner() override;
+  Result<std::vector<std::string>> list_calendar_names() const;
+  Result<std::vector<Revision>> list_revisions(const std::string& name) const;  // Newest first.
+  // The local zone if the server's has the same offsets, or else the server's current offset.
+  TimeZone guess_server_zone() const;
+
+  // Both return the server's warning, which may be empty.
+  Result<std::string> carry_out(const jobfile::CalendarStep& step) const;
+  Result<std::string> carry_out(const jobfile::JobStep& step) const;
+
+ private:
+  Result<net::Headers> condition_for(const jobfile::JobStep& step) const;
+
+  ApiClient client_;
+  Instant now_;
+  std::map<std::string, model::Job> listed_;
+  std::optional<bool> fills_in_owner_;
+};
+
+}  // namespace dkron::cli

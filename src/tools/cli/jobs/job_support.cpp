@@ -1,0 +1,95 @@
+#include "tools/cli/jobs/job_support.h"
+
+#include <boost/json.hpp>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
+#include "lib/net/http/http.h"
+#include "lib/net/loop.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+
+std::string job_path(const std::string& name) {
+  return "/v1/jobs/" + net::encode_segment(name);
+}
+
+Result<std::string> single_name(const Flags& flags) {
+  if (flags.positional.size() != 1 || flags.positional.front().empty()) {
+    return usage_error("expected exactly one job name");
+  }
+  return flags.positional.front();
+}
+
+std::string execution_result(const json::object& execution) {
+  if (time_of(execution, "finished_at") == "-") return "running";
+  if (is_true(execution, "success")) return "success";
+  if (text_of(execution, "status") == "cancelled") return "cancelled";
+  return is_true(execution, "lost") ? "lost" : "failed";
+}
+
+std::string execution_duration(const json::object& execution, Instant now) {
+  const Instant started = instant_of(execution, "started_at");
+  const Instant finished = instant_of(execution, "finished_at");
+  return started.is_zero() ? "-"
+                           : readable_duration((finished.is_zero() ? now : finished) - started);
+}
+
+std::string job_trigger(const json::object& job) {
+  const std::string parent = job.contains("parents") ? "several" : text_of(job, "parent_job");
+  return parent.empty() ? text_of(job, "schedule") : "after " + parent;
+}
+
+Result<json::object> object_from(const Result<std::string>& body) {
+  auto value = body.and_then(parse);
+  if (!value) return fail(value.error());
+  if (!value->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a JSON object");
+  return std::move(value->get_object());
+}
+
+Result<json::array> array_from(const Result<std::string>& body) {
+  auto value = body.and_then(parse);
+  if (!value) return fail(value.error());
+  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  return std::move(value->get_array());
+}
+
+Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
+                               const std::string& text) {
+  TimeZone zone = TimeZone::local();
+  const auto date = parse_rfc3339(text + "T00:00:00Z");
+  if (date) {
+    const auto stored = object_from(client.call("GET", job_path(job)));
+    if (!stored) return fail(stored.error());
+    if (const std::string name = text_of(*stored, "timezone"); !name.empty()) {
+      const auto loaded = TimeZone::load(name);
+      if (!loaded) return fail(loaded.error());
+      zone = *loaded;
+    }
+  }
+  const Instant now = system_clock().wall().floor_seconds();
+  const auto first = parse_time_argument(text, now, now, zone);
+  if (!first) {
+    return usage_error("invalid time " + go::quote(text) +
+                       ": write 2026-03-01T02:00:00Z, 2026-03-01, now or, after a flag, -24h");
+  }
+  if (!date) return TimeSpan{*first, *first};
+  const auto end =
+      parse_time_argument(format_rfc3339(*date + hours(24)).substr(0, 10), now, now, zone);
+  return TimeSpan{*first, end ? *end - seconds(1) : *first};
+}
+
+bool is_server_away(const Result<net::FetchResult>& response) {
+  return !response || (response->status >= 502 && response->status <= 504);
+}
+
+void let_pass(Duration time) {
+  net::Loop loop;
+  const auto timer = loop.make_timer();
+  timer->start(time, [&loop] { loop.stop(); });
+  loop.run();
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,55 @@
+// What the `dkron job` commands share.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "tools/cli/api_command.h"
+
+namespace dkron::cli {
+
+std::string job_path(const std::string& name);
+Result<std::string> single_name(const Flags& flags);  // The one positional argument.
+// "running", "success", "cancelled", "lost" or "failed".
+std::string execution_result(const json::object& execution);
+// Up to `now` while it is running.
+std::string execution_duration(const json::object& execution, Instant now);
+// Its schedule, or its parents.
+std::string job_trigger(const json::object& job);
+
+// "running: 3 of 10 finished ..."; job_backfill.cpp.
+std::string backfill_summary(const json::object& backfill);
+
+Result<json::object> object_from(const Result<std::string>& body);
+Result<json::array> array_from(const Result<std::string>& body);
+// The value of a time flag or argument. A date is that whole day in the job's time zone, and any
+// other value is a single instant.
+struct TimeSpan {
+  Instant first;
+  Instant last;
+};
+Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
+                               const std::string& text);
+// No response, or one that a failover or a restart causes.
+bool is_server_away(const Result<net::FetchResult>& response);
+void let_pass(Duration time);
+
+// For dkron job ...: job_list.cpp, job_status.cpp, job_ledger.cpp, job_backfill.cpp, job_logs.cpp
+std::vector<Command> job_list_commands();
+std::vector<Command> job_status_commands();
+std::vector<Command> job_ledger_commands();
+Command job_backfill_command();
+Command job_logs_command();
+// Prints the output of the execution at `path` as it arrives, and ends the last line.
+Result<void> print_output_until_end(const ApiClient& client, const std::string& path);
+
+// job_live.cpp, job_run.cpp
+Result<int> run_job(const Flags& flags);
+std::span<const Option> run_options();
+Result<int> replay_run(const Flags& flags);
+std::span<const Option> replay_options();
+Result<int> cancel_runs(const Flags& flags);
+std::span<const Option> cancel_options();
+
+}  // namespace dkron::cli

@@ -1,0 +1,20 @@
+// Where `dkron simulate` gets its jobs, calendars and durations from. Blocks.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "tools/cli/api_client.h"
+#include "tools/simulate/scenario.h"
+
+namespace dkron::cli {
+
+// Both add jobs and calendars to a scenario that has its range and time zone, and print warnings.
+Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Scenario* scenario);
+Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario);
+
+// The median duration of the job's latest executions; nullopt if none has finished.
+Result<std::optional<Duration>> observe_duration(const ApiClient& client, const std::string& job);
+
+}  // namespace dkron::cli

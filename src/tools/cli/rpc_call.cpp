@@ -1,0 +1,145 @@
+#include "tools/cli/rpc_call.h"
+
+#include "coordination/rpc/calls.h"
+#include "domain/config/address.h"
+#include "lib/base/file.h"
+#include "lib/base/log.h"
+#include "lib/net/loop.h"
+#include "tools/cli/settings.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::string_view kLoopback = "127.0.0.1:6868";
+constexpr std::uint16_t kDefaultPort = 6868;
+constexpr std::size_t kPemLimitBytes = std::size_t{1024} * 1024;
+
+Result<rpc::Client::Options> read_options(const ClientSettings& settings) {
+  rpc::Client::Options options;
+  auto authorization = find_authorization(settings, "");
+  if (!authorization) return fail(authorization.error());
+  options.authorization = std::move(*authorization);
+  const std::pair<std::string, std::string*> files[] = {
+      {settings.certificate_file, &options.tls.certificate},
+      {settings.key_file, &options.tls.key},
+      {settings.trusted_file, &options.tls.trusted}};
+  for (const auto& [path, text] : files) {
+    if (path.empty()) continue;
+    auto content = read_file(path, kPemLimitBytes);
+    if (!content) return fail(content.error());
+    *text = std::move(*content);
+  }
+  return options;
+}
+
+Result<void> call(const rpc::Client::Options& options, const std::string& address,
+                  const StartCall& start) {
+  net::Loop loop;
+  const auto client = rpc::Client::make(loop, options);
+  Result<void> outcome;
+  start(*client, address, [&loop, &outcome](const Error* error) {
+    if (error != nullptr) outcome = fail(*error);
+    loop.stop();
+  });
+  loop.run();
+  return outcome;
+}
+
+// A reachable server also reports Unavailable, so only gRPC's wording tells the two apart.
+bool is_connection_failure(const Error& error) {
+  const auto mentions = [&error](std::string_view word) {
+    return error.message.find(word) != std::string::npos;
+  };
+  return error.code == ErrorCode::Unavailable &&
+         (mentions("failed to connect") || mentions("DNS resolution failed") ||
+          mentions("errors resolving") || mentions("Socket closed"));
+}
+
+// The node accepted the connection and closed it, or the handshake failed.
+std::string rpc_tls_hint(const Error& error) {
+  for (const char* sign : {"Socket closed", "reset by peer", "handshake"}) {
+    if (error.message.find(sign) != std::string::npos)
+      return ". If the node uses TLS, check --trusted-ca-file";
+  }
+  return {};
+}
+
+std::string plain_failure(const Error& error, const std::string& address) {
+  if (!is_connection_failure(error)) return error.message;
+  return "cannot reach the node at " + address + ": " + error.message +
+         ". Check that it is running, or set another address with --rpc-addr" + rpc_tls_hint(error);
+}
+
+// Advice for an error that Dkron 4 also reports. Empty for any other error.
+std::string_view dkron4_hint(std::string_view message) {
+  if (message == rpc::kNotTheLeader) return "set --rpc-addr to the address of the leader";
+  return unknown_peer_hint(message);
+}
+
+// Logs the line that Dkron 4 logs and returns the text of the error. The log line repeats that
+// text only where Dkron 4 reports the same one, because scripts may match on it.
+std::string log_dkron4_failure(const Error& error, const char* method, const std::string& address) {
+  if (is_connection_failure(error)) {
+    log::error("grpc: error dialing.",
+               {{"method", method}, {"server_addr", address}, {"error", "node unreachable"}});
+    return error.message + " (hint: check that a node is running at " + address +
+           ", or set another address with --rpc-addr" + rpc_tls_hint(error) + ")";
+  }
+  const std::string_view hint = dkron4_hint(error.message);
+  if (hint.empty()) {
+    log::error("grpc: Error calling gRPC method", {{"method", method}, {"server_addr", address}});
+    return error.message;
+  }
+  const std::string text = error.code == ErrorCode::Unavailable
+                               ? error.message
+                               : "rpc error: code = Unknown desc = " + error.message;
+  log::error("grpc: Error calling gRPC method",
+             {{"method", method}, {"server_addr", address}, {"error", text}});
+  return text + " (hint: " + std::string(hint) + ")";
+}
+
+}  // namespace
+
+std::string_view unknown_peer_hint(std::string_view message) {
+  const bool is_unknown = message.ends_with("was not found in the Raft configuration");
+  return is_unknown ? "use an ID that `dkron raft list-peers` shows" : "";
+}
+
+Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
+  return read_client_settings(flags).and_then(read_options);
+}
+
+Result<void> make_call(const config::Flags& flags, const char* method, const StartCall& start) {
+  log::configure({log::Level::Info, log::Format::Text, {}});
+  auto sources = process_settings();
+  if (!sources) return fail(sources.error());
+  sources->flags = flags;
+  const auto values = config::load_values(*sources, kCallOptions);
+  if (!values) return fail(values.error());
+  const std::string& wanted = values->at("rpc-addr");
+  const bool is_given = wanted != kCallOptions[0].standard;
+  auto text = config::render_address(wanted);
+  if (!text) return fail(text.error());
+  const auto given = flags.given.find("rpc-addr");  // An empty one does not mean the default.
+  const bool is_empty = given != flags.given.end() && given->second.back().empty();
+  if (text->empty() || is_empty)
+    return usage_error("--rpc-addr is empty: set it to the RPC address of a node");
+  auto address = config::split_host_port(*text, kDefaultPort);
+  if (!address) return fail(address.error());
+  auto options = node_call_options(flags);
+  if (!options) return fail(options.error());
+  auto called = call(*options, config::join_host_port(address->host, address->port), start);
+  if (!called && called.error().code == ErrorCode::Unavailable && !is_given) {
+    *text = kLoopback;
+    called = call(*options, *text, start);
+  }
+  if (called) return called;
+  if (called.error().code == ErrorCode::Unauthenticated)
+    return fail(called.error().code, called.error().message + ". " + kCredentialsAdvice);
+  // The call itself may be wrong, but not the command line.
+  return fail(ErrorCode::Internal, method == kPlainErrors
+                                       ? plain_failure(called.error(), *text)
+                                       : log_dkron4_failure(called.error(), method, *text));
+}
+
+}  // namespace dkron::cli

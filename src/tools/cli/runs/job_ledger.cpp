@@ -1,0 +1,172 @@
+// `dkron job ledger`, `explain` and `history`: what happened to a job's times and its definition.
+#include <array>
+#include <boost/json.hpp>
+#include <cstddef>
+#include <set>
+
+#include "lib/base/clock.h"
+#include "lib/net/http/http.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kJobLedgerOptions{
+    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of rows to show"}};
+constexpr std::array kJobExplainOptions{
+    kApiAddr, kFormat, Option{"at", Type::String, "", "The same as the argument TIME"}};
+constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
+
+std::string cell_of(const json::object& object, std::string_view field) {
+  const std::string text = text_of(object, field);
+  return text.empty() ? "-" : text;
+}
+
+std::string ledger_table(const json::array& ledger) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : ledger) {
+    const json::object* row = value.if_object();
+    if (row == nullptr) continue;
+    const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
+    rows.push_back({time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
+                    text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
+                    text_of(*row, "outcome"), cell_of(*row, "result"), cell_of(*row, "group"),
+                    cell_of(*row, "reason")});
+  }
+  return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
+}
+
+Result<int> show_ledger(const Flags& flags) {
+  const auto name = single_name(flags);
+  if (!name) return fail(name.error());
+  return print_list(
+      flags, kJobLedgerOptions,
+      job_path(*name) + "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions),
+      ledger_table);
+}
+
+// Of a day, and without any time, it is the latest one that the ledger has.
+Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
+  const std::string& name = flags.positional.front();
+  const bool has_argument = flags.positional.size() > 1;
+  if (flags.has("at") && has_argument) return usage_error("give either TIME or --at, not both");
+  const bool has_time = flags.has("at") || has_argument;
+  const auto span = has_time ? read_job_time(client, name,
+                                             has_argument ? flags.positional[1]
+                                                          : flags.get("at", kJobExplainOptions))
+                             : TimeSpan{Instant(), system_clock().wall()};
+  if (!span) return fail(span.error());
+  if (span->first == span->last) return span->first;
+  const auto rows = array_from(
+      client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
+          .map(&net::FetchResult::body));
+  if (!rows) return fail(rows.error());
+  for (const json::value& row : *rows) {
+    for (const char* field : {"until", "scheduled_at"}) {
+      const Instant time = row.is_object() ? instant_of(row.get_object(), field) : Instant();
+      if (!has_time || (time >= span->first && time <= span->last)) return time;
+    }
+  }
+  return has_time ? span->first : span->last.floor_seconds();
+}
+
+std::string disabled_note(const ApiClient& client, const std::string& name) {
+  const auto job = object_from(client.call("GET", job_path(name)));
+  if (!job || !is_true(*job, "disabled")) return "";
+  const std::string reason = text_of(*job, "disabled_reason");
+  return "\nThe job is now disabled" + (reason.empty() ? "" : " because " + reason) + ".";
+}
+
+Result<int> explain_time(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("expected a job name and an optional time");
+  const auto as_json = wants_json(flags, kJobExplainOptions);
+  if (!as_json) return fail(as_json.error());
+  const ApiClient client = client_of(flags);
+  const auto at = time_to_explain(flags, client);
+  if (!at) return fail(at.error());
+  const auto body = client.call("GET", job_path(flags.positional.front()) +
+                                           "/explain?at=" + net::encode_query(format_rfc3339(*at)));
+  const auto explanation = object_from(body);
+  if (!explanation) return fail(explanation.error());
+  std::string text = time_of(*explanation, "at") + ": " + text_of(*explanation, "text");
+  const json::value* row = explanation->if_contains("row");
+  const std::string result =
+      row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
+  if (!result.empty()) text += " Result: " + result + ".";
+  print_line(*as_json ? formatted(flags, *body)
+                      : text + disabled_note(client, flags.positional.front()));
+  return 0;
+}
+
+std::string changed_fields(const json::object& before, const json::object& after) {
+  std::set<std::string> fields;
+  for (const json::object* job : {&before, &after}) {
+    for (const auto& field : *job) {
+      const json::value* old_value = before.if_contains(field.key());
+      const json::value* new_value = after.if_contains(field.key());
+      if (old_value == nullptr || new_value == nullptr || *old_value != *new_value)
+        fields.emplace(field.key());
+    }
+  }
+  std::string text;
+  for (const std::string& field : fields) text.append(text.empty() ? "" : ", ").append(field);
+  return text.empty() ? "-" : text;
+}
+
+const json::object* job_of_version(const json::array& versions, std::size_t number) {
+  const json::object* version = number < versions.size() ? versions[number].if_object() : nullptr;
+  const json::value* job = version != nullptr ? version->if_contains("job") : nullptr;
+  return job != nullptr ? job->if_object() : nullptr;
+}
+
+std::string history_table(const json::array& versions) {
+  std::vector<std::vector<std::string>> rows;
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const json::object* job = job_of_version(versions, i);
+    if (job == nullptr) continue;
+    const json::object* before = job_of_version(versions, i + 1);
+    const json::object& version = versions[i].get_object();
+    rows.push_back({text_of(version, "revision"), time_of(version, "changed_at"),
+                    cell_of(version, "changed_by"),
+                    before != nullptr ? changed_fields(*before, *job) : "(oldest revision)"});
+  }
+  return format_table({"REVISION", "CHANGED", "BY", "FIELDS"}, rows);
+}
+
+Result<int> show_history(const Flags& flags) {
+  const auto name = single_name(flags);
+  if (!name) return fail(name.error());
+  return print_list(flags, kJobHistoryOptions, job_path(*name) + "/history", history_table);
+}
+
+}  // namespace
+
+std::vector<Command> job_ledger_commands() {
+  return {
+      {"ledger",
+       "List the outcome of each scheduled time of a job",
+       "",
+       "NAME",
+       kJobLedgerOptions,
+       show_ledger,
+       {}},
+      {"explain",
+       "Explain why a job did or did not run",
+       "Explains why a job did or did not run at TIME, which is an RFC 3339 time or a date.\n"
+       "For a date it takes that day's last scheduled time, and by default the latest one.",
+       "NAME [TIME]",
+       kJobExplainOptions,
+       explain_time,
+       {}},
+      {"history",
+       "List the revisions of a job's definition",
+       "Lists who changed the job, when, and which fields. `dkron job rollback` returns to one\n"
+       "of these revisions.",
+       "NAME",
+       kJobHistoryOptions,
+       show_history,
+       {}}};
+}
+
+}  // namespace dkron::cli

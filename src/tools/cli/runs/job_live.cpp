@@ -1,0 +1,80 @@
+// `dkron job cancel`.
+#include <unistd.h>
+
+#include <array>
+#include <boost/json.hpp>
+
+#include "tools/cli/jobs/job_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kCancelOptions{
+    kApiAddr, Option{"all", Type::Bool, "", "Cancel the runs of all jobs"},
+    Option{"node", Type::String, "", "Cancel only the runs on this node"},
+    Option{"where", Type::String, "",
+           "Select jobs with a filter of GET /v1/jobs.\n"
+           "For example, use owner=ops or metadata[team]=web. Can be repeated."}};
+
+std::string user_name() {
+  const char* name = ::getlogin();
+  return name != nullptr ? name : "uid " + std::to_string(::getuid());
+}
+
+Result<json::object> post_cancel(const Flags& flags, const std::string& path,
+                                 const std::string& filters) {
+  return object_from(
+      client_of(flags).call("POST", path + "?by=" + net::encode_query(user_name()) + filters));
+}
+
+// A count in a response, with its noun: "1 run", "2 runs".
+std::string count_in(const json::object& response, std::string_view field, std::string_view noun) {
+  const std::string count = text_of(response, field);
+  return count + " " + std::string(noun) + (count == "1" ? "" : "s");
+}
+
+Result<int> cancel_selected(const Flags& flags) {
+  std::string filters;
+  if (flags.has("all")) filters += "&all=" + flags.get("all", kCancelOptions);
+  if (flags.has("node")) filters += "&node=" + net::encode_query(flags.get("node", kCancelOptions));
+  if (const auto given = flags.given.find("where"); given != flags.given.end()) {
+    for (const std::string& filter : given->second) {
+      const std::size_t sign = filter.find('=');
+      if (sign == filter.npos) return usage_error("--where must be NAME=VALUE");
+      filters += "&" + net::encode_query(filter.substr(0, sign)) + "=" +
+                 net::encode_query(filter.substr(sign + 1));
+    }
+  }
+  if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
+  const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
+  if (!answer) return fail(answer.error());
+  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of " +
+             count_in(*answer, "jobs", "job"));
+  return 0;
+}
+
+}  // namespace
+
+std::span<const Option> cancel_options() {
+  return kCancelOptions;
+}
+
+Result<int> cancel_runs(const Flags& flags) {
+  if (flags.positional.empty()) return cancel_selected(flags);
+  if (flags.positional.size() > 2)
+    return usage_error("expected a job name and an optional execution ID");
+  for (const char* name : {"all", "node", "where"}) {
+    if (flags.has(name))
+      return usage_error(std::string("--") + name + " cannot be used with a job name");
+  }
+  std::string path = job_path(flags.positional[0]);
+  if (flags.positional.size() == 2)
+    path += "/executions/" + net::encode_segment(flags.positional[1]);
+  const auto answer = post_cancel(flags, path + "/cancel", "");
+  if (!answer) return fail(answer.error());
+  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of job " +
+             flags.positional[0]);
+  return 0;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,270 @@
+// `dkron job run` and `dkron job replay`: start a run and tell its group; with --wait also its
+// executions and its end.
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <map>
+#include <set>
+
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Option kRespectConcurrency{
+    "respect-concurrency", Type::Bool, "",
+    "Apply the job's concurrency policy, and fail if it blocks the run"};
+constexpr Option kWait{
+    "wait", Type::Bool, "",
+    "Stream the run's output until it finishes, and exit with status 1 if it fails"};
+constexpr Option kQuiet{"quiet", Type::Bool, "", "With --wait, do not show the run's output"};
+constexpr std::array kReplayOptions{kApiAddr, kRespectConcurrency, kWait, kQuiet};
+constexpr std::array kRunOptions{
+    kApiAddr,
+    Option{"env", Type::String, "",
+           "Environment variable for this run, as NAME=VALUE. Can be repeated."},
+    kRespectConcurrency, kWait, kQuiet};
+
+// For so long a server may be away that somebody waits at.
+constexpr Duration kAwayLimit = minutes(2);
+constexpr Duration kAgainPause = seconds(1);
+// A start is recorded within a fifth of a second, unless its node is in trouble.
+constexpr Duration kRecordLimit = seconds(1);
+constexpr Duration kRecordPause = milliseconds(40);
+constexpr Duration kRunPollInterval = milliseconds(100);
+
+std::string describe_execution(const json::object& execution) {
+  return "execution " + text_of(execution, "id") + ", attempt " + text_of(execution, "attempt") +
+         ": " + execution_result(execution);
+}
+
+// Prints the run's executions, oldest first, and gives the result of the last attempt on each node.
+std::map<std::string, std::string> show_executions(const json::array& executions,
+                                                   const std::string& group) {
+  std::map<std::string, std::string> results;
+  std::map<std::string, std::string> attempts;  // The last one of each node.
+  for (const json::value& value : executions) {
+    const json::object* execution = value.if_object();
+    if (execution == nullptr || text_of(*execution, "group_id") != group) continue;
+    print_line(describe_execution(*execution));
+    if (!is_true(*execution, "success") && execution->contains("exit_code")) {
+      std::fflush(stdout);
+      print_notes("  exit code ", {text_of(*execution, "exit_code")});
+    }
+    const std::string node = text_of(*execution, "node_name");
+    const std::string attempt = text_of(*execution, "attempt");
+    if (attempt != "1" && results.count(node) == 0) {
+      // A retry that has left a node that was lost: what became of it there does not count.
+      const auto left = std::find_if(results.begin(), results.end(), [&](const auto& result) {
+        return result.second != "success" &&
+               std::stoi(attempts[result.first]) + 1 == std::stoi(attempt);
+      });
+      if (left != results.end()) results.erase(left);
+    }
+    results[node] = execution_result(*execution);
+    attempts[node] = attempt;
+  }
+  return results;
+}
+
+int show_end(const std::string& name, const std::map<std::string, std::string>& results) {
+  std::string worst = "success";
+  for (const auto& [node, result] : results) {
+    if (result != "success") worst = result;
+  }
+  print_line("job " + name + ": " + worst);
+  return worst == "success" ? 0 : 1;
+}
+
+Result<int> report_end(const ApiClient& client, const std::string& name, const std::string& group,
+                       const json::object& job) {
+  // Consistent, since a follower may not know of the end yet.
+  const auto answer = client.ask("GET", job_path(name) +
+                                            "/executions?_sort=attempt&_order=ASC&"
+                                            "output_size_limit=0&consistent=true");
+  if (!answer) return fail(answer.error());
+  if (answer->status == 404) {
+    // An ephemeral job goes behind its success, and its history with it.
+    const bool is_ephemeral = is_true(job, "ephemeral");
+    print_line("job " + name + (is_ephemeral ? ": success" : ": deleted while running"));
+    return is_ephemeral ? 0 : 1;
+  }
+  if (!ApiClient::is_success(*answer))
+    return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+  const auto executions = parse(answer->body);
+  if (!executions || !executions->is_array())
+    return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  const auto results = show_executions(executions->get_array(), group);
+  if (results.empty())
+    return fail(ErrorCode::NotFound, "the executions of run " + group + " are no longer stored");
+  return show_end(name, results);
+}
+
+// The server may restart and the leader change while the run goes on: then the same is asked again,
+// and its key makes it one run.
+Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::string& path,
+                                        const std::string& body) {
+  if (auto reached = client.ask("GET", "/health/live"); !reached) return reached;
+  const net::Headers key = {{"Idempotency-Key", std::to_string(system_random().next())}};
+  Duration away_since = system_clock().steady();
+  for (;;) {
+    const Duration asked_at = system_clock().steady();
+    auto answer = client.ask("POST", path, body, Duration(0), key);
+    const Duration now = system_clock().steady();
+    if (now - asked_at > kAgainPause) away_since = now;  // It was there all the time.
+    if (!is_server_away(answer) || now - away_since >= kAwayLimit) return answer;
+    let_pass(kAgainPause);
+  }
+}
+
+// True if the server does not say, as one of an earlier release.
+bool may_read_logs(const ApiClient& client, const std::string& name) {
+  const auto self =
+      client.call("GET", "/v1/acl/self?job=" + net::encode_query(name)).and_then(parse);
+  json::error_code error;
+  const json::value* capabilities = self ? self->find_pointer("/jobs/" + name, error) : nullptr;
+  return capabilities == nullptr || !capabilities->is_array() ||
+         std::ranges::count(capabilities->get_array(), json::value("logs")) > 0;
+}
+
+// So that `dkron job logs` in the next line of a script finds this run, not the one before.
+void await_record(const ApiClient& client, const std::string& name, const std::string& group) {
+  const auto is_ours = [&group](const json::value& execution) {
+    return execution.is_object() && text_of(execution.get_object(), "group_id") == group;
+  };
+  const Duration give_up_at = system_clock().steady() + kRecordLimit;
+  while (system_clock().steady() < give_up_at) {
+    const auto body =
+        client.call("GET", job_path(name) + "/executions?_start=0&_end=20&output_size_limit=0");
+    if (!body) return;
+    const auto list = parse(*body);
+    if (!list || !list->is_array() || std::ranges::any_of(list->get_array(), is_ours)) return;
+    let_pass(kRecordPause);
+  }
+}
+
+// False also for a server of an earlier release, which cannot report the result of one run.
+bool can_stream_output(const ApiClient& client, const std::string& name) {
+  return may_read_logs(client, name) && client.call("GET", job_path(name) + "/runs/0").has_value();
+}
+
+// Prints the output of the run's executions that are not in `shown`, one after another.
+void stream_new_executions(const ApiClient& client, const std::string& name,
+                           const std::string& group, std::set<std::string>* shown) {
+  const std::string path = job_path(name) + "/executions";
+  const auto executions =
+      array_from(client.get_list(path + "?_order=ASC&output_size_limit=0&consistent=true")
+                     .map(&net::FetchResult::body));
+  for (const json::value& value : executions.value_or(json::array())) {
+    const json::object* execution = value.if_object();
+    if (execution == nullptr || text_of(*execution, "group_id") != group) continue;
+    const std::string title =
+        text_of(*execution, "node_name") + ", attempt " + text_of(*execution, "attempt");
+    if (!shown->insert(title).second) continue;
+    std::fflush(stdout);
+    if (shown->size() > 1) print_notes("--- ", {title});
+    const std::string id = net::encode_segment(text_of(*execution, "id"));
+    if (auto printed = print_output_until_end(client, std::string(path).append("/").append(id));
+        !printed)
+      print_notes("warning: ", {"the output is incomplete: " + printed.error().message});
+  }
+}
+
+Result<void> stream_run(const ApiClient& client, const std::string& name,
+                        const std::string& group) {
+  const std::string path = job_path(name) + "/runs/" + group + "?consistent=true";
+  std::set<std::string> shown;
+  Duration reached_at = system_clock().steady();
+  for (;; let_pass(kRunPollInterval)) {
+    const auto response = client.ask("GET", path);
+    if (is_server_away(response) && system_clock().steady() - reached_at < kAwayLimit) continue;
+    if (!response) return fail(response.error());
+    if (response->status == 404) return {};  // The job has been deleted.
+    if (!ApiClient::is_success(*response))
+      return fail(ErrorCode::Internal, ApiClient::error_text(*response));
+    const auto run = object_from(response->body);
+    if (!run) return fail(run.error());
+    stream_new_executions(client, name, group, &shown);
+    if (text_of(*run, "result") != "running") return {};
+    reached_at = system_clock().steady();
+  }
+}
+
+Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
+                      std::string body) {
+  const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
+  const bool respects = config::read_bool(flags.get("respect-concurrency", kReplayOptions));
+  const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
+  if (is_quiet && !waits) return usage_error("--quiet requires --wait");
+  const ApiClient client = client_of(flags);
+  const bool streams = waits && !is_quiet && can_stream_output(client, name);
+  const std::string path = job_path(name) + action +
+                           "?wait=" + (waits && !streams ? "true" : "false") +
+                           "&respect_concurrency=" + (respects ? "true" : "false");
+  const auto answer =
+      waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));
+  if (!answer) return fail(answer.error());
+  if (!ApiClient::is_success(*answer))
+    return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+  const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
+  print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
+  if (!waits) {
+    // A refused request would be audited as a denial.
+    if (may_read_logs(client, name)) await_record(client, name, group);
+    return 0;
+  }
+  if (streams) {
+    std::fflush(stdout);
+    if (auto streamed = stream_run(client, name, group); !streamed) return fail(streamed.error());
+  } else if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));
+             !result.empty()) {
+    return show_end(name, {{"", result}});
+  }
+  const auto job = parse(answer->body);
+  if (!job || !job->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a job");
+  return report_end(client, name, group, job->get_object());
+}
+
+// The body of a request that gives a run its variables; "" without any.
+Result<std::string> read_env(const Flags& flags) {
+  const auto given = flags.given.find("env");
+  if (given == flags.given.end()) return std::string();
+  json::object env;
+  for (const std::string& variable : given->second) {
+    const std::size_t equals = variable.find('=');
+    if (equals == 0 || equals == std::string::npos)
+      return usage_error("--env must be NAME=VALUE, not " + variable);
+    env[variable.substr(0, equals)] = variable.substr(equals + 1);
+  }
+  return json::serialize(json::object{{"env", std::move(env)}});
+}
+
+}  // namespace
+
+std::span<const Option> run_options() {
+  return kRunOptions;
+}
+
+std::span<const Option> replay_options() {
+  return kReplayOptions;
+}
+
+Result<int> run_job(const Flags& flags) {
+  const auto name = single_name(flags);
+  if (!name) return fail(name.error());
+  auto body = read_env(flags);
+  if (!body) return fail(body.error());
+  return start_run(flags, *name, "/run", std::move(*body));
+}
+
+Result<int> replay_run(const Flags& flags) {
+  if (flags.positional.size() != 2) return usage_error("expected a job name and an execution ID");
+  const std::string action = "/executions/" + net::encode_segment(flags.positional[1]) + "/replay";
+  return start_run(flags, flags.positional[0], action, {});
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,24 @@
+// Times and durations as the command line shows and reads them.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "lib/base/time.h"
+#include "lib/base/time_zone.h"
+
+namespace dkron::cli {
+
+// To the second. On a terminal it is the local time, such as "2026-12-27 06:00:00 +01:00". For a
+// program that splits the columns of a table it is RFC 3339, which is one word.
+std::string readable_time(Instant time);
+// At most two units: "120ms", "4.2s", "3m10s", "2h5m", "3d4h".
+std::string readable_duration(Duration length);
+// "in 3m10s" or "2h5m ago"; "-" for the zero time.
+std::string relative_time(Instant time, Instant now);
+
+// RFC 3339, "now", a date (its midnight in `zone`), or +DURATION or -DURATION from `base`.
+std::optional<Instant> parse_time_argument(const std::string& text, Instant now, Instant base,
+                                           const TimeZone& zone);
+
+}  // namespace dkron::cli

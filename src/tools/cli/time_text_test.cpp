@@ -1,0 +1,34 @@
+#include "tools/cli/time_text.h"
+
+#include <gtest/gtest.h>
+
+namespace dkron::cli {
+namespace {
+
+TEST(TimeText, durations_have_at_most_two_units) {
+  EXPECT_EQ(readable_duration(microseconds(120'900)), "120ms");
+  EXPECT_EQ(readable_duration(milliseconds(4'290)), "4.2s");
+  EXPECT_EQ(readable_duration(seconds(190)), "3m10s");
+  EXPECT_EQ(readable_duration(hours(2) + seconds(59)), "2h");
+  EXPECT_EQ(readable_duration(hours(76)), "3d4h");
+  const Instant now = Instant::from_unix(1'780'000'000);
+  EXPECT_EQ(relative_time(now + milliseconds(5'500), now), "in 5s");
+  EXPECT_EQ(relative_time(now - minutes(125), now), "2h5m ago");
+  EXPECT_EQ(relative_time(Instant(), now), "-");
+}
+
+TEST(TimeText, arguments_are_times_dates_or_offsets) {
+  const Instant now = *parse_rfc3339("2026-03-10T12:00:00Z");
+  const auto read = [now](const std::string& text) {
+    const auto time = parse_time_argument(text, now, now, TimeZone::fixed(hours(2)));
+    return time ? format_rfc3339(*time) : "invalid";
+  };
+  EXPECT_EQ(read("2026-03-01"), "2026-02-28T22:00:00Z");
+  EXPECT_EQ(read("-2d"), "2026-03-08T12:00:00Z");
+  EXPECT_EQ(read("2026-03-01T05:00:00+01:00"), "2026-03-01T04:00:00Z");
+  EXPECT_EQ(read("2026-02-30"), "invalid");
+  EXPECT_EQ(read("yesterday"), "invalid");
+}
+
+}  // namespace
+}  // namespace dkron::cli

@@ -1,0 +1,248 @@
+// systemd timers and their services. Each trigger of a timer becomes a job of the shell executor.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "lib/base/file.h"
+#include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/saved_text.h"
+#include "tools/jobfile/convert/conversion.h"
+#include "tools/jobfile/convert/service_command.h"
+#include "tools/jobfile/convert/unit_loader.h"
+
+namespace dkron::jobfile {
+namespace {
+
+// In the order in which they run. The first one only prepares the environment.
+constexpr std::array<std::string_view, 4> kCommandKeys = {"EnvironmentFile", "ExecStartPre",
+                                                          "ExecStart", "ExecStartPost"};
+
+class TimerReader {
+ public:
+  TimerReader(std::string timer, std::string service, Conversion* conversion)
+      : timer_(std::move(timer)), service_(std::move(service)), conversion_(conversion) {}
+
+  void convert(const std::vector<UnitSetting>& timer, const std::vector<UnitSetting>& service);
+
+ private:
+  // Each returns false for a setting that has no equivalent.
+  Result<bool> read_setting(const UnitSetting& setting);
+  Result<bool> read_timer_setting(const UnitSetting& setting);
+  Result<bool> read_service_setting(const UnitSetting& setting);
+  Result<bool> read_success_codes(const std::string& value);
+  Result<bool> read_environment(const std::string& value);
+  Result<bool> read_time_limit(const char* name, const std::string& value);
+  void add_trigger(const UnitSetting& trigger);
+
+  std::string timer_;
+  std::string service_;
+  Conversion* conversion_;
+  model::Job job_;
+  model::StringMap settings_{{"shell", "true"}};
+  ServiceSteps steps_;
+  std::string group_;
+  bool is_oneshot_ = false;
+  std::map<std::string, std::vector<UnitSetting>, std::less<>> commands_;
+  std::vector<UnitSetting> triggers_;
+};
+
+void TimerReader::convert(const std::vector<UnitSetting>& timer,
+                          const std::vector<UnitSetting>& service) {
+  for (const UnitSetting& setting : service) {
+    if (setting.key == "Type") is_oneshot_ = setting.value == "oneshot";
+  }
+  for (const auto* unit : {&timer, &service}) {
+    for (const UnitSetting& setting : *unit) {
+      const auto read = read_setting(setting);
+      if (!read) {
+        return conversion_->add_error(setting.source,
+                                      fmt::format("{}: {}", setting.key, read.error().message));
+      }
+      if (!*read) conversion_->add_warning(setting.source, setting.key + "= is not converted");
+    }
+  }
+  if (commands_["ExecStart"].empty())
+    return conversion_->add_error(service.front().source, service_ + " has no ExecStart=");
+  if (triggers_.empty()) {
+    return conversion_->add_error(
+        timer.front().source,
+        timer_ + " has no OnCalendar=, OnUnitActiveSec= or OnUnitInactiveSec=");
+  }
+  for (const std::string_view key : kCommandKeys) {
+    for (UnitSetting& step : commands_[std::string(key)])
+      steps_.settings.push_back(std::move(step));
+  }
+  const auto command = to_command_settings(steps_, conversion_);
+  if (!command) return;
+  settings_.insert(command->begin(), command->end());
+  if (!steps_.env.empty()) settings_["env"] = env_setting(steps_.env);
+  if (!group_.empty())
+    settings_["su"] =
+        fmt::format("{}:{}", settings_["su"].empty() ? "root" : settings_["su"], group_);
+  std::erase_if(settings_, [](const auto& setting) { return setting.second.empty(); });
+  job_.name = Path(timer_).stem().string();
+  job_.executor = "shell";
+  job_.executor_config = settings_;
+  // systemd does not start a service that is still running.
+  job_.concurrency = "forbid";
+  if (triggers_.size() > 1) job_.concurrency_key = to_job_name(job_.name);
+  for (const UnitSetting& trigger : triggers_) add_trigger(trigger);
+}
+
+Result<bool> TimerReader::read_setting(const UnitSetting& setting) {
+  if (find_invalid_utf8(setting.value)) return invalid("invalid character; save the file as UTF-8");
+  if (setting.section == "Timer") return read_timer_setting(setting);
+  if (setting.section == "Service") return read_service_setting(setting);
+  if (setting.section == "Install") return true;  // It only says how to enable the unit.
+  if (setting.key == "Description") {
+    job_.displayname = expand_specifiers(setting.value, service_).value_or(setting.value);
+  } else if (setting.key == "Documentation") {
+    job_.metadata = {{"documentation", setting.value}};
+  }
+  return setting.key == "Description" || setting.key == "Documentation";
+}
+
+Result<bool> TimerReader::read_timer_setting(const UnitSetting& setting) {
+  const std::string& key = setting.key;
+  if (key.starts_with("On") && setting.value.empty()) {
+    triggers_.clear();
+  } else if (key == "OnCalendar" || key == "OnUnitActiveSec" || key == "OnUnitInactiveSec") {
+    triggers_.push_back(setting);
+  } else if (key == "Persistent") {
+    const std::string word = ascii_lower(setting.value);
+    const auto is_on = word == "yes" || word == "on" || word == "no" || word == "off"
+                           ? Result<bool>(word == "yes" || word == "on")
+                           : go::parse_bool(word);
+    if (!is_on) return invalid("expected true or false");
+    job_.missed_runs.reset();
+    if (*is_on) job_.missed_runs = {.window = kCatchUpWindow};
+  } else if (key == "RandomizedDelaySec") {
+    const auto delay = parse_time_span(setting.value);
+    if (!delay) return fail(delay.error());
+    job_.jitter = std::min(*delay, model::Job::kJitterLimit);
+    if (*delay > job_.jitter)
+      conversion_->add_warning(setting.source, "RandomizedDelaySec= is reduced to 24h");
+  } else {
+    // A job starts on time, and its delay is always fixed.
+    return key == "Unit" || key == "AccuracySec" || key == "FixedRandomDelay";
+  }
+  return true;
+}
+
+Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
+  const std::string& key = setting.key;
+  if (key == "Type")
+    return setting.value == "oneshot" || setting.value == "simple" || setting.value == "exec";
+  // Only a oneshot service counts as starting for as long as its command runs.
+  if (is_oneshot_ ? key == "TimeoutStartSec" || key == "TimeoutSec" : key == "RuntimeMaxSec")
+    return read_time_limit("timeout", setting.value);
+  if (key == "TimeoutStopSec") return read_time_limit("kill_grace", setting.value);
+  if (key == "SuccessExitStatus") return read_success_codes(setting.value);
+  const bool is_command = std::ranges::count(kCommandKeys, key) > 0;
+  if (!is_command && key != "Environment" && key != "User" && key != "Group" &&
+      key != "WorkingDirectory")
+    return false;
+  const auto value = expand_specifiers(setting.value, service_);
+  if (!value) return fail(value.error());
+  if (is_command) {
+    commands_[key].push_back({setting.source, setting.section, key, *value});
+    if (value->empty()) commands_[key].clear();
+    return true;
+  }
+  if (key == "Environment") return read_environment(*value);
+  if (key == "WorkingDirectory") {
+    if (value->ends_with('~')) return invalid("write the path of the home directory");
+    settings_["cwd"] = value->substr(value->starts_with('-') ? 1 : 0);
+  } else {
+    (key == "User" ? settings_["su"] : group_) = *value;
+  }
+  return true;
+}
+
+Result<bool> TimerReader::read_success_codes(const std::string& value) {
+  if (value.find_first_not_of("0123456789 ") != std::string::npos) return false;
+  if (value.empty()) steps_.success_codes.clear();
+  for (const std::string_view word : go::fields(value)) {
+    const auto code = read_number(word);
+    if (!code || *code > 255) return invalid("expected exit codes from 0 to 255");
+    if (*code != 0) steps_.success_codes.insert(*code);
+  }
+  return true;
+}
+
+Result<bool> TimerReader::read_environment(const std::string& value) {
+  const auto words = split_unit_words(value);
+  if (!words) return fail(words.error());
+  if (words->empty()) steps_.env.clear();
+  for (const std::string& word : *words) {
+    const std::size_t equals = word.find('=');
+    if (equals == word.npos) return invalid("expected NAME=VALUE; quote values with blanks");
+    steps_.env[word.substr(0, equals)] = word.substr(equals + 1);
+  }
+  return true;
+}
+
+Result<bool> TimerReader::read_time_limit(const char* name, const std::string& value) {
+  const auto limit = value.empty() ? Duration(0) : parse_time_span(value);
+  if (!limit) return fail(limit.error());
+  settings_[name] = *limit == Duration(0) ? "" : short_duration(format_duration(*limit));
+  return true;
+}
+
+void TimerReader::add_trigger(const UnitSetting& trigger) {
+  if (conversion_->is_full()) return;
+  if (trigger.key == "OnCalendar") {
+    const auto times = expand_specifiers(trigger.value, timer_).and_then(parse_on_calendar);
+    if (times) return conversion_->add_job(trigger.source, job_, *times);
+    return conversion_->add_error(trigger.source, "OnCalendar: " + times.error().message);
+  }
+  const auto interval = parse_time_span(trigger.value);
+  if (!interval || *interval < seconds(1))
+    return conversion_->add_error(trigger.source, trigger.key + ": expected at least one second");
+  if (trigger.key == "OnUnitInactiveSec") {
+    conversion_->add_warning(trigger.source,
+                             "OnUnitInactiveSec=: the interval counts from each start, not end");
+  }
+  model::Job job = job_;
+  job.schedule = "@every " + short_duration(format_duration(*interval));
+  conversion_->add_job(trigger.source, std::move(job), std::nullopt);
+}
+
+void convert_timer(const std::string& name, const Source& source, UnitLoader* loader,
+                   Conversion* conversion) {
+  const std::vector<UnitSetting> timer = loader->load(name, source.file);
+  std::string service = Path(name).stem().string() + ".service";
+  for (const UnitSetting& setting : timer) {
+    if (setting.section == "Timer" && setting.key == "Unit")
+      service = expand_specifiers(setting.value, name).value_or(setting.value);
+  }
+  const bool is_name = service.ends_with(".service") && service.find('/') == service.npos;
+  const auto settings = is_name ? loader->load(service, source.file) : Units::mapped_type();
+  if (settings.empty()) {
+    return conversion->add_error(
+        source,
+        fmt::format("the service {} was not found; add its file to the arguments", service));
+  }
+  TimerReader(name, service, conversion).convert(timer, settings);
+}
+
+}  // namespace
+
+void convert_systemd(const std::vector<InputFile>& files, Conversion* conversion) {
+  UnitLoader loader(files, conversion);
+  const Units given = loader.units();
+  for (const auto& [name, settings] : given) {
+    if (conversion->is_full()) return;
+    if (name.ends_with(".timer")) convert_timer(name, settings.front().source, &loader, conversion);
+  }
+  for (const auto& [name, settings] : given) {
+    if (!loader.is_used(name))
+      conversion->add_error(settings.front().source, "none of the timers starts " + name);
+  }
+}
+
+}  // namespace dkron::jobfile

@@ -1,0 +1,26 @@
+// Describes the steps of a plan for people: the fields that change, and how the next runs move.
+//
+// The values of settings that hold credentials are hidden. Pure functions, thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "extensions/executor/registry.h"
+#include "lib/base/time_zone.h"
+#include "tools/jobfile/plan.h"
+
+namespace dkron::jobfile {
+
+struct DiffContext {
+  const executor::Registry& executors;
+  TimeZone server_zone;  // For jobs without a time zone.
+  Instant now;
+};
+
+// Lines of text. Empty if nothing changes.
+std::string describe_step(const JobStep& step, const DiffContext& context);
+std::string describe_plan(const Plan& plan, const DiffContext& context);
+
+}  // namespace dkron::jobfile

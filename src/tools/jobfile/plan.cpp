@@ -1,0 +1,328 @@
+#include "tools/jobfile/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "domain/model/calendars/dates.h"
+#include "tools/jobfile/canonical.h"
+#include "tools/jobfile/check.h"
+#include "tools/jobfile/job_graph.h"
+
+namespace dkron::jobfile {
+namespace {
+
+class UnknownCluster final : public ClusterView {
+ public:
+  Result<Stored<model::Job>> find_job(const std::string&) override {
+    return Stored<model::Job>{.is_unknown = true};
+  }
+  Result<Stored<model::Calendar>> find_calendar(const std::string&) override {
+    return Stored<model::Calendar>{.is_unknown = true};
+  }
+  Result<std::vector<model::Job>> list_set(const std::string&) override { return {}; }
+};
+
+using Calendars = std::map<std::string, Stored<model::Calendar>>;
+
+std::vector<std::string> calendar_names(const model::Job& job) {
+  std::vector<std::string> names = job.only_on;
+  names.insert(names.end(), job.not_on.begin(), job.not_on.end());
+  return names;
+}
+
+void resolve_days(const Calendars& calendars, model::Job* job) {
+  const std::vector<std::string> names = calendar_names(*job);
+  if (names.empty()) return;
+  cron::Days days = job->only_on.empty() ? cron::Days::all() : cron::Days();
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto& calendar = calendars.at(names[i]).value;
+    if (!calendar) return;
+    days = i < job->only_on.size() ? days.with(calendar->days) : days.without(calendar->days);
+  }
+  job->days = std::make_shared<const cron::Days>(std::move(days));
+}
+
+std::string recurring_events(const model::Calendar& calendar) {
+  std::string events = calendar.recurrence ? calendar.recurrence->events : "";
+  std::erase(events, '\r');
+  return events;
+}
+
+CalendarStep compare_calendar(const CalendarDefinition& wanted,
+                              const std::optional<model::Calendar>& stored, Instant now) {
+  const model::Calendar& after = wanted.calendar;
+  CalendarStep step{Action::Create, wanted.name, wanted.source.file, after.days, {}, after};
+  if (!stored) return step;
+  // Recurring events are expanded from last year on, so older days depend on when that was done.
+  const std::int32_t last_year =
+      model::first_day_of_year(model::day_of_second(now.unix_seconds()), -1);
+  const cron::Days past = after.recurrence || stored->recurrence
+                              ? cron::Days({{INT32_MIN, last_year - 1}})
+                              : cron::Days();
+  step.added = after.days.without(stored->days).without(past);
+  step.removed = stored->days.without(after.days).without(past);
+  const bool is_same = step.added.ranges().empty() && step.removed.ranges().empty() &&
+                       recurring_events(after) == recurring_events(*stored);
+  step.action = is_same ? Action::Keep : Action::Update;
+  return step;
+}
+
+class Planner {
+ public:
+  Planner(const Definitions& definitions, const PlanOptions& options,
+          const executor::Registry& executors, ClusterView& cluster)
+      : definitions_(definitions), options_(options), executors_(executors), cluster_(cluster) {}
+
+  Result<Plan> run();
+
+ private:
+  Result<void> load_calendar(const std::string& name);
+  Result<void> add_job(const JobDefinition& definition);
+  void keep_server_fields(const JobDefinition& definition, JobStep* step);
+  Result<void> link_calendars(const JobDefinition& definition, JobStep* step);
+  Result<void> find_deletions();
+  Result<void> load_ancestors();
+  void check_parents(const JobDefinition& definition);
+  void order_steps();
+  void report(std::vector<std::string>* list, const JobDefinition& definition,
+              std::string_view text) const {
+    const std::string name = definition.job.name.substr(0, model::kNameLimitBytes);
+    list->push_back(fmt::format("{}: {}{}", definition.source.to_string(),
+                                name.empty() ? "" : "job " + name + ": ", text));
+  }
+
+  const Definitions& definitions_;
+  const PlanOptions& options_;
+  const executor::Registry& executors_;
+  ClusterView& cluster_;
+  Plan plan_;
+  Calendars calendars_before_;
+  Calendars calendars_after_;
+  std::map<std::string, const JobDefinition*> defined_;
+  std::map<std::string, JobStep> steps_;
+  std::map<std::string, model::Job> deleted_;
+  JobGraph graph_;  // The jobs of the files and their ancestors, as they will be.
+  std::set<std::string> unknown_parents_;
+};
+
+Result<Plan> Planner::run() {
+  for (const CalendarDefinition& calendar : definitions_.calendars) {
+    if (auto loaded = load_calendar(calendar.name); !loaded) return fail(loaded.error());
+    plan_.calendars.push_back(
+        compare_calendar(calendar, calendars_before_[calendar.name].value, options_.now));
+    calendars_after_[calendar.name] = {calendar.calendar};
+  }
+  for (const JobDefinition& definition : definitions_.jobs) {
+    defined_[definition.job.name] = &definition;
+    if (auto added = add_job(definition); !added) return fail(added.error());
+  }
+  if (auto done = find_deletions().and_then([this] { return load_ancestors(); }); !done)
+    return fail(done.error());
+  for (const JobDefinition& definition : definitions_.jobs) {
+    if (steps_.contains(definition.job.name)) check_parents(definition);
+  }
+  order_steps();
+  return std::move(plan_);
+}
+
+Result<void> Planner::load_calendar(const std::string& name) {
+  if (calendars_before_.contains(name)) return {};
+  const auto stored =
+      model::validate_name(name) ? cluster_.find_calendar(name) : Stored<model::Calendar>();
+  if (!stored) return fail(stored.error());
+  calendars_before_[name] = calendars_after_[name] = *stored;
+  return {};
+}
+
+Result<void> Planner::add_job(const JobDefinition& definition) {
+  const model::Job& job = definition.job;
+  if (const auto valid = check_job(job, executors_); !valid) {
+    report(&plan_.errors, definition, valid.error().message);
+    graph_.add(job.name, {});
+    return {};
+  }
+  graph_.add(job.name, job.all_parents());
+  auto stored = cluster_.find_job(job.name);
+  if (!stored) return fail(stored.error());
+  JobStep step{Action::Create,           job.name, definition.source.file,
+               std::move(stored->value), job,      stored->is_unknown};
+  keep_server_fields(definition, &step);
+  if (step.before)
+    step.action = is_same_job(*step.before, *step.after) ? Action::Keep : Action::Update;
+  if (auto linked = link_calendars(definition, &step); !linked) return linked;
+  for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
+    report(&plan_.warnings, definition, warning);
+  steps_.emplace(job.name, std::move(step));
+  return {};
+}
+
+// A file that omits a field leaves alone what the server itself has written there.
+void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step) {
+  model::Job& after = *step->after;
+  const std::string written = set_of(after);
+  const std::string stored = step->before ? set_of(*step->before) : "";
+  const std::string& wanted = options_.set;
+  if (!wanted.empty() && !written.empty() && written != wanted) {
+    report(&plan_.errors, definition,
+           fmt::format("metadata.{} is {}, but --set is {}", kSetKey, written, wanted));
+  } else if (!wanted.empty() && written.empty() && !stored.empty() && stored != wanted) {
+    report(&plan_.errors, definition,
+           fmt::format("it belongs to the set {}; to move it, add \"{}: {}\" to its metadata",
+                       stored, kSetKey, wanted));
+  }
+  if (wanted.empty() && !written.empty() && written != stored && !step->may_exist) {
+    report(&plan_.set_warnings, definition,
+           fmt::format("metadata.{} adds it to the set {}, so a --prune of that set can delete it; "
+                       "if it is a copy of another job, set that key to \"\"",
+                       kSetKey, written));
+  }
+  const bool has_key = after.metadata && after.metadata->contains(kSetKey);
+  const std::string& without_flag = has_key ? written : stored;
+  assign_set(wanted.empty() ? without_flag : wanted, &after);
+  if (!step->before) return;
+  if (!definition.sets_owner && after.owner != step->before->owner && cluster_.fills_in_owner())
+    after.owner = step->before->owner;
+  step->stays_disabled = !step->before->disabled_reason.empty() && !definition.sets_disabled;
+  if (step->stays_disabled) after.disabled = true;
+}
+
+Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* step) {
+  for (const std::string& name : calendar_names(*step->after)) {
+    if (auto loaded = load_calendar(name); !loaded) return loaded;
+    const Stored<model::Calendar>& calendar = calendars_after_[name];
+    if (calendar.is_absent()) {
+      report(&plan_.errors, definition,
+             fmt::format("calendar {} is neither in the files nor on the server", name));
+    } else if (calendar.is_unknown) {
+      report(&plan_.warnings, definition,
+             fmt::format("calendar {} is not in the files, so it must be on the server", name));
+    }
+  }
+  resolve_days(calendars_after_, &*step->after);
+  if (!step->before) return {};
+  for (const std::string& name : calendar_names(*step->before)) {
+    if (auto loaded = load_calendar(name); !loaded) return loaded;
+  }
+  resolve_days(calendars_before_, &*step->before);
+  return {};
+}
+
+Result<void> Planner::find_deletions() {
+  if (!options_.prune) return {};
+  if (definitions_.jobs.empty() && !options_.allow_empty) {
+    plan_.errors.push_back(
+        fmt::format("the files define no job, so --prune would delete every job of the set {}; "
+                    "to do that, add --allow-empty",
+                    options_.set));
+    return {};
+  }
+  const auto members = cluster_.list_set(options_.set);
+  if (!members) return fail(members.error());
+  for (const model::Job& job : *members) {
+    if (!defined_.contains(job.name)) deleted_.emplace(job.name, job);
+  }
+  for (const auto& [name, job] : deleted_) {
+    for (const std::string& child : job.dependent_jobs) {
+      if (defined_.contains(child) || deleted_.contains(child)) continue;
+      plan_.errors.push_back(fmt::format(
+          "job {} cannot be pruned, because job {} depends on it; change or delete that job first",
+          name, child));
+    }
+  }
+  return {};
+}
+
+Result<void> Planner::load_ancestors() {
+  std::vector<std::string> open;
+  const auto visit = [&open](const model::Job& job) {
+    for (std::string& parent : job.all_parents()) open.push_back(std::move(parent));
+  };
+  for (const auto& [name, step] : steps_) visit(*step.after);
+  std::set<std::string> seen;
+  while (!open.empty()) {
+    const std::string name = std::move(open.back());
+    open.pop_back();
+    if (graph_.contains(name) || deleted_.contains(name) || !model::validate_name(name) ||
+        !seen.insert(name).second)
+      continue;
+    const auto stored = cluster_.find_job(name);
+    if (!stored) return fail(stored.error());
+    if (stored->is_unknown) unknown_parents_.insert(name);
+    if (!stored->value) continue;
+    graph_.add(name, stored->value->all_parents());
+    visit(*stored->value);
+  }
+  return {};
+}
+
+void Planner::check_parents(const JobDefinition& definition) {
+  const model::Job& job = definition.job;
+  for (const std::string& parent : job.all_parents()) {
+    if (unknown_parents_.contains(parent)) {
+      report(&plan_.warnings, definition,
+             fmt::format("its parent {} is not in the files, so it must be on the server", parent));
+    } else if (!graph_.contains(parent)) {
+      report(&plan_.errors, definition,
+             fmt::format("its parent {} {}", parent,
+                         deleted_.contains(parent) ? "would be pruned; add it to the files"
+                                                   : "is neither in the files nor on the server"));
+    }
+  }
+  if (job.parents_needed != "any" && graph_.lack_common_ancestor(job.parents)) {
+    report(&plan_.errors, definition,
+           "its parents have no common ancestor; give them one, or set parents_needed to \"any\"");
+  }
+}
+
+void Planner::order_steps() {
+  const JobGraph::Order order = graph_.parents_first();
+  for (const std::string& name : order.in_cycles) {
+    if (steps_.contains(name))
+      report(&plan_.errors, *defined_[name], "its ancestors form a cycle; remove one of the links");
+  }
+  for (const std::string& name : order.names) {
+    if (auto step = steps_.extract(name)) plan_.jobs.push_back(std::move(step.mapped()));
+  }
+  JobGraph deletions;
+  for (const auto& [name, job] : deleted_) deletions.add(name, job.all_parents());
+  const std::vector<std::string> names = deletions.parents_first().names;
+  for (auto name = names.rbegin(); name != names.rend(); ++name)
+    plan_.jobs.push_back({.action = Action::Delete, .name = *name, .before = deleted_[*name]});
+}
+
+}  // namespace
+
+std::size_t Plan::count(Action action) const {
+  return static_cast<std::size_t>(std::ranges::count(calendars, action, &CalendarStep::action) +
+                                  std::ranges::count(jobs, action, &JobStep::action));
+}
+
+Result<Plan> make_plan(const Definitions& definitions, const PlanOptions& options,
+                       const executor::Registry& executors, ClusterView& cluster) {
+  return Planner(definitions, options, executors, cluster).run();
+}
+
+Result<Plan> make_rollback_plan(model::Job earlier, const std::string& label, Instant now,
+                                const executor::Registry& executors, ClusterView& cluster) {
+  const auto current = cluster.find_job(earlier.name);
+  if (!current) return fail(current.error());
+  if (!current->value) return fail(ErrorCode::NotFound, "job " + earlier.name + " not found");
+  earlier.disabled = current->value->disabled;
+  assign_set(set_of(*current->value), &earlier);
+  Definitions definitions;
+  definitions.jobs.push_back({{label, 0}, std::move(earlier), true, true});
+  return make_plan(definitions, {.now = now}, executors, cluster);
+}
+
+Plan make_offline_plan(const Definitions& definitions, Instant now,
+                       const executor::Registry& executors) {
+  UnknownCluster cluster;
+  return make_plan(definitions, {.now = now}, executors, cluster).value();
+}
+
+}  // namespace dkron::jobfile

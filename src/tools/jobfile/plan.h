@@ -1,0 +1,90 @@
+// Decides what applying job files would change in a cluster, and finds what the cluster would
+// refuse. It only reads, so that nothing is changed unless the whole plan is free of errors.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "extensions/executor/registry.h"
+#include "tools/jobfile/definitions.h"
+
+namespace dkron::jobfile {
+
+template <class T>
+struct Stored {
+  std::optional<T> value{};
+  bool is_unknown = false;  // It may exist: the caller may not read it, or there is no server.
+
+  bool is_absent() const { return !value && !is_unknown; }
+};
+
+// The cluster's current definitions. Jobs include `next` and `dependent_jobs`.
+class ClusterView {
+ public:
+  virtual ~ClusterView() = default;
+  virtual Result<Stored<model::Job>> find_job(const std::string& name) = 0;
+  virtual Result<Stored<model::Calendar>> find_calendar(const std::string& name) = 0;
+  virtual Result<std::vector<model::Job>> list_set(const std::string& set) = 0;
+  // Whether the server makes the caller the owner of a job that has none.
+  virtual bool fills_in_owner() { return false; }
+};
+
+enum class Action : std::uint8_t { Create, Update, Keep, Delete };
+
+struct JobStep {
+  Action action = Action::Keep;
+  std::string name;
+  std::string file{};  // Empty for a deletion.
+  // With `days` set, unless one of the job's calendars is unknown.
+  std::optional<model::Job> before{};
+  std::optional<model::Job> after{};
+  bool may_exist = false;       // A creation may replace a job that the caller cannot read.
+  bool stays_disabled = false;  // By its failure limit; the file does not set `disabled`.
+};
+
+struct CalendarStep {
+  Action action = Action::Keep;
+  std::string name;
+  std::string file;
+  cron::Days added{};
+  cron::Days removed{};
+  model::Calendar after{};
+};
+
+struct Plan {
+  // In the order in which they can be carried out: calendars, parents, children, deletions.
+  std::vector<CalendarStep> calendars;
+  std::vector<JobStep> jobs;
+  // Each starts with a file and line, if it has one. With errors, the steps must not be used.
+  std::vector<std::string> errors;
+  std::vector<std::string> warnings;
+  // Unlike `warnings`, these have no counterpart in the server's responses.
+  std::vector<std::string> set_warnings;
+
+  std::size_t count(Action action) const;
+};
+
+struct PlanOptions {
+  std::string set{};   // Empty: each job stays in its set.
+  bool prune = false;  // Delete the jobs of the set that the files lack.
+  Instant now{};
+  bool allow_empty = false;  // Prune even if the files define no job.
+};
+
+// Fails only if the cluster cannot be read.
+Result<Plan> make_plan(const Definitions& definitions, const PlanOptions& options,
+                       const executor::Registry& executors, ClusterView& cluster);
+
+// A plan with one step, which restores an earlier definition. The job stays enabled or disabled,
+// and stays in its set. `label` takes the place of a file's name.
+Result<Plan> make_rollback_plan(model::Job earlier, const std::string& label, Instant now,
+                                const executor::Registry& executors, ClusterView& cluster);
+
+// The plan for a cluster about which nothing is known.
+Plan make_offline_plan(const Definitions& definitions, Instant now,
+                       const executor::Registry& executors);
+
+}  // namespace dkron::jobfile

@@ -1,0 +1,34 @@
+// The source's jobs, grouped into the trees that must move together. Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "domain/model/jobs/job.h"
+
+namespace dkron::migrate {
+
+// A job without a parent, followed by its descendants, parents first.
+using Tree = std::vector<model::Job>;
+
+struct Problem {
+  std::string job;
+  std::string why;
+};
+
+struct JobList {
+  std::vector<model::Job> jobs;
+  std::vector<Problem> unreadable;
+};
+
+// `text` is a response to GET /v1/jobs, or a file of jobs with that `name`.
+Result<JobList> read_job_list(std::string_view text, std::string_view name);
+
+struct Forest {
+  std::vector<Tree> trees;
+  std::vector<Problem> problems;  // Jobs that belong to no tree.
+};
+Forest arrange_trees(const JobList& list);
+
+}  // namespace dkron::migrate

@@ -1,0 +1,227 @@
+#include "tools/migrate/rest_cluster.h"
+
+#include <algorithm>
+#include <ctime>
+
+#include "domain/model/imported_history.h"
+#include "domain/model/jobs/job_json.h"
+#include "lib/net/http/http.h"
+
+namespace dkron::migrate {
+namespace {
+
+using codec::JsonValue;
+
+// Of the executions in one request, as JSON. A single larger one travels alone.
+constexpr std::size_t kBatchBytes = model::kImportedOutputLimitBytes;
+constexpr Duration kClockPrecision = milliseconds(100);
+constexpr Duration kClockPoll = milliseconds(20);
+constexpr int kClockSamplesLimit = 60;
+
+std::string path_of(const std::string& name) {
+  return "/v1/jobs/" + net::encode_segment(name);
+}
+
+// Null if the object has no such field.
+JsonValue field_of(const JsonValue& object, std::string_view name) {
+  if (!object.is(codec::ValueKind::Map)) return JsonValue("null");
+  for (const auto& [key, value] : object) {
+    if (key.text() == name) return value;
+  }
+  return JsonValue("null");
+}
+
+// The result refers to `body`.
+Result<JsonValue> json_of(const Result<std::string>& body) {
+  if (!body) return fail(body.error());
+  std::size_t offset = 0;
+  const auto value = codec::read_json_value(*body, &offset);
+  if (!value || !*value)
+    return fail(ErrorCode::Corrupt, "the response is not JSON; is this the address of the API?");
+  return **value;
+}
+
+Result<std::set<std::string>> names_in(const Result<std::string>& body, std::string_view field) {
+  const auto list = json_of(body);
+  if (!list) return fail(list.error());
+  std::set<std::string> names;
+  for (const auto& entry : *list) names.insert(field_of(entry.value, field).text());
+  return names;
+}
+
+std::optional<Instant> parse_http_date(const std::string& text) {
+  std::tm parts{};
+  if (strptime(text.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &parts) == nullptr) return std::nullopt;
+  return Instant::from_unix(timegm(&parts));
+}
+
+void append_time_field(std::string* body, std::string_view name, Instant time) {
+  if (!time.is_zero()) model::append_json_member(body, name, format_rfc3339(time));
+}
+
+// The JSON object is left open for further fields.
+std::string history_head(const model::Job& job, Counting counting) {
+  std::string body = counting == Counting::Add
+                         ? std::string("{\"add_to_counters\":true")
+                         : "{\"success_count\":" + std::to_string(std::max(job.success_count, 0)) +
+                               ",\"error_count\":" + std::to_string(std::max(job.error_count, 0));
+  append_time_field(&body, "last_success", job.last_success);
+  append_time_field(&body, "last_error", job.last_error);
+  if (counting == Counting::Raise) append_time_field(&body, "next", job.next);
+  model::append_json_member(&body, "status", job.status);
+  return body;
+}
+
+}  // namespace
+
+std::string definition_json(model::Job job) {
+  job.success_count = job.error_count = 0;
+  job.last_success = job.last_error = job.last_missed = job.next = Instant();
+  job.status.clear();
+  job.consecutive_failures = 0;
+  job.disabled_reason.clear();
+  job.is_success_overdue = false;
+  job.dependent_jobs.clear();
+  std::string text;
+  model::append_job(&text, job);
+  return text;
+}
+
+Result<std::string> RestCluster::call(const std::string& method, const std::string& path,
+                                      std::string body) {
+  auto response = send_(method, path, std::move(body));
+  if (!response) return fail(response.error());
+  const int status = response->status;
+  if (status / 100 == 2) return std::move(response->body);
+  const bool is_unsupported = status == 405 || status == 501;
+  const ErrorCode other = is_unsupported ? ErrorCode::Unsupported : ErrorCode::Internal;
+  return fail(status == 404 ? ErrorCode::NotFound : other,
+              label_ + " refused " + method + " " + path + ": " + response->body);
+}
+
+// Each response bounds the offset: the cluster's clock showed its Date while the request was open.
+Result<void> RestCluster::measure_clock(const Sleep& sleep) {
+  Duration lowest = -hours(24 * 365 * 100);
+  Duration highest = -lowest;
+  for (int i = 0; i < kClockSamplesLimit && highest - lowest > kClockPrecision; ++i) {
+    if (i > 0) sleep(kClockPoll);
+    const Instant sent = clock_.wall();
+    const auto response = send_("GET", "/v1/isleader", {});
+    if (!response) return fail(response.error());
+    const auto date = parse_http_date(response->date);
+    if (!date) {
+      return invalid("cannot read the clock of " + label_ +
+                     ": its responses have no Date header. Connect to it without a proxy");
+    }
+    lowest = std::max(lowest, *date - clock_.wall());
+    highest = std::min(highest, *date + seconds(1) - sent);
+  }
+  offset_ = lowest / 2 + highest / 2;
+  return {};
+}
+
+Result<std::string> RestCluster::leader_identity() {
+  const auto body = call("GET", "/v1/leader");
+  return json_of(body).map([](const JsonValue& leader) {
+    return field_of(leader, "Name").text() + " " + field_of(leader, "Addr").text() + " " +
+           field_of(leader, "Port").text();
+  });
+}
+
+Result<std::optional<model::Job>> RestCluster::find_job(const std::string& name) {
+  const auto body = call("GET", path_of(name));
+  if (!body && body.error().code == ErrorCode::NotFound) return std::nullopt;
+  const auto value = json_of(body);
+  if (!value) return fail(value.error());
+  auto job = model::read_exported_job(*value);
+  if (!job) return fail(job.error());
+  return std::move(*job);
+}
+
+Result<void> RestCluster::save_job(const model::Job& job) {
+  return call("POST", "/v1/jobs", definition_json(job)).map([](const auto&) {});
+}
+
+Result<std::vector<model::Execution>> RestCluster::executions(const std::string& name) {
+  const auto body = call("GET", path_of(name) + "/executions");
+  std::vector<model::Execution> all;
+  if (!body && body.error().code == ErrorCode::NotFound) return all;
+  const auto list = json_of(body);
+  if (!list) return fail(list.error());
+  for (const auto& entry : *list) {
+    auto execution = model::read_exported_execution(entry.value);
+    if (!execution) return fail(execution.error());
+    all.push_back(std::move(*execution));
+  }
+  return all;
+}
+
+Result<std::set<std::string>> RestCluster::running_jobs() {
+  return names_in(call("GET", "/v1/busy"), "job_name");
+}
+
+Result<void> RestCluster::delete_job(const std::string& name) {
+  const auto deleted = call("DELETE", path_of(name));
+  if (deleted || deleted.error().code == ErrorCode::NotFound) return {};
+  return fail(deleted.error());
+}
+
+Result<void> RestCluster::post_import(const std::string& name, std::string body) {
+  return call("POST", path_of(name) + "/import", std::move(body)).map([](const auto&) {});
+}
+
+Result<void> RestCluster::import_history(const model::Job& job,
+                                         const std::vector<model::Execution>& executions,
+                                         Counting counting) {
+  const std::string head = history_head(job, counting) + ",\"executions\":[";
+  std::string body = head;
+  std::size_t count = 0;
+  for (const model::Execution& execution : executions) {
+    std::string text;
+    model::append_listed_execution(&text, execution, TimeZone::utc(),
+                                   model::kImportedOutputLimitBytes);
+    const bool is_full = count == model::kImportedExecutionsLimit ||
+                         (count > 0 && body.size() + text.size() > kBatchBytes);
+    if (is_full) {
+      if (auto sent = post_import(job.name, body + "]}"); !sent) return sent;
+      body = head;
+      count = 0;
+    }
+    if (count++ > 0) body += ',';
+    body += text;
+  }
+  return post_import(job.name, body + "]}");
+}
+
+Result<void> RestCluster::enable_after(const model::Job& job, Instant after) {
+  std::string body = "{";
+  append_time_field(&body, "enable_after", after);
+  append_time_field(&body, "next", job.next);
+  return post_import(job.name, body + "}");
+}
+
+Result<Verdict> RestCluster::validate(const model::Job& job) {
+  std::string definition = definition_json(job);
+  // The server would close the connection on a body far over its limit.
+  if (definition.size() > model::kJobLimitBytes * 4)
+    return Verdict{"the job is larger than 256 KiB", false, {}};
+  const auto body = call("POST", "/v1/validate", std::move(definition));
+  const auto answer = json_of(body);
+  if (!answer) return fail(answer.error());
+  Verdict verdict{field_of(*answer, "error").text(), field_of(*answer, "runs").raw() == "true", {}};
+  for (const auto& warning : field_of(*answer, "warnings"))
+    verdict.warnings.push_back(warning.value.text());
+  return verdict;
+}
+
+Result<std::set<std::string>> RestCluster::executors() {
+  return names_in(call("GET", "/v1/executors"), "name");
+}
+
+Result<bool> RestCluster::is_scheduler_paused() {
+  const auto body = call("GET", "/v1/scheduler");
+  return json_of(body).map(
+      [](const auto& status) { return field_of(status, "paused").raw() == "true"; });
+}
+
+}  // namespace dkron::migrate

@@ -1,0 +1,323 @@
+#include "tools/simulate/virtual_cluster.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/runner/report.h"
+#include "core/state/applier.h"
+#include "core/state/calendars/calendars.h"
+#include "core/state/commands.h"
+#include "core/state/features.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+
+namespace dkron::simulate {
+namespace {
+
+constexpr std::string_view kLedgerPrefix = "l/";
+constexpr std::string_view kStatisticsPrefix = "d/";
+
+// Leaves out what has no effect on when a job runs, and would be copied with every run.
+model::Job without_payload(model::Job job) {
+  job.executor_config.reset();
+  job.metadata.reset();
+  job.processors.clear();
+  job.keep_executions = 1;
+  return job;
+}
+
+// The first scheduled time of a job that is created when the range starts, or that has a known
+// phase.
+Instant first_time(model::Job job, const cron::Schedule& schedule, Instant from) {
+  const Instant before = from - nanoseconds(1);
+  job.last_instant = Instant();
+  if (schedule.kind() != cron::Schedule::Kind::Every)
+    return model::next_activation(job, schedule, before);
+  if (job.next.is_zero())
+    return model::next_activation(job, schedule, job.starts_at == from ? before : from);
+  const Duration phase = (job.next - from) % schedule.interval();
+  job.last_instant = from + (phase < Duration(0) ? phase : phase - schedule.interval());
+  return model::next_activation(job, schedule, before);
+}
+
+Outcome outcome_of(const store::LedgerRow& row) {
+  switch (row.outcome()) {
+    case store::LedgerRow::LAUNCHED: return Outcome::Launched;
+    case store::LedgerRow::LATE: return Outcome::Late;
+    case store::LedgerRow::SKIPPED: return Outcome::Skipped;
+    default: return Outcome::Missed;
+  }
+}
+
+std::uint64_t count_times(const cron::Schedule& schedule, Instant first, Instant last) {
+  std::uint64_t count = 1;
+  for (Instant time = first; time < last; ++count) time = scheduler::following(schedule, time);
+  return count;
+}
+
+}  // namespace
+
+VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup& group,
+                               Events& events)
+    : surroundings_(surroundings),
+      events_(events),
+      loop_(surroundings.scenario.from - nanoseconds(1)),
+      nodes_(node_lane_, loop_, node_callbacks()),
+      launcher_(services_on(launcher_lane_), group_ids_, kRangeLimit),
+      runner_(services_on(runner_lane_), group_ids_),
+      outage_timer_(outage_lane_.make_timer()) {
+  status_ = create_jobs(group);
+  if (!status_) return;
+  take_over();
+  loop_.run_tasks();
+}
+
+runner::Services VirtualCluster::services_on(VirtualLoop::Lane& lane) {
+  return {.loop = lane,
+          .clock = loop_,
+          .workers = lane,
+          .store = store_,
+          .index = index_,
+          .nodes = nodes_,
+          .propose = [this](std::vector<raft::Command> commands, raft::ProposeCallback done,
+                            bool) { propose(std::move(commands), std::move(done)); },
+          .server_zone = surroundings_.scenario.server_zone,
+          .random = surroundings_.random,
+          .counters = surroundings_.counters};
+}
+
+VirtualNodes::Callbacks VirtualCluster::node_callbacks() {
+  return {.on_start =
+              [this](std::uint64_t uid) {
+                record(Event::Kind::Started, uid);
+                return surroundings_.scenario.jobs[jobs_[uid - 1].number].duration;
+              },
+          .on_end =
+              [this](std::uint64_t uid, const model::Execution& run) {
+                record(run.success ? Event::Kind::Finished : Event::Kind::Cancelled, uid);
+                // The count of consecutive failures outlasts the run.
+                if (!run.success && jobs_[uid - 1].job.disable_after_failures > 0) ++generation_;
+              },
+          .deliver_result =
+              [this](std::uint64_t uid, const model::Execution& run) {
+                propose({runner::done_command(uid, run, now(), surroundings_.random)},
+                        [](const auto&) {});
+              }};
+}
+
+Result<void> VirtualCluster::create_jobs(const JobGroup& group) {
+  store::SetClusterVersionCommand version;
+  version.set_version(state::kMaxClusterVersion);
+  if (auto raised = submit(state::make_command(state::Kind::SetClusterVersion, version)); !raised)
+    return raised;
+  jobs_.reserve(group.size());
+  for (const JobNumber number : group) {
+    if (auto created = create_job(number); !created) {
+      return invalid("job " + surroundings_.scenario.jobs[number].job.name + ": " +
+                     created.error().message);
+    }
+  }
+  return {};
+}
+
+Result<void> VirtualCluster::create_calendars(const model::Job& job) {
+  const Scenario& scenario = surroundings_.scenario;
+  for (const auto* names : {&job.only_on, &job.not_on}) {
+    for (const std::string& name : *names) {
+      const auto stored = state::find_calendar(store_.reader(), name);
+      if (!stored) return fail(stored.error());
+      if (*stored) continue;
+      const auto command = state::plan_change(store_.reader(), {name, scenario.calendars.at(name)},
+                                              scenario.server_zone, now());
+      if (!command) return fail(command.error());
+      if (auto set = submit(state::make_command(state::Kind::SetCalendar, *command)); !set)
+        return set;
+    }
+  }
+  return {};
+}
+
+Result<void> VirtualCluster::create_job(JobNumber number) {
+  const Scenario& scenario = surroundings_.scenario;
+  ClusterJob& created =
+      jobs_.emplace_back(ClusterJob{number, without_payload(scenario.jobs[number].job)});
+  model::Job& job = created.job;
+  if (auto stored = create_calendars(job); !stored) return stored;
+  if (auto read = state::read_days(store_.reader(), &job); !read) return read;
+  store::SetJobCommand command;
+  *command.mutable_definition() = model::to_definition(job);
+  command.set_calendars_revision(job.calendars_revision);
+  model::set_time(command.mutable_now(), now());
+  if (!job.is_child()) {
+    auto schedule = model::parse_schedule(job, scenario.server_zone);
+    if (!schedule) return fail(schedule.error());
+    job.next = first_time(job, *schedule, scenario.from);
+    if (!job.next.is_zero()) model::set_time(command.mutable_next(), job.next);
+    created.schedule = std::move(*schedule);
+  }
+  return submit(state::make_command(state::Kind::SetJob, command));
+}
+
+void VirtualCluster::await_outage() {
+  if (past_outages_ == surroundings_.outages.size()) return;
+  const Outage outage = surroundings_.outages[past_outages_++];
+  outage_timer_->start(outage.from - now(), [this, outage] {
+    has_leader_ = false;
+    runner_.stop();
+    launcher_.stop();
+    nodes_.lose_leader();
+    outage_timer_->start(outage.to - now(), [this] {
+      nodes_.find_leader();
+      outage_lane_.post([this] { take_over(); });
+    });
+  });
+}
+
+// The steps of a new leader; see leader::Office.
+void VirtualCluster::take_over() {
+  auto work = state::list_open_work(store_.reader());
+  if (!work) {
+    status_ = fail(work.error());
+    return;
+  }
+  runner_.start();
+  runner_.take_over(std::move(*work), [this](const Result<void>& taken) {
+    if (!taken) status_ = taken;
+    launcher_.start();
+    has_leader_ = true;
+    await_outage();
+  });
+}
+
+bool VirtualCluster::step() {
+  return status_ && loop_.run_next_timer(surroundings_.scenario.to);
+}
+
+void VirtualCluster::finish() {
+  const auto scanned =
+      store_.reader().scan(kLedgerPrefix, store::keys::end_of(kLedgerPrefix),
+                           [this](std::string_view key, std::string_view value) {
+                             store::LedgerRow row;
+                             if (row.ParseFromArray(value.data(), static_cast<int>(value.size())))
+                               record_row(key, row);
+                             return true;
+                           });
+  if (!scanned) status_ = scanned;
+}
+
+bool VirtualCluster::is_idle() const {
+  if (!has_leader_ || !nodes_.is_idle()) return false;
+  const Instant earliest = std::max(now(), settles_at());
+  return std::ranges::all_of(jobs_, [earliest](const ClusterJob& job) {
+    return job.next.is_zero() || job.next >= earliest;
+  });
+}
+
+void VirtualCluster::skip_to(std::size_t position, Instant next) {
+  state::JobSummary job;
+  if (jobs_[position].next == next || !index_.find(position + 1, &job)) return;
+  const auto moved = submit(runner::set_next_command(job.uid, job.schedule_revision, next, now()));
+  if (!moved) status_ = moved;
+}
+
+void VirtualCluster::propose(std::vector<raft::Command> commands, raft::ProposeCallback done) {
+  node_lane_.post([this, commands = std::move(commands), done = std::move(done)] {
+    auto outcomes = apply(commands);
+    if (outcomes) return done(std::move(outcomes));
+    status_ = fail(outcomes.error());
+  });
+}
+
+Result<void> VirtualCluster::submit(const raft::Command& command) {
+  const auto outcomes = apply({&command, 1});
+  if (!outcomes) return fail(outcomes.error());
+  const raft::Outcome& outcome = outcomes->front();
+  if (outcome.code != ErrorCode::Ok) return fail(outcome.code, outcome.message);
+  return {};
+}
+
+// One entry of the log.
+Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::Command> commands) {
+  state::Changes changes;
+  state::Applier applier(store_.batch(), ++log_index_, changes, &definitions_);
+  std::vector<raft::Outcome> outcomes;
+  for (const raft::Command& command : commands) {
+    auto outcome = applier.apply({command.kind, command.version, 0, command.payload});
+    if (!outcome) return fail(outcome.error());
+    outcomes.push_back(std::move(*outcome));
+    const auto kind = static_cast<state::Kind>(command.kind);
+    if (kind == state::Kind::Launch || kind == state::Kind::DependentRun) last_launch_ = now();
+  }
+  applier.write_deferred();
+  if (auto taken = take_ledger_rows(); !taken) return fail(taken.error());
+  if (auto committed = store_.commit(); !committed) return fail(committed.error());
+  for (const state::Change& change : changes) publish(change);
+  return outcomes;
+}
+
+// Moves new ledger rows from the batch to the events, so that the store neither trims nor folds
+// them. A queued row stays in the store until the apply rules have settled it.
+Result<void> VirtualCluster::take_ledger_rows() {
+  store::Overlay& batch = store_.batch();
+  // Writing a key that the batch already has keeps the iterator valid.
+  for (const auto& [key, value] : batch.changes()) {
+    if (key.starts_with(kStatisticsPrefix)) batch.erase(key);
+    if (!key.starts_with(kLedgerPrefix)) continue;
+    if (!value) {
+      if (const auto queued = store_.rows().find(key); queued != store_.rows().end())
+        batch.put(key, queued->second);
+      continue;
+    }
+    store::LedgerRow row;
+    if (!row.ParseFromString(*value)) return fail(ErrorCode::Corrupt, "unreadable ledger row");
+    if (row.outcome() == store::LedgerRow::SKIPPED && row.reason() == store::LedgerRow::QUEUED)
+      continue;
+    record_row(key, row);
+    batch.erase(key);
+  }
+  return {};
+}
+
+void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& stored) {
+  const std::uint64_t uid = store::keys::read_u64(key.substr(kLedgerPrefix.size()));
+  record(Event::Kind::Decided, uid);
+  LedgerRow& row = events_.back().row;
+  row.first = model::get_time(stored.first());
+  row.last = model::get_time(stored.last());
+  row.count = stored.count_is_minimum() ? count_times(*jobs_[uid - 1].schedule, row.first, row.last)
+                                        : stored.count();
+  row.outcome = outcome_of(stored);
+  row.reason = state::reason_name(stored.reason());
+  row.group = stored.group();
+  row.blocked_by = stored.blocked_by();
+  if (state::JobRef blocker;
+      !stored.blocked_by_job().empty() && index_.find(stored.blocked_by_job(), &blocker))
+    row.blocked_by_job = jobs_[blocker.uid - 1].number;
+}
+
+void VirtualCluster::publish(const state::Change& change) {
+  if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
+    index_.apply(*changed);
+    ClusterJob& job = jobs_[changed->summary.uid - 1];
+    job.next = changed->summary.next;
+    if (changed->definition_changed) ++generation_;
+    if (changed->definition_changed && changed->summary.disabled && !job.job.disabled)
+      record(Event::Kind::Stopped, changed->summary.uid);
+  } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
+    index_.apply(*deleted);
+    jobs_[deleted->uid - 1].next = Instant();
+    ++generation_;
+    record(Event::Kind::Stopped, deleted->uid);
+  }
+  state::notify(launcher_, change);
+  state::notify(runner_, change);
+}
+
+void VirtualCluster::record(Event::Kind kind, std::uint64_t uid) {
+  events_.push_back({kind, jobs_[uid - 1].number, now()});
+}
+
+}  // namespace dkron::simulate

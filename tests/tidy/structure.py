@@ -1,0 +1,59 @@
+"""The rules for the layout of src/ (docs/internals/architecture.md)."""
+
+import collections
+import pathlib
+import re
+
+# From the top down. A folder includes only folders that come after it here.
+GROUPS = {
+    "tools": "cli jobfile simulate migrate dkron4",
+    "agent": "agent",
+    "roles": "server api leader node",
+    "coordination": "cluster recover rpc gossip",
+    "core": "archive runner scheduler state",
+    "extensions": "executor processor notify plugin discovery oidc",
+    "storage": "raft store",
+    "domain": "auth secrets config model",
+    "lib": "cloud process net cron codec telemetry base",
+}
+ORDER = " ".join(GROUPS.values()).split()
+MAX_FILES_PER_FOLDER = 42
+MAX_FILES_PER_CLASS = 4
+
+INCLUDE = re.compile(r'^#include "([\w/.]+)"', re.MULTILINE)
+METHOD = re.compile(r"^(?:[A-Za-z][^(=\n]*[ *&])?((?:[A-Z]\w+::)+)~?\w+\(", re.MULTILINE)
+TEST_CODE = re.compile(r"test|fixture|^fake_")
+
+
+def library_of(path):
+    """The folder whose namespace and library a file belongs to. The path is relative to src/."""
+    return "agent" if path.parts[0] == "agent" else path.parts[1]
+
+
+def check_includes(path, text):
+    library = library_of(path)
+    if library not in GROUPS.get(path.parts[0], "").split():
+        yield f"src/{path}: the folder is not listed in tests/tidy/structure.py"
+        return
+    for included in map(pathlib.Path, INCLUDE.findall(text)):
+        if included.parts[0] in GROUPS and library_of(included) not in ORDER[ORDER.index(library):]:
+            yield f"src/{path}: {library} must not include {included}"
+
+
+def find_problems(source):
+    folders = collections.Counter()
+    classes = collections.defaultdict(set)
+    for file in sorted([*source.rglob("*.h"), *source.rglob("*.cpp")]):
+        path, text = file.relative_to(source), file.read_text()
+        yield from check_includes(path, text)
+        if TEST_CODE.search(path.name):
+            continue
+        folders[path.parent] += 1
+        for name in METHOD.findall(text):
+            classes[f"{library_of(path)}::{name.rstrip(':')}"].add(path)
+    for folder, count in folders.items():
+        if count > MAX_FILES_PER_FOLDER:
+            yield f"src/{folder}: {count} source files, at most {MAX_FILES_PER_FOLDER}; divide it by subject"
+    for name, files in classes.items():
+        if len(files) > MAX_FILES_PER_CLASS:
+            yield f"{name} has methods in {len(files)} files, at most {MAX_FILES_PER_CLASS}; split the class"
