@@ -1,5 +1,4 @@
-# The generated code of the files below, without our warnings. dkron_proto is what the model needs,
-# dkron_services what speaks gRPC.
+# The generated code of the files below, without our warnings.
 set(GENERATED ${CMAKE_CURRENT_BINARY_DIR})
 
 # dkron_generate(<variable> <path without .proto> <suffix> <arguments of protoc>...): sets the variable
@@ -22,14 +21,19 @@ endforeach()
 add_library(dkron_proto STATIC ${MESSAGES})
 target_include_directories(dkron_proto SYSTEM PUBLIC ${GENERATED})
 target_link_libraries(dkron_proto PUBLIC protobuf::libprotobuf)
+target_precompile_headers(dkron_proto PRIVATE <google/protobuf/generated_message_bases.h>
+  <google/protobuf/map_field_inl.h> <google/protobuf/message.h> <google/protobuf/wire_format.h>)
+# The messages that no execution needs; see dkron_library.
+set(cold ${MESSAGES})
+list(FILTER cold EXCLUDE REGEX "/(store|journal|dispatch|v1/dkron)\\.pb")
+set_source_files_properties(${cold} PROPERTIES COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}")
 
-foreach(name cluster types/v1/dkron types/dkron types/v1/pro types/pro)
-  dkron_generate(SERVICES ${name} grpc.pb --grpc_out=${GENERATED}
-                 --plugin=protoc-gen-grpc=${DKRON_GRPC_PLUGIN})
-endforeach()
-add_library(dkron_services STATIC ${SERVICES})
-target_link_libraries(dkron_services PUBLIC dkron_proto gRPC::grpc++)
+# The program calls and serves gRPC methods by name. Only a test's stand-in for an old Dkron server needs stubs.
+dkron_generate(STUBS types/dkron grpc.pb --grpc_out=${GENERATED} --plugin=protoc-gen-grpc=${DKRON_GRPC_PLUGIN})
+add_library(dkron_test_stubs STATIC EXCLUDE_FROM_ALL ${STUBS})
+target_link_libraries(dkron_test_stubs PUBLIC dkron_proto gRPC::grpc++ PRIVATE dkron_unoptimised)
+
 # What lint needs in order to parse our sources.
-add_custom_target(dkron_generated DEPENDS ${MESSAGES} ${SERVICES})
+add_custom_target(dkron_generated DEPENDS ${MESSAGES} ${STUBS})
 # Generated files have the same private names.
-set_target_properties(dkron_proto dkron_services PROPERTIES UNITY_BUILD OFF)
+set_target_properties(dkron_proto dkron_test_stubs PROPERTIES UNITY_BUILD OFF)

@@ -10,7 +10,7 @@
 #include "coordination/rpc/server/server_call.h"
 #include "coordination/rpc/test_support.h"
 #include "types/dkron.grpc.pb.h"
-#include "types/v1/dkron.grpc.pb.h"
+#include "types/v1/dkron.pb.h"
 
 namespace dkron::rpc {
 namespace {

@@ -5,14 +5,16 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpcpp/impl/codegen/server_callback_handlers.h>
 #include <grpcpp/resource_quota.h>
 
 #include <algorithm>
+#include <deque>
 #include <exception>
 #include <span>
 #include <utility>
 
-#include "cluster.grpc.pb.h"
+#include "cluster.pb.h"
 #include "coordination/rpc/dispatch/dispatch_messages.h"
 #include "coordination/rpc/dispatch/dispatch_service.h"
 #include "coordination/rpc/grpc_setup.h"
@@ -25,15 +27,14 @@
 #include "health.pb.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
-#include "types/dkron.grpc.pb.h"
-#include "types/pro.grpc.pb.h"
-#include "types/v1/dkron.grpc.pb.h"
-#include "types/v1/pro.grpc.pb.h"
+#include "types/dkron.pb.h"
+#include "types/pro.pb.h"
+#include "types/v1/dkron.pb.h"
+#include "types/v1/pro.pb.h"
 
 namespace dkron::rpc {
 namespace {
 
-namespace old_family = ::types;
 using grpc::ByteBuffer;
 using Context = grpc::CallbackServerContext;
 
@@ -181,50 +182,58 @@ class Desk {
 // Only reflection uses these.
 [[gnu::used]] const void* const kHealthDescriptors = &::descriptor_table_health_2eproto;
 
-// Serves the unary methods of a generated service from a table. Each method of the service must
-// have a row.
-template <class Generated>
-class TableService final : public Generated::Service {
+constexpr const char* kDkronService = "types.v1.Dkron";
+constexpr const char* kOldDkronService = "types.Dkron";
+constexpr const char* kAgentService = "types.v1.AgentService";
+constexpr const char* kOldAgentService = "types.Agent";
+
+using grpc::internal::RpcServiceMethod;
+
+// Serves the unary methods of a protobuf service from a table. Each method must have a row.
+class TableService final : public grpc::Service {
  public:
-  TableService(Desk& desk, std::span<const MethodRow> table) {
-    const auto* service = google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(
-        Generated::service_full_name());
+  TableService(Desk& desk, const std::string& name, std::span<const MethodRow> table) {
+    const auto* service =
+        google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
     DK_ASSERT(service != nullptr);
     for (int index = 0; index < service->method_count(); ++index) {
       const auto row = std::ranges::find_if(table, [&](const MethodRow& method) {
         return service->method(index)->name() == method.name;
       });
       DK_ASSERT(row != table.end());
-      this->MarkMethodRawCallback(
-          index, new grpc::internal::CallbackUnaryHandler<ByteBuffer, ByteBuffer>(
-                     [&desk, &method = *row](Context* context, const ByteBuffer* request,
-                                             ByteBuffer* response) {
-                       return desk.start(context, request, response, method);
-                     }));
+      paths_.push_back("/" + name + "/" + service->method(index)->name());
+      AddMethod(new RpcServiceMethod(paths_.back().c_str(), RpcServiceMethod::NORMAL_RPC, nullptr));
+      MarkMethodRawCallback(index,
+                            new grpc::internal::CallbackUnaryHandler<ByteBuffer, ByteBuffer>(
+                                [&desk, &method = *row](Context* context, const ByteBuffer* request,
+                                                        ByteBuffer* response) {
+                                  return desk.start(context, request, response, method);
+                                }));
     }
-  }
-};
-
-template <class Base>
-class AgentMethods final : public Base {
- public:
-  explicit AgentMethods(Desk& desk) : desk_(desk) {}
-  ServerRun::Reactor* AgentRun(Context* context, const ByteBuffer* request) override {
-    return desk_.start_run(context, request);
   }
 
  private:
-  Desk& desk_;
+  std::deque<std::string> paths_;  // gRPC keeps pointers to them.
 };
-using Agent = AgentMethods<
-    types::v1::AgentService::WithRawCallbackMethod_AgentRun<types::v1::AgentService::Service>>;
-using OldAgent =
-    AgentMethods<old_family::Agent::WithRawCallbackMethod_AgentRun<old_family::Agent::Service>>;
+
+class AgentRunService final : public grpc::Service {
+ public:
+  AgentRunService(Desk& desk, const std::string& name) : path_("/" + name + "/AgentRun") {
+    AddMethod(new RpcServiceMethod(path_.c_str(), RpcServiceMethod::SERVER_STREAMING, nullptr));
+    MarkMethodRawCallback(
+        0, new grpc::internal::CallbackServerStreamingHandler<ByteBuffer, ByteBuffer>(
+               [&desk](Context* context, const ByteBuffer* request) {
+                 return desk.start_run(context, request);
+               }));
+  }
+
+ private:
+  std::string path_;  // gRPC keeps a pointer to it.
+};
 
 class DispatchService final : public grpc::Service {
  public:
   explicit DispatchService(Desk& desk) {
-    using grpc::internal::RpcServiceMethod;
     AddMethod(new RpcServiceMethod(kDispatchPath, RpcServiceMethod::BIDI_STREAMING, nullptr));
     MarkMethodRawCallback(0,
                           new grpc::internal::CallbackBidiHandler<ByteBuffer, ByteBuffer>(
@@ -239,14 +248,14 @@ class GrpcServer final : public Server {
         has_acl_(is_server_ && services.access.authenticator != nullptr &&
                  services.access.authenticator->is_acl_enabled()),
         desk_(loop, services),
-        dkron_(desk_, dkron_methods()),
-        old_dkron_(desk_, dkron_methods()),
-        pro_(desk_, pro_methods()),
-        old_pro_(desk_, pro_methods()),
-        agent_(desk_),
-        old_agent_(desk_),
+        dkron_(desk_, kDkronService, dkron_methods()),
+        old_dkron_(desk_, kOldDkronService, dkron_methods()),
+        pro_(desk_, "types.v1.DkronPro", pro_methods()),
+        old_pro_(desk_, "types.DkronPro", pro_methods()),
+        agent_(desk_, kAgentService),
+        old_agent_(desk_, kOldAgentService),
         dispatch_(desk_),
-        cluster_(desk_, cluster_methods()) {}
+        cluster_(desk_, "dkron.v1.Cluster", cluster_methods()) {}
 
   ~GrpcServer() override {
     if (server_ == nullptr) return;
@@ -266,14 +275,14 @@ class GrpcServer final : public Server {
   bool has_acl_;
   bool is_stopping_ = false;
   Desk desk_;
-  TableService<types::v1::Dkron> dkron_;
-  TableService<old_family::Dkron> old_dkron_;
-  TableService<types::v1::DkronPro> pro_;
-  TableService<old_family::DkronPro> old_pro_;
-  Agent agent_;
-  OldAgent old_agent_;
+  TableService dkron_;
+  TableService old_dkron_;
+  TableService pro_;
+  TableService old_pro_;
+  AgentRunService agent_;
+  AgentRunService old_agent_;
   DispatchService dispatch_;
-  TableService<dkron::v1::Cluster> cluster_;
+  TableService cluster_;
   GenericService generic_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<grpc::Server> server_;
@@ -317,12 +326,10 @@ void GrpcServer::show_health(bool is_serving) {
   auto* health = server_->GetHealthCheckService();
   if (health == nullptr) return;
   health->SetServingStatus("", is_serving);
-  for (const char* name :
-       {types::v1::AgentService::service_full_name(), old_family::Agent::service_full_name()})
+  for (const char* name : {kAgentService, kOldAgentService})
     health->SetServingStatus(name, is_serving);
   if (!is_server_) return;
-  for (const char* name :
-       {types::v1::Dkron::service_full_name(), old_family::Dkron::service_full_name()})
+  for (const char* name : {kDkronService, kOldDkronService})
     health->SetServingStatus(name, is_serving);
 }
 
