@@ -4,12 +4,12 @@
 #include <string>
 
 #include "extensions/discovery/aws.h"
-#include "extensions/discovery/aws_credentials.h"
 #include "extensions/discovery/azure.h"
 #include "extensions/discovery/discovery.h"
 #include "extensions/discovery/gce.h"
-#include "extensions/discovery/google_token.h"
 #include "extensions/discovery/names.h"
+#include "lib/cloud/aws_credentials.h"
+#include "lib/cloud/google_token.h"
 
 namespace {
 
@@ -34,10 +34,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                           discovery::AwsAddressType::PublicV6}) {
     check(discovery::parse_aws_instances(text, type, 8946));
   }
-  discovery::explain_aws_error(text);
-  discovery::explain_json_error(text);
-  discovery::read_aws_profile(text, "default");
-  if (const auto credentials = discovery::parse_aws_credentials(text);
+  cloud::explain_aws_error(text);
+  cloud::explain_json_error(text);
+  cloud::read_aws_profile(text, "default");
+  if (const auto credentials = cloud::parse_aws_credentials(text);
       credentials && credentials->secret_access_key.empty()) {
     std::abort();
   }
@@ -45,10 +45,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(discovery::parse_gce_instances(text, {"", "role", "dkron", ""}, 8946));
   check(discovery::parse_azure_interfaces(text, "role", "dkron", 8946));
   check(discovery::parse_azure_interfaces(text, "", "", 8946));
-  if (const auto account = discovery::parse_service_account(text)) {
-    discovery::make_google_assertion(*account, "scope", Instant::from_unix(0));
+  if (const auto account = cloud::parse_service_account(text)) {
+    cloud::make_google_assertion(*account, "scope", Instant::from_unix(0));
   }
-  if (const auto url = discovery::split_api_url(text); url && !url->path.starts_with('/')) {
+  if (const auto url = cloud::split_api_url(text); url && !url->path.starts_with('/')) {
     std::abort();
   }
   return 0;

@@ -22,7 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto same = discovery::parse_provider_text(again);
   const bool is_long = again.size() > discovery::kProviderTextLimit;
   if (!is_long && (!same || same->size() != parameters->size())) std::abort();
-  for (const auto& [key, value] : is_long ? discovery::Parameters() : *parameters) {
+  for (const auto& [key, value] : is_long ? cloud::Parameters() : *parameters) {
     // Bytes that are no UTF-8 come back from Go's quoting as \x escapes, so nothing is lost.
     const auto found = same->find(key);
     if (found == same->end() || found->second != value) std::abort();

@@ -8,10 +8,10 @@
 #include <pugixml.hpp>
 #include <utility>
 
-#include "extensions/discovery/aws.h"
-#include "extensions/discovery/aws_credentials.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/base64.h"
+#include "lib/cloud/aws_credentials.h"
+#include "lib/cloud/aws_service.h"
 
 namespace dkron::archive {
 namespace {
@@ -41,7 +41,7 @@ std::optional<Error> find_s3_error(const net::FetchResult& response) {
 }
 
 // A bucket with Object Lock refuses uploads without it. A system in FIPS mode has no MD5.
-void add_content_md5(discovery::AwsRequest* request) {
+void add_content_md5(cloud::AwsRequest* request) {
   std::string digest(MD5_DIGEST_LENGTH, '\0');
   if (::EVP_Digest(request->body.data(), request->body.size(),
                    reinterpret_cast<unsigned char*>(digest.data()), nullptr, ::EVP_md5(),
@@ -52,19 +52,18 @@ void add_content_md5(discovery::AwsRequest* request) {
 }  // namespace
 
 Result<S3Client> S3Client::open(std::string bucket, const std::atomic<bool>* canceled) {
-  const discovery::Query query{.parameters = {},
-                               .deadline = system_clock().steady() + kS3LoginLimit};
-  discovery::CloudSession session("cannot log in to S3", query, discovery::process_environment);
+  const cloud::Query query{.parameters = {}, .deadline = system_clock().steady() + kS3LoginLimit};
+  cloud::CloudSession session("cannot log in to S3", query, cloud::process_environment);
   S3Client client;
   client.bucket_ = std::move(bucket);
   client.canceled_ = canceled;
   client.endpoint_ = session.setting("", {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
-  if (!client.endpoint_.empty() && !discovery::split_api_url(client.endpoint_))
+  if (!client.endpoint_.empty() && !cloud::split_api_url(client.endpoint_))
     return invalid("AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL is not an http or https URL");
   client.region_ = session.setting("", {"AWS_REGION", "AWS_DEFAULT_REGION"});
   if (client.region_.empty()) client.region_ = "us-east-1";
-  if (!discovery::is_aws_region(client.region_)) return invalid("AWS_REGION is not a region");
-  auto credentials = discovery::find_aws_credentials(&session, client.region_);
+  if (!cloud::is_aws_region(client.region_)) return invalid("AWS_REGION is not a region");
+  auto credentials = cloud::find_aws_credentials(&session, client.region_);
   if (!credentials) return fail(std::move(credentials.error()));
   client.credentials_ = std::move(*credentials);
   return client;
@@ -79,8 +78,7 @@ Result<net::FetchResult> S3Client::send(const S3Request& request) {
     // S3 names the bucket's region when it refuses a request that was signed for another one.
     const std::string region(response ? net::find_header(response->headers, "X-Amz-Bucket-Region")
                                       : "");
-    const bool is_elsewhere =
-        !region.empty() && region != region_ && discovery::is_aws_region(region);
+    const bool is_elsewhere = !region.empty() && region != region_ && cloud::is_aws_region(region);
     if (is_elsewhere) region_ = region;
     const bool is_final =
         error->code == ErrorCode::InvalidArgument || error->code == ErrorCode::Canceled;
@@ -92,26 +90,25 @@ Result<net::FetchResult> S3Client::send(const S3Request& request) {
 Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
   // Amazon's certificate does not cover a bucket name with dots as a part of the host name.
   const bool is_in_host = endpoint_.empty() && bucket_.find('.') == std::string::npos;
-  const auto api = discovery::split_api_url(
-      endpoint_.empty() ? discovery::aws_service_url(is_in_host ? bucket_ + ".s3" : "s3", region_)
+  const auto api = cloud::split_api_url(
+      endpoint_.empty() ? cloud::aws_service_url(is_in_host ? bucket_ + ".s3" : "s3", region_)
                         : endpoint_);
   if (!api) return fail(api.error());
-  discovery::AwsRequest to_sign{request.method, api->host, api->path, {}, request.body};
+  cloud::AwsRequest to_sign{request.method, api->host, api->path, {}, request.body};
   if (request.method == "PUT") add_content_md5(&to_sign);
   if (!to_sign.path.ends_with('/')) to_sign.path += '/';
-  to_sign.path +=
-      discovery::encode_aws_path(is_in_host ? request.key : bucket_ + "/" + request.key);
+  to_sign.path += cloud::encode_aws_path(is_in_host ? request.key : bucket_ + "/" + request.key);
   for (const auto& [name, value] : request.query) {
     to_sign.query.append(to_sign.query.empty() ? "" : "&")
         .append(name)
         .append("=")
-        .append(discovery::encode_for_aws(value));
+        .append(cloud::encode_for_aws(value));
   }
   net::FetchOptions options;
   options.method = request.method;
   options.url = api->origin + to_sign.path + (to_sign.query.empty() ? "" : "?") + to_sign.query;
   options.headers =
-      discovery::sign_aws_request(to_sign, credentials_, region_, "s3", system_clock().wall());
+      cloud::sign_aws_request(to_sign, credentials_, region_, "s3", system_clock().wall());
   options.headers.emplace_back("Accept-Encoding", "identity");
   options.body = std::move(to_sign.body);
   options.timeout = request.make_receiver ? kS3DownloadLimit : kS3RequestLimit;

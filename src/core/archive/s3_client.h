@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/aws_signature.h"
+#include "lib/cloud/aws_signature.h"
 #include "lib/net/http/http_session.h"
 
 namespace dkron::archive {
@@ -38,7 +38,7 @@ class S3Client {
   std::string bucket_;
   std::string region_;
   std::string endpoint_;  // Empty: Amazon's.
-  discovery::AwsCredentials credentials_;
+  cloud::AwsCredentials credentials_;
   const std::atomic<bool>* canceled_ = nullptr;
   net::HttpSession session_;
 };

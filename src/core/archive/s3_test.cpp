@@ -8,7 +8,7 @@
 
 #include "core/archive/s3_files.h"
 #include "core/archive/snapshot_destination.h"
-#include "extensions/discovery/cloud_test_support.h"
+#include "lib/cloud/cloud_test_support.h"
 
 namespace dkron::archive {
 namespace {
@@ -32,7 +32,7 @@ TEST(AutomaticSnapshots, files_that_people_named_do_not_count) {
     EXPECT_FALSE(is_automatic_snapshot(name)) << name;
 }
 
-class S3Test : public discovery::test::CloudTest {
+class S3Test : public cloud::test::CloudTest {
  protected:
   S3Test() {
     ::setenv("AWS_ENDPOINT_URL_S3", url_.c_str(), 1);

@@ -1,9 +1,9 @@
 #include "extensions/discovery/aws.h"
 
-#include "extensions/discovery/aws_credentials.h"
-#include "extensions/discovery/aws_signature.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_credentials.h"
+#include "lib/cloud/aws_signature.h"
 
 namespace dkron::discovery {
 namespace {
@@ -12,14 +12,14 @@ constexpr int kInstancesPerPage = 500;
 
 // What one call asks for, page by page.
 struct AwsListing {
-  ApiUrl api;
+  cloud::ApiUrl api;
   std::string region;
-  AwsCredentials credentials;
+  cloud::AwsCredentials credentials;
   std::string parameters;  // Without the page.
   AwsAddressType type = AwsAddressType::PrivateV4;
 };
 
-Result<AwsAddressType> read_type(const CloudSession& session) {
+Result<AwsAddressType> read_type(const cloud::CloudSession& session) {
   const std::string text = session.setting("addr_type");
   if (text.empty() || text == "private_v4") return AwsAddressType::PrivateV4;
   if (text == "public_v4") return AwsAddressType::PublicV4;
@@ -34,16 +34,16 @@ std::string filter(int number, const std::string& name, const std::string& value
          ".Value.1=" + net::encode_query(value);
 }
 
-Result<ApiUrl> find_api(const CloudSession& session, const std::string& region) {
+Result<cloud::ApiUrl> find_api(const cloud::CloudSession& session, const std::string& region) {
   std::string url = session.setting("endpoint", {"AWS_ENDPOINT_URL_EC2", "AWS_ENDPOINT_URL"});
-  if (url.empty()) url = aws_service_url("ec2", region);
-  auto api = split_api_url(url);
+  if (url.empty()) url = cloud::aws_service_url("ec2", region);
+  auto api = cloud::split_api_url(url);
   if (!api) return session.failed(api.error().code, api.error().message);
   if (api->path.find_first_of("?#") == api->path.npos) return api;
   return session.failed(ErrorCode::InvalidArgument, "the API URL must not contain a query");
 }
 
-Result<AwsListing> make_aws_listing(CloudSession* session) {
+Result<AwsListing> make_aws_listing(cloud::CloudSession* session) {
   const std::string service = session->setting("service");
   const bool names_task =
       !session->setting("ecs_cluster").empty() || !session->setting("ecs_family").empty();
@@ -61,13 +61,13 @@ Result<AwsListing> make_aws_listing(CloudSession* session) {
   if (!type) return fail(type.error());
   AwsListing listing;
   listing.type = *type;
-  auto region = find_aws_region(session);
+  auto region = cloud::find_aws_region(session);
   if (!region) return fail(std::move(region.error()));
   listing.region = std::move(*region);
   auto api = find_api(*session, listing.region);
   if (!api) return fail(std::move(api.error()));
   listing.api = std::move(*api);
-  auto credentials = find_aws_credentials(session, listing.region);
+  auto credentials = cloud::find_aws_credentials(session, listing.region);
   if (!credentials) return fail(std::move(credentials.error()));
   listing.credentials = std::move(*credentials);
   listing.parameters = "Action=DescribeInstances&Version=2016-11-15" +
@@ -77,50 +77,42 @@ Result<AwsListing> make_aws_listing(CloudSession* session) {
   return listing;
 }
 
-Result<AddressPage> ask_aws_page(const CloudSession& session, const AwsListing& listing,
-                                 const std::string& page) {
-  CloudRequest request{.what = "error describing instances",
-                       .url = listing.api.origin + listing.api.path,
-                       .method = "POST"};
+Result<AddressPage> ask_aws_page(const cloud::CloudSession& session, const AwsListing& listing,
+                                 const std::string& page, std::uint16_t port) {
+  cloud::CloudRequest request{.what = "error describing instances",
+                              .url = listing.api.origin + listing.api.path,
+                              .method = "POST"};
   request.body = listing.parameters;
   if (!page.empty()) request.body += "&NextToken=" + net::encode_query(page);
-  request.explain = &explain_aws_error;
-  const AwsRequest to_sign{request.method,
-                           listing.api.host,
-                           listing.api.path,
-                           {{"Content-Type", "application/x-www-form-urlencoded; charset=utf-8"}},
-                           request.body};
-  request.headers =
-      sign_aws_request(to_sign, listing.credentials, listing.region, "ec2", system_clock().wall());
+  request.explain = &cloud::explain_aws_error;
+  const cloud::AwsRequest to_sign{
+      request.method,
+      listing.api.host,
+      listing.api.path,
+      {{"Content-Type", "application/x-www-form-urlencoded; charset=utf-8"}},
+      request.body};
+  request.headers = cloud::sign_aws_request(to_sign, listing.credentials, listing.region, "ec2",
+                                            system_clock().wall());
   const auto body = session.fetch(request);
   if (!body) return fail(body.error());
-  auto instances = parse_aws_instances(*body, listing.type, session.query().default_port);
+  auto instances = parse_aws_instances(*body, listing.type, port);
   if (!instances) return session.failed(instances.error().code, instances.error().message);
   return instances;
 }
 
 }  // namespace
 
-std::string aws_service_url(const std::string& service, const std::string& region) {
-  return "https://" + service + "." + region + ".amazonaws.com" +
-         (region.starts_with("cn-") ? ".cn" : "");
-}
-
-bool is_aws_region(const std::string& text) {
-  return text.size() <= 64 &&
-         text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-}
-
 Result<Addresses> aws_provider(const Query& query) {
-  return find_aws_instances(query, &process_environment);
+  return find_aws_instances(query, &cloud::process_environment);
 }
 
-Result<Addresses> find_aws_instances(const Query& query, const Environment& environment) {
-  CloudSession session("discover-aws", query, environment);
+Result<Addresses> find_aws_instances(const Query& query, const cloud::Environment& environment) {
+  cloud::CloudSession session("discover-aws", query, environment);
   const auto listing = make_aws_listing(&session);
   if (!listing) return fail(listing.error());
-  return session.collect(
-      [&](const std::string& page) { return ask_aws_page(session, *listing, page); });
+  return collect_pages(session, [&](const std::string& page) {
+    return ask_aws_page(session, *listing, page, query.default_port);
+  });
 }
 
 }  // namespace dkron::discovery

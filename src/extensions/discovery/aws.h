@@ -7,7 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
+#include "extensions/discovery/address_pages.h"
+#include "lib/cloud/aws_service.h"
 
 namespace dkron::discovery {
 
@@ -17,13 +18,7 @@ namespace dkron::discovery {
 // AWS_ENDPOINT_URL or where the region has it. ECS (service=ecs, ecs_cluster=, ecs_family=) is
 // refused with a hint.
 Result<Addresses> aws_provider(const Query& query);
-Result<Addresses> find_aws_instances(const Query& query, const Environment& environment);
-
-// The public endpoint of a service, such as "ec2".
-std::string aws_service_url(const std::string& service, const std::string& region);
-
-// Whether the text can be the name of a region, and so a part of a host name.
-bool is_aws_region(const std::string& text);
+Result<Addresses> find_aws_instances(const Query& query, const cloud::Environment& environment);
 
 enum class AwsAddressType { PrivateV4, PublicV4, PublicV6 };
 
@@ -31,8 +26,5 @@ enum class AwsAddressType { PrivateV4, PublicV4, PublicV6 };
 // for what is no DescribeInstancesResponse.
 Result<AddressPage> parse_aws_instances(std::string_view xml, AwsAddressType type,
                                         std::uint16_t port);
-
-// "UnauthorizedOperation: You are not ..." from the body of a refusal; "" when it holds none.
-std::string explain_aws_error(std::string_view xml);
 
 }  // namespace dkron::discovery

@@ -52,13 +52,4 @@ Result<AddressPage> parse_aws_instances(std::string_view xml, AwsAddressType typ
   return page;
 }
 
-std::string explain_aws_error(std::string_view xml) {
-  pugi::xml_document document;
-  if (!parse(&document, xml)) return "";
-  pugi::xml_node error = document.child("Response").child("Errors").child("Error");
-  if (!error) error = document.child("ErrorResponse").child("Error");  // The form of STS.
-  const std::string code = error.child_value("Code");
-  return code.empty() ? "" : code + ": " + error.child_value("Message");
-}
-
 }  // namespace dkron::discovery

@@ -1,8 +1,8 @@
 #include "extensions/discovery/aws.h"
 
-#include "extensions/discovery/aws_credentials.h"
-#include "extensions/discovery/cloud_test_support.h"
 #include "extensions/discovery/discovery.h"
+#include "extensions/discovery/test_support.h"
+#include "lib/cloud/aws_credentials.h"
 
 namespace dkron::discovery {
 namespace {
@@ -62,19 +62,19 @@ TEST(AwsInstances, are_an_error_when_the_answer_is_odd) {
   EXPECT_FALSE(parse_aws_instances(deep, AwsAddressType::PrivateV4, 1));
 }
 
-TEST(AwsCredentials, are_read_from_a_profile) {
+TEST(cloud::AwsCredentials, are_read_from_a_profile) {
   const std::string text =
       "# mine\r\n[default]\naws_access_key_id = A\naws_secret_access_key=s=1\n"
       "[ other ]\nregion = x\naws_access_key_id=B\naws_secret_access_key = t\n"
       "aws_session_token = u\n[half]\naws_access_key_id = C";
-  const auto own = read_aws_profile(text, "default");
+  const auto own = cloud::read_aws_profile(text, "default");
   ASSERT_TRUE(own);
   EXPECT_EQ(own->access_key_id + own->secret_access_key + own->session_token, "As=1");
-  const auto other = read_aws_profile(text, "other");
+  const auto other = cloud::read_aws_profile(text, "other");
   ASSERT_TRUE(other);
   EXPECT_EQ(other->access_key_id + other->secret_access_key + other->session_token, "Btu");
-  EXPECT_FALSE(read_aws_profile(text, "half"));
-  EXPECT_FALSE(read_aws_profile(text, "none"));
+  EXPECT_FALSE(cloud::read_aws_profile(text, "half"));
+  EXPECT_FALSE(cloud::read_aws_profile(text, "none"));
 }
 
 class AwsTest : public test::CloudTest {
@@ -279,10 +279,10 @@ TEST_F(AwsTest, takes_no_other_identity_for_one_that_is_broken) {
 
 TEST_F(AwsTest, sends_the_token_of_a_container_to_no_strange_host) {
   const Query query = make_query({});
-  const CloudSession session("discover-aws", query, environment());
+  const cloud::CloudSession session("discover-aws", query, environment());
   const auto url = [&](const std::string& text) {
     variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = text;
-    const auto found = aws_container_url(session);
+    const auto found = cloud::aws_container_url(session);
     return found ? *found : "error: " + found.error().message;
   };
   EXPECT_EQ(url(""), "");

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::discovery {
 namespace {
@@ -34,7 +34,7 @@ constexpr std::array<NamedCloud, 3> kAzureClouds = {{
 
 // What one call asks for, page by page.
 struct AzureListing {
-  ApiUrl manager;
+  cloud::ApiUrl manager;
   std::string first_path;
   std::string token;
   std::string tag_name;
@@ -46,36 +46,37 @@ std::string without_slash(std::string url) {
   return url;
 }
 
-Result<std::string> ask_azure_machine(const CloudSession& session, const std::string& path) {
+Result<std::string> ask_azure_machine(const cloud::CloudSession& session, const std::string& path) {
   std::string host = session.setting("", {"AZURE_POD_IDENTITY_AUTHORITY_HOST"});
   if (host.empty()) host = kAzureMetadataHost;
-  CloudRequest request{.what = "error querying instance metadata",
-                       .url = without_slash(host) + "/metadata/" + path};
+  cloud::CloudRequest request{.what = "error querying instance metadata",
+                              .url = without_slash(host) + "/metadata/" + path};
   request.headers = {{"Metadata", "true"}};
   request.is_metadata = true;
   return session.fetch(request);
 }
 
 // As the managed identity of this machine, or that one of several.
-Result<std::string> ask_identity(const CloudSession& session, const AzureCloud& cloud,
+Result<std::string> ask_identity(const cloud::CloudSession& session, const AzureCloud& cloud,
                                  const std::string& client) {
   std::string path = "identity/oauth2/token?api-version=2018-02-01&resource=" +
                      net::encode_query(cloud.manager + "/");
   if (!client.empty()) path += "&client_id=" + net::encode_query(client);
   auto body = ask_azure_machine(session, path);
   if (body) return body;
-  return fail_with_hint(body.error(), "secret_access_key is required without a managed identity");
+  return cloud::fail_with_hint(body.error(),
+                               "secret_access_key is required without a managed identity");
 }
 
 // As an application, with a secret.
-Result<std::string> log_in(CloudSession* session, const AzureCloud& cloud,
+Result<std::string> log_in(cloud::CloudSession* session, const AzureCloud& cloud,
                            const std::string& client, const std::string& secret) {
   const std::string tenant = session->setting("tenant_id", {"ARM_TENANT_ID", "AZURE_TENANT_ID"});
   if (tenant.empty() || client.empty()) {
     return session->failed(ErrorCode::InvalidArgument,
                            "secret_access_key requires tenant_id and client_id");
   }
-  CloudRequest request{
+  cloud::CloudRequest request{
       .what = "error getting a token",
       .url = cloud.authority + "/" + net::encode_segment(tenant) + "/oauth2/v2.0/token",
       .method = "POST"};
@@ -86,7 +87,7 @@ Result<std::string> log_in(CloudSession* session, const AzureCloud& cloud,
   return session->fetch(request);
 }
 
-Result<std::string> find_token(CloudSession* session, const AzureCloud& cloud) {
+Result<std::string> find_token(cloud::CloudSession* session, const AzureCloud& cloud) {
   const std::string client = session->setting("client_id", {"ARM_CLIENT_ID", "AZURE_CLIENT_ID"});
   const std::string secret =
       session->setting("secret_access_key", {"ARM_CLIENT_SECRET", "AZURE_CLIENT_SECRET"});
@@ -94,26 +95,26 @@ Result<std::string> find_token(CloudSession* session, const AzureCloud& cloud) {
   const auto body = secret.empty() ? ask_identity(*session, cloud, client)
                                    : log_in(session, cloud, client, secret);
   if (!body) return fail(body.error());
-  const auto answer = parse_object(*body);
-  std::string token(find_text(answer ? &*answer : nullptr, "access_token"));
+  const auto answer = codec::parse_object(*body);
+  std::string token(codec::find_text(answer ? &*answer : nullptr, "access_token"));
   if (token.empty()) return session->failed(ErrorCode::Corrupt, "the response contains no token");
   session->add_secret(token);
   return token;
 }
 
-Result<std::string> find_subscription(const CloudSession& session) {
+Result<std::string> find_subscription(const cloud::CloudSession& session) {
   std::string given =
       session.setting("subscription_id", {"ARM_SUBSCRIPTION_ID", "AZURE_SUBSCRIPTION_ID"});
   if (!given.empty()) return given;
   const auto own = ask_azure_machine(
       session, "instance/compute/subscriptionId?api-version=2021-02-01&format=text");
   if (!own) {
-    return fail_with_hint(own.error(), "subscription_id is required outside Azure");
+    return cloud::fail_with_hint(own.error(), "subscription_id is required outside Azure");
   }
   return std::string(go::trim_space(*own));
 }
 
-Result<AzureListing> make_azure_listing(CloudSession* session) {
+Result<AzureListing> make_azure_listing(cloud::CloudSession* session) {
   AzureListing listing;
   listing.tag_name = session->setting("tag_name");
   listing.tag_value = session->setting("tag_value");
@@ -130,7 +131,7 @@ Result<AzureListing> make_azure_listing(CloudSession* session) {
   }
   const auto cloud = find_azure_cloud(*session);
   if (!cloud) return fail(cloud.error());
-  auto manager = split_api_url(cloud->manager);
+  auto manager = cloud::split_api_url(cloud->manager);
   if (!manager) return session->failed(manager.error().code, manager.error().message);
   listing.manager = std::move(*manager);
   auto token = find_token(session, *cloud);
@@ -152,23 +153,22 @@ Result<AzureListing> make_azure_listing(CloudSession* session) {
 }
 
 // `page` is a whole URL that the answer before named; the token stays with the host it is for.
-Result<AddressPage> ask_azure_page(const CloudSession& session, const AzureListing& listing,
-                                   const std::string& page) {
+Result<AddressPage> ask_azure_page(const cloud::CloudSession& session, const AzureListing& listing,
+                                   const std::string& page, std::uint16_t port) {
   std::string path = listing.first_path;
   if (!page.empty()) {
-    const auto next = split_api_url(page);
+    const auto next = cloud::split_api_url(page);
     if (!next || next->origin != listing.manager.origin) {
       return session.failed(ErrorCode::Corrupt, "the next page of the list is on a different host");
     }
     path = next->path;
   }
-  CloudRequest request{.what = "error listing network interfaces",
-                       .url = listing.manager.origin + path};
+  cloud::CloudRequest request{.what = "error listing network interfaces",
+                              .url = listing.manager.origin + path};
   request.headers = {{"Authorization", "Bearer " + listing.token}};
   const auto body = session.fetch(request);
   if (!body) return fail(body.error());
-  auto interfaces = parse_azure_interfaces(*body, listing.tag_name, listing.tag_value,
-                                           session.query().default_port);
+  auto interfaces = parse_azure_interfaces(*body, listing.tag_name, listing.tag_value, port);
   if (!interfaces) return session.failed(interfaces.error().code, interfaces.error().message);
   return interfaces;
 }
@@ -176,18 +176,19 @@ Result<AddressPage> ask_azure_page(const CloudSession& session, const AzureListi
 }  // namespace
 
 Result<Addresses> azure_provider(const Query& query) {
-  return find_azure_interfaces(query, &process_environment);
+  return find_azure_interfaces(query, &cloud::process_environment);
 }
 
-Result<Addresses> find_azure_interfaces(const Query& query, const Environment& environment) {
-  CloudSession session("discover-azure", query, environment);
+Result<Addresses> find_azure_interfaces(const Query& query, const cloud::Environment& environment) {
+  cloud::CloudSession session("discover-azure", query, environment);
   const auto listing = make_azure_listing(&session);
   if (!listing) return fail(listing.error());
-  return session.collect(
-      [&](const std::string& page) { return ask_azure_page(session, *listing, page); });
+  return collect_pages(session, [&](const std::string& page) {
+    return ask_azure_page(session, *listing, page, query.default_port);
+  });
 }
 
-Result<AzureCloud> find_azure_cloud(const CloudSession& session) {
+Result<AzureCloud> find_azure_cloud(const cloud::CloudSession& session) {
   AzureCloud cloud{without_slash(session.setting("", {"AZURE_AUTHORITY_HOST"})),
                    without_slash(session.setting("", {"ARM_ENDPOINT"}))};
   if (!cloud.authority.empty() && !cloud.manager.empty()) return cloud;

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
+#include "extensions/discovery/address_pages.h"
 
 namespace dkron::discovery {
 
@@ -17,7 +17,7 @@ namespace dkron::discovery {
 // managed identity of this machine that asks (`client_id` then chooses among several), and without
 // a subscription it is this machine's.
 Result<Addresses> azure_provider(const Query& query);
-Result<Addresses> find_azure_interfaces(const Query& query, const Environment& environment);
+Result<Addresses> find_azure_interfaces(const Query& query, const cloud::Environment& environment);
 
 // Where a cloud of Azure is; both without a slash at the end.
 struct AzureCloud {
@@ -27,7 +27,7 @@ struct AzureCloud {
 
 // By `environment`, ARM_ENVIRONMENT or AZURE_ENVIRONMENT: public, usgovernment or china, also in
 // the spelling AzureChinaCloud. AZURE_AUTHORITY_HOST and ARM_ENDPOINT take the place of either.
-Result<AzureCloud> find_azure_cloud(const CloudSession& session);
+Result<AzureCloud> find_azure_cloud(const cloud::CloudSession& session);
 
 // The private addresses in one answer, one of each interface: the primary one, else the first.
 // With `tag_name` of interfaces only that have the tag. Corrupt for what is no list.

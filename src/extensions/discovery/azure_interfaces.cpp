@@ -5,8 +5,8 @@
 
 #include "extensions/discovery/azure.h"
 #include "extensions/discovery/discovery.h"
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/text/ascii.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::discovery {
 namespace {
@@ -21,21 +21,22 @@ bool is_primary(const json::object* configuration) {
 
 // Azure takes names of tags without regard to case, and keeps the first spelling.
 bool has_tag(const json::object* interface, std::string_view name, std::string_view value) {
-  const json::object* tags = find_object(interface, "tags");
+  const json::object* tags = codec::find_object(interface, "tags");
   if (tags == nullptr) return false;
   return std::any_of(tags->begin(), tags->end(), [&](const auto& tag) {
-    return ascii_lower(tag.key()) == ascii_lower(name) && find_text(tags, tag.key()) == value;
+    return ascii_lower(tag.key()) == ascii_lower(name) &&
+           codec::find_text(tags, tag.key()) == value;
   });
 }
 
 std::optional<config::HostPort> address_of(const json::object* interface, std::uint16_t port) {
   const json::array* configurations =
-      find_array(find_object(interface, "properties"), "ipConfigurations");
+      codec::find_array(codec::find_object(interface, "properties"), "ipConfigurations");
   if (configurations == nullptr) return std::nullopt;
   std::optional<config::HostPort> first;
   for (const json::value& configuration : *configurations) {
-    const json::object* properties = find_object(configuration.if_object(), "properties");
-    auto address = to_address(find_text(properties, "privateIPAddress"), port);
+    const json::object* properties = codec::find_object(configuration.if_object(), "properties");
+    auto address = to_address(codec::find_text(properties, "privateIPAddress"), port);
     if (address && is_primary(properties)) return address;
     if (!first) first = std::move(address);
   }
@@ -46,13 +47,13 @@ std::optional<config::HostPort> address_of(const json::object* interface, std::u
 
 Result<AddressPage> parse_azure_interfaces(std::string_view text, std::string_view tag_name,
                                            std::string_view tag_value, std::uint16_t port) {
-  const auto list = parse_object(text);
-  const json::array* interfaces = find_array(list ? &*list : nullptr, "value");
+  const auto list = codec::parse_object(text);
+  const json::array* interfaces = codec::find_array(list ? &*list : nullptr, "value");
   if (interfaces == nullptr) {
     return fail(ErrorCode::Corrupt, "the API response is not a list of network interfaces");
   }
   AddressPage page;
-  page.next_page = find_text(&*list, "nextLink");
+  page.next_page = codec::find_text(&*list, "nextLink");
   for (const json::value& value : *interfaces) {
     if (page.addresses.size() >= kMaxAddresses) break;
     const json::object* interface = value.if_object();

@@ -1,6 +1,6 @@
 #include "extensions/discovery/azure.h"
 
-#include "extensions/discovery/cloud_test_support.h"
+#include "extensions/discovery/test_support.h"
 
 namespace dkron::discovery {
 namespace {
@@ -165,7 +165,8 @@ TEST_F(AzureTest, knows_the_clouds_by_their_names) {
   variables_.clear();
   const auto cloud = [this](const std::string& name) {
     const Query query = make_query({{"environment", name}});
-    const auto found = find_azure_cloud(CloudSession("discover-azure", query, environment()));
+    const auto found =
+        find_azure_cloud(cloud::CloudSession("discover-azure", query, environment()));
     return found ? found->authority + " " + found->manager : found.error().message;
   };
   EXPECT_EQ(cloud(""), "https://login.microsoftonline.com https://management.azure.com");

@@ -64,7 +64,7 @@ Result<std::vector<config::HostPort>> discover(std::string_view text, std::uint1
                                                Duration timeout) {
   // A day is for ever here, and adds up without overflow.
   const Duration bounded = std::min<Duration>(timeout, hours(24));
-  Query query{{}, default_port, system_clock().steady() + bounded};
+  Query query{{{}, system_clock().steady() + bounded}, default_port};
   auto found = names_provider(text) ? discover_by_provider(text, std::move(query))
                                     : discover_plain(text, query);
   if (!found) return found;
@@ -73,7 +73,7 @@ Result<std::vector<config::HostPort>> discover(std::string_view text, std::uint1
 
 Result<void> check_join_text(std::string_view text) {
   if (!names_provider(text)) return {};
-  Query query{{}, 0, {}};
+  Query query;
   if (auto read = read_parameters(text, &query); !read) return read;
   return check_provider(query);
 }

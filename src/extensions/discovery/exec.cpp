@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "extensions/discovery/discovery.h"
-#include "extensions/discovery/lines.h"
 #include "extensions/discovery/names.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/lines.h"
 #include "lib/process/capture.h"
 
 namespace dkron::discovery {
@@ -21,7 +21,7 @@ tl::unexpected<Error> exec_failed(ErrorCode code, const std::string& text) {
 // The first line that says something; "" when there is none.
 std::string_view first_line(std::string_view text) {
   while (!text.empty()) {
-    if (const std::string_view line = take_line(&text); !line.empty()) {
+    if (const std::string_view line = cloud::take_line(&text); !line.empty()) {
       return line.substr(0, kShownOutputLimit);
     }
   }
@@ -46,7 +46,7 @@ Result<process::CaptureLimits> read_limits(const Query& query) {
 Result<Addresses> parse_lines(std::string_view output, std::uint16_t default_port) {
   Addresses hosts;
   while (!output.empty()) {
-    const std::string_view line = take_line(&output);
+    const std::string_view line = cloud::take_line(&output);
     if (line.empty() || line.starts_with('#')) continue;
     auto host = parse_plain(line, default_port);
     if (!host) {

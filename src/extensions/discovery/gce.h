@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
+#include "extensions/discovery/address_pages.h"
 
 namespace dkron::discovery {
 
@@ -16,7 +16,7 @@ namespace dkron::discovery {
 // Credentials and the project when it is not given: google_token.h. The API is where
 // CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE says ("https://compute.googleapis.com/compute/v1/").
 Result<Addresses> gce_provider(const Query& query);
-Result<Addresses> find_gce_instances(const Query& query, const Environment& environment);
+Result<Addresses> find_gce_instances(const Query& query, const cloud::Environment& environment);
 
 struct GceFilter {
   std::string tag;  // "" = any

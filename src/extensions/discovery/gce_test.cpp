@@ -7,9 +7,9 @@
 
 #include <boost/json.hpp>
 
-#include "extensions/discovery/cloud_test_support.h"
-#include "extensions/discovery/google_token.h"
+#include "extensions/discovery/test_support.h"
 #include "lib/base/text/base64.h"
+#include "lib/cloud/google_token.h"
 
 namespace dkron::discovery {
 namespace {

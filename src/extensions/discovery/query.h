@@ -4,37 +4,21 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
-#include <string>
 #include <vector>
 
 #include "domain/config/address.h"
 #include "lib/base/clock.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
+#include "lib/cloud/query.h"
 
 namespace dkron::discovery {
 
 using Addresses = std::vector<config::HostPort>;
-// The keys of a provider's text, `provider` among them.
-using Parameters = std::map<std::string, std::string, std::less<>>;
+using cloud::Parameters;
 
-struct Query {
-  Parameters parameters;
+struct Query : cloud::Query {
   std::uint16_t default_port = 0;
-  Duration deadline{0};
-
-  // Not below zero.
-  Duration time_left() const {
-    const Duration left = deadline - system_clock().steady();
-    return left > Duration(0) ? left : Duration(0);
-  }
-  // The value of a key; "" when it is not given.
-  std::string_view parameter(std::string_view key) const {
-    const auto found = parameters.find(key);
-    return found == parameters.end() ? std::string_view() : std::string_view(found->second);
-  }
 };
 
 }  // namespace dkron::discovery

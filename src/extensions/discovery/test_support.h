@@ -20,13 +20,14 @@
 #include "extensions/discovery/dns_packet.h"
 #include "extensions/discovery/query.h"
 #include "lib/base/file.h"
+#include "lib/cloud/cloud_test_support.h"
 #include "lib/net/http/http_server.h"
 #include "lib/net/test_support.h"
 
 namespace dkron::discovery::test {
 
 inline Query make_query(Parameters parameters, Duration timeout = seconds(20)) {
-  return {std::move(parameters), 8946, system_clock().steady() + timeout};
+  return {{std::move(parameters), system_clock().steady() + timeout}, 8946};
 }
 
 // "10.0.0.1:8946 [::1]:1" or "error: ..."
@@ -176,32 +177,7 @@ class UdpPeer {
   std::thread thread_;
 };
 
-// Answers every request with what `respond` makes of it, on a thread of its own.
-class HttpPeer {
- public:
-  using Respond = std::function<net::Response(const net::Request&)>;
-
-  explicit HttpPeer(Respond respond) {
-    loop_.run([&] {
-      net::HttpServerOptions options;
-      options.host = "127.0.0.1";
-      options.port = 0;
-      server_ =
-          *net::HttpServer::listen(loop_.loop(), options,
-                                   [respond = std::move(respond)](const net::Request& request,
-                                                                  const net::Responder& responder) {
-                                     responder(respond(request));
-                                   });
-    });
-  }
-  ~HttpPeer() {
-    loop_.run([this] { server_.reset(); });
-  }
-  std::string address() const { return "127.0.0.1:" + std::to_string(server_->port()); }
-
- private:
-  net::test::LoopThread loop_;
-  std::unique_ptr<net::HttpServer> server_;
-};
+using cloud::test::CloudTest;
+using cloud::test::HttpPeer;
 
 }  // namespace dkron::discovery::test

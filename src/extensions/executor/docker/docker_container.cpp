@@ -4,10 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/docker/docker_image.h"
 #include "extensions/executor/docker/docker_log.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -26,19 +26,18 @@ struct ContainerState {
 };
 
 std::optional<RemoteExit> read_container_exit(const boost::json::object& container) {
-  const boost::json::object* state = discovery::find_object(&container, "State");
-  const std::string_view status = discovery::find_text(state, "Status");
-  const std::string error(discovery::find_text(state, "Error"));
+  const boost::json::object* state = codec::find_object(&container, "State");
+  const std::string_view status = codec::find_text(state, "Status");
+  const std::string error(codec::find_text(state, "Error"));
   if (status == "created" || status == "configured" || status == "initialized")
     return RemoteExit{.reason =
                           "the container was not started" + (error.empty() ? "" : ": " + error)};
   if (status != "exited" && status != "dead" && status != "stopped") return std::nullopt;
   RemoteExit exit{.reason = error};
-  if (const auto code = discovery::find_number(state, "ExitCode"))
+  if (const auto code = codec::find_number(state, "ExitCode"))
     exit.code = static_cast<std::int32_t>(std::clamp(*code, -1.0, 255.0));
-  if (const auto at = parse_rfc3339(discovery::find_text(state, "FinishedAt"))) exit.at = *at;
-  const auto limit =
-      discovery::find_number(discovery::find_object(&container, "HostConfig"), "Memory");
+  if (const auto at = parse_rfc3339(codec::find_text(state, "FinishedAt"))) exit.at = *at;
+  const auto limit = codec::find_number(codec::find_object(&container, "HostConfig"), "Memory");
   if (const auto* killed = state->if_contains("OOMKilled"); killed != nullptr && *killed == true) {
     exit.reason = "the container ran out of memory";
   } else if (exit.code == kKilledCode && limit.value_or(0) > 0) {
@@ -49,7 +48,7 @@ std::optional<RemoteExit> read_container_exit(const boost::json::object& contain
 
 std::vector<std::string> read_container_secrets(const boost::json::object* config) {
   std::vector<std::string> environment;
-  if (const boost::json::array* entries = discovery::find_array(config, "Env")) {
+  if (const boost::json::array* entries = codec::find_array(config, "Env")) {
     for (const boost::json::value& entry : *entries) {
       if (entry.is_string()) environment.emplace_back(entry.get_string());
     }
@@ -147,7 +146,7 @@ class DockerContainer final : public RemoteWork {
       const bool lacks_image = !created && created.error().code == ErrorCode::NotFound;
       if (!lacks_image || launch.pull == DockerLaunch::Pull::Never) return created;
     }
-    return pull_image(engine_, call, launch, discovery::process_environment).and_then([&] {
+    return pull_image(engine_, call, launch, cloud::process_environment).and_then([&] {
       return create(call, launch);
     });
   }
@@ -159,8 +158,8 @@ class DockerContainer final : public RemoteWork {
                               "/containers/create?name=" + identity_.name, launch.request});
       may_exist_ = body || body.error().code == ErrorCode::OutcomeUnknown;
       if (body) {
-        const auto created = discovery::parse_object(*body);
-        id_ = net::encode_segment(discovery::find_text(created ? &*created : nullptr, "Id"));
+        const auto created = codec::parse_object(*body);
+        id_ = net::encode_segment(codec::find_text(created ? &*created : nullptr, "Id"));
         return {};
       }
       // Podman reports the conflict with status 500.
@@ -182,18 +181,18 @@ class DockerContainer final : public RemoteWork {
   Result<ContainerState> inspect_at(const RemoteCall& call, const std::string& location) {
     const auto body = engine_.send(call, {"cannot inspect the container", "GET", location});
     if (!body) return fail(body.error());
-    const auto container = discovery::parse_object(*body);
+    const auto container = codec::parse_object(*body);
     if (!container) return fail(ErrorCode::Corrupt, "the engine's response is not a JSON object");
-    const boost::json::object* config = discovery::find_object(&*container, "Config");
-    if (discovery::find_text(discovery::find_object(config, "Labels"), kAttemptLabel) !=
+    const boost::json::object* config = codec::find_object(&*container, "Config");
+    if (codec::find_text(codec::find_object(config, "Labels"), kAttemptLabel) !=
         identity_.attempt_id)
       return fail(ErrorCode::NotFound, "another container has the name " + identity_.name);
-    const std::string id(discovery::find_text(&*container, "Id"));
+    const std::string id(codec::find_text(&*container, "Id"));
     id_ = net::encode_segment(id);
     ContainerState state{id, read_container_exit(*container), read_container_secrets(config)};
     if (state.exit) {
       state.exit->was_stopped =
-          has_sent_stop_ || discovery::find_text(&*container, "Name").ends_with(stopping_name());
+          has_sent_stop_ || codec::find_text(&*container, "Name").ends_with(stopping_name());
     }
     return state;
   }

@@ -50,7 +50,7 @@ std::vector<Setting> docker_settings() {
 }
 
 bool has_container_engine() {
-  const auto engine = DockerEngine::locate(discovery::process_environment);
+  const auto engine = DockerEngine::locate(cloud::process_environment);
   return engine && engine->is_accessible();
 }
 
@@ -81,7 +81,7 @@ Result<RemotePlan> plan_docker_run(const RunContext& context, bool is_adopted,
   auto rules = read_remote_rules(context.config);
   if (!rules) return fail(rules.error());
   rules->stop_limit = identity->kill_grace + kDockerStopLimit;
-  auto engine = DockerEngine::locate(discovery::process_environment);
+  auto engine = DockerEngine::locate(cloud::process_environment);
   if (!engine) return fail(engine.error());
   return RemotePlan{
       make_docker_container(std::move(*engine), sweeper, std::move(*identity), std::move(launch)),

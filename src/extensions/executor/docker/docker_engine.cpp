@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -21,8 +21,8 @@ ErrorCode code_of_engine_status(int status) {
 }
 
 std::string explain_engine_error(const net::FetchResult& response) {
-  const auto body = discovery::parse_object(response.body);
-  const std::string_view message = discovery::find_text(body ? &*body : nullptr, "message");
+  const auto body = codec::parse_object(response.body);
+  const std::string_view message = codec::find_text(body ? &*body : nullptr, "message");
   if (!message.empty()) return std::string(message.substr(0, kDockerMessageLimitBytes));
   return fmt::format("status {} {}", response.status,
                      go::quote(response.body.substr(0, kDockerMessageLimitBytes)));
@@ -30,7 +30,7 @@ std::string explain_engine_error(const net::FetchResult& response) {
 
 }  // namespace
 
-Result<DockerEngine> DockerEngine::locate(const discovery::Environment& environment) {
+Result<DockerEngine> DockerEngine::locate(const cloud::Environment& environment) {
   DockerEngine engine;
   net::FetchOptions& options = engine.connection_;
   options.redirect_limit = 0;

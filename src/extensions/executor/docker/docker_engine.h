@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
 #include "extensions/executor/remote.h"
+#include "lib/cloud/cloud.h"
 #include "lib/net/http/http_client.h"
 
 namespace dkron::executor {
@@ -25,7 +25,7 @@ struct DockerRequest {
 class DockerEngine {
  public:
   // Reads DOCKER_HOST, DOCKER_TLS_VERIFY and DOCKER_CERT_PATH. It does no I/O.
-  static Result<DockerEngine> locate(const discovery::Environment& environment);
+  static Result<DockerEngine> locate(const cloud::Environment& environment);
 
   // Whether this process may open the engine's socket. It does not connect, so TCP always counts.
   bool is_accessible() const;

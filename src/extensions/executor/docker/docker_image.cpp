@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -29,7 +29,7 @@ std::string_view registry_of_image(std::string_view image) {
   return first != image && is_host ? registry_in_address(first) : kDefaultRegistry;
 }
 
-std::string read_stored_login(std::string_view image, const discovery::Environment& environment) {
+std::string read_stored_login(std::string_view image, const cloud::Environment& environment) {
   std::string directory = environment("DOCKER_CONFIG");
   if (directory.empty()) directory = environment("HOME") + "/.docker";
   const auto text = read_file(directory + "/config.json", kDockerConfigLimitBytes);
@@ -56,7 +56,7 @@ std::string with_image_tag(const std::string& image) {
 }  // namespace
 
 Result<void> pull_image(DockerEngine& engine, const RemoteCall& call, const DockerLaunch& launch,
-                        const discovery::Environment& environment) {
+                        const cloud::Environment& environment) {
   DockerRequest request{
       .what = "cannot pull the image " + launch.image,
       .method = "POST",
@@ -71,23 +71,22 @@ Result<void> pull_image(DockerEngine& engine, const RemoteCall& call, const Dock
   if (!progress) return fail(ErrorCode::Unavailable, progress.error().message);
   // A failure that happens after the status line is the last line of the progress report.
   const std::string_view lines = go::trim_space(*progress);
-  const auto last = discovery::parse_object(lines.substr(lines.rfind('\n') + 1));
+  const auto last = codec::parse_object(lines.substr(lines.rfind('\n') + 1));
   const boost::json::object* line = last ? &*last : nullptr;
-  std::string_view error = discovery::find_text(line, "error");
-  if (error.empty())
-    error = discovery::find_text(discovery::find_object(line, "errorDetail"), "message");
+  std::string_view error = codec::find_text(line, "error");
+  if (error.empty()) error = codec::find_text(codec::find_object(line, "errorDetail"), "message");
   if (error.empty()) return {};
   return fail(ErrorCode::Unavailable,
               request.what + ": " + std::string(error.substr(0, kPullErrorLimitBytes)));
 }
 
 std::string find_registry_login(std::string_view config_json, std::string_view image) {
-  const auto config = discovery::parse_object(config_json);
-  const boost::json::object* logins = discovery::find_object(config ? &*config : nullptr, "auths");
+  const auto config = codec::parse_object(config_json);
+  const boost::json::object* logins = codec::find_object(config ? &*config : nullptr, "auths");
   if (logins == nullptr) return "";
   for (const auto& entry : *logins) {
     if (registry_in_address(entry.key()) != registry_of_image(image)) continue;
-    const auto login = decode_base64(discovery::find_text(entry.value().if_object(), "auth"));
+    const auto login = decode_base64(codec::find_text(entry.value().if_object(), "auth"));
     if (login && login->find(':') != std::string::npos) return *login;
   }
   return "";

@@ -11,7 +11,7 @@ namespace dkron::executor {
 
 // Uses the job's registryAuth, or else what `docker login` stored in the node's config.json.
 Result<void> pull_image(DockerEngine& engine, const RemoteCall& call, const DockerLaunch& launch,
-                        const discovery::Environment& environment);
+                        const cloud::Environment& environment);
 
 // USER:PASSWORD for the image's registry, from the text of config.json; empty if it has none.
 std::string find_registry_login(std::string_view config_json, std::string_view image);

@@ -2,10 +2,10 @@
 
 #include <boost/json.hpp>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/docker/docker_plan.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 
@@ -42,14 +42,14 @@ void DockerSweeper::sweep(DockerEngine& engine, const RemoteCall& call, const st
   if (!list.is_array()) return;
   for (const boost::json::value& entry : list.get_array()) {
     const boost::json::object* container = entry.if_object();
-    const boost::json::object* labels = discovery::find_object(container, "Labels");
-    if (discovery::find_text(labels, kOwnerLabel) != owner ||
-        is_protected(std::string(discovery::find_text(labels, kAttemptLabel))))
+    const boost::json::object* labels = codec::find_object(container, "Labels");
+    if (codec::find_text(labels, kOwnerLabel) != owner ||
+        is_protected(std::string(codec::find_text(labels, kAttemptLabel))))
       continue;
-    const std::string id(discovery::find_text(container, "Id"));
+    const std::string id(codec::find_text(container, "Id"));
     if (!remove_container(engine, call, id)) continue;
     log::info("docker: Removed the container of an earlier run",
-              {{"job_name", discovery::find_text(labels, "dkron.job")}, {"container", id}});
+              {{"job_name", codec::find_text(labels, "dkron.job")}, {"container", id}});
   }
 }
 

@@ -4,12 +4,12 @@
 
 #include <boost/json.hpp>
 
-#include "extensions/discovery/aws.h"
-#include "extensions/discovery/aws_credentials.h"
-#include "extensions/discovery/aws_role.h"
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_credentials.h"
+#include "lib/cloud/aws_role.h"
+#include "lib/cloud/aws_service.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http_client.h"
 #include "lib/process/masker.h"
 
@@ -37,14 +37,14 @@ AwsService describe_aws_service(AwsCall::Service service) {
 }
 
 Result<AwsIdentities::Identity> look_up_aws_identity(const AwsIdentities::Key& key) {
-  const discovery::Query query{.parameters = {{"region", key.region}},
-                               .deadline = system_clock().steady() + kAwsLookupLimit};
-  discovery::CloudSession session("cannot log in to AWS", query, discovery::process_environment);
-  const auto region = discovery::find_aws_region(&session);
+  const cloud::Query query{.parameters = {{"region", key.region}},
+                           .deadline = system_clock().steady() + kAwsLookupLimit};
+  cloud::CloudSession session("cannot log in to AWS", query, cloud::process_environment);
+  const auto region = cloud::find_aws_region(&session);
   if (!region) return fail(region.error());
-  auto credentials = discovery::find_aws_credentials(&session, *region);
+  auto credentials = cloud::find_aws_credentials(&session, *region);
   if (credentials && !key.role_arn.empty())
-    credentials = discovery::assume_aws_role(&session, *credentials, *region, key.role_arn);
+    credentials = cloud::assume_aws_role(&session, *credentials, *region, key.role_arn);
   if (!credentials) return fail(credentials.error());
   return AwsIdentities::Identity{*region, std::move(*credentials)};
 }
@@ -53,23 +53,23 @@ Result<net::FetchOptions> sign_aws_call(const AwsCall& aws,
                                         const AwsIdentities::Identity& identity) {
   const AwsService service = describe_aws_service(aws.service);
   const std::string& region = aws.region.empty() ? identity.region : aws.region;
-  std::string url = discovery::process_environment(service.endpoint_variable);
-  if (url.empty()) url = discovery::process_environment("AWS_ENDPOINT_URL");
-  if (url.empty()) url = discovery::aws_service_url(service.name, region);
-  const auto api = discovery::split_api_url(url);
+  std::string url = cloud::process_environment(service.endpoint_variable);
+  if (url.empty()) url = cloud::process_environment("AWS_ENDPOINT_URL");
+  if (url.empty()) url = cloud::aws_service_url(service.name, region);
+  const auto api = cloud::split_api_url(url);
   if (!api) return fail(api.error());
   net::FetchOptions options;
   options.method = "POST";
   options.url = api->origin + api->path;
   options.body = boost::json::serialize(aws.request);
-  options.headers = discovery::sign_aws_request(
-      {options.method,
-       api->host,
-       api->path,
-       {{"Content-Type", "application/x-amz-json-1.1"},
-        {"X-Amz-Target", service.target_prefix + aws.action}},
-       options.body},
-      identity.credentials, region, service.name, system_clock().wall());
+  options.headers =
+      cloud::sign_aws_request({options.method,
+                               api->host,
+                               api->path,
+                               {{"Content-Type", "application/x-amz-json-1.1"},
+                                {"X-Amz-Target", service.target_prefix + aws.action}},
+                               options.body},
+                              identity.credentials, region, service.name, system_clock().wall());
   options.timeout = kAwsRequestLimit;
   options.redirect_limit = 0;
   options.uses_proxy = true;
@@ -77,12 +77,12 @@ Result<net::FetchOptions> sign_aws_call(const AwsCall& aws,
 }
 
 Error read_aws_refusal(const net::FetchResult& response) {
-  const auto parsed = discovery::parse_object(response.body);
+  const auto parsed = codec::parse_object(response.body);
   const boost::json::object* body = parsed ? &*parsed : nullptr;
-  std::string_view type = discovery::find_text(body, "__type");
+  std::string_view type = codec::find_text(body, "__type");
   type.remove_prefix(type.rfind('#') + 1);
-  std::string_view message = discovery::find_text(body, "message");
-  if (message.empty()) message = discovery::find_text(body, "Message");
+  std::string_view message = codec::find_text(body, "message");
+  if (message.empty()) message = codec::find_text(body, "Message");
   Error error{ErrorCode::InvalidArgument,
               type.empty() ? fmt::format("status {} {}", response.status, go::quote(response.body))
                            : fmt::format("{}: {}", type, message)};
@@ -137,7 +137,7 @@ Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& 
                 aws.action + " failed: " + response.error().message);
   }
   if (response->status == 200) {
-    if (auto body = discovery::parse_object(response->body)) return std::move(*body);
+    if (auto body = codec::parse_object(response->body)) return std::move(*body);
     return fail(ErrorCode::OutcomeUnknown,
                 aws.action + " failed: the response is not a JSON object");
   }

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "extensions/discovery/aws_signature.h"
 #include "extensions/executor/remote.h"
+#include "lib/cloud/aws_signature.h"
 
 namespace dkron::executor {
 
@@ -20,7 +20,7 @@ class AwsIdentities {
  public:
   struct Identity {
     std::string region;
-    discovery::AwsCredentials credentials;
+    cloud::AwsCredentials credentials;
   };
   struct Key {
     std::string region;    // Empty: the node's.

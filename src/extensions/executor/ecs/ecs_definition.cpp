@@ -2,15 +2,15 @@
 
 #include <boost/json.hpp>
 
-#include "extensions/discovery/aws.h"
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_service.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
 
 const boost::json::object* first_essential_container(const boost::json::object* definition) {
-  const boost::json::array* containers = discovery::find_array(definition, "containerDefinitions");
+  const boost::json::array* containers = codec::find_array(definition, "containerDefinitions");
   if (containers == nullptr) return nullptr;
   for (const boost::json::value& entry : *containers) {
     const boost::json::object* container = entry.if_object();
@@ -29,21 +29,21 @@ Result<WatchedContainer> find_watched_container(const boost::json::object* defin
   const boost::json::object* container =
       target.container.empty()
           ? first_essential_container(definition)
-          : discovery::find_item(definition, "containerDefinitions", "name", target.container);
+          : codec::find_item(definition, "containerDefinitions", "name", target.container);
   if (container == nullptr) {
     return invalid(target.container.empty() ? "the task definition has no essential container"
                                             : "service: the task definition has no container " +
                                                   go::quote(target.container));
   }
-  const boost::json::object* log = discovery::find_object(container, "logConfiguration");
-  const boost::json::object* options = discovery::find_text(log, "logDriver") == "awslogs"
-                                           ? discovery::find_object(log, "options")
+  const boost::json::object* log = codec::find_object(container, "logConfiguration");
+  const boost::json::object* options = codec::find_text(log, "logDriver") == "awslogs"
+                                           ? codec::find_object(log, "options")
                                            : nullptr;
-  WatchedContainer watched{std::string(discovery::find_text(container, "name")),
-                           std::string(discovery::find_text(options, "awslogs-group")),
-                           std::string(discovery::find_text(options, "awslogs-region")),
-                           std::string(discovery::find_text(options, "awslogs-stream-prefix"))};
-  if (discovery::is_aws_region(watched.log_region)) return watched;
+  WatchedContainer watched{std::string(codec::find_text(container, "name")),
+                           std::string(codec::find_text(options, "awslogs-group")),
+                           std::string(codec::find_text(options, "awslogs-region")),
+                           std::string(codec::find_text(options, "awslogs-stream-prefix"))};
+  if (cloud::is_aws_region(watched.log_region)) return watched;
   return invalid("the task definition has an invalid awslogs-region");
 }
 

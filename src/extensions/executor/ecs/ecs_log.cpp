@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "extensions/discovery/json_fields.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -24,10 +24,10 @@ Result<bool> EcsLog::copy(AwsApi& api, RemoteCall& call) {
     const auto page =
         api.send(call, {AwsCall::Service::Logs, "FilterLogEvents", std::move(request), region_});
     if (!page) return fail(page.error());
-    if (const boost::json::array* events = discovery::find_array(&*page, "events")) {
+    if (const boost::json::array* events = codec::find_array(&*page, "events")) {
       for (const boost::json::value& event : *events) write_event(event.if_object(), call);
     }
-    const std::string_view next = discovery::find_text(&*page, "nextToken");
+    const std::string_view next = codec::find_text(&*page, "nextToken");
     next_page_ = next == next_page_ ? "" : next;
     forget_old_events();
     if (next_page_.empty()) return true;
@@ -48,10 +48,10 @@ void EcsLog::forget_old_events() {
 }
 
 void EcsLog::write_event(const boost::json::object* event, RemoteCall& call) {
-  const double time = discovery::find_number(event, "timestamp").value_or(0);
+  const double time = codec::find_number(event, "timestamp").value_or(0);
   const auto time_ms = static_cast<std::int64_t>(std::clamp(time, 0.0, 1e15));
-  if (!written_.emplace(time_ms, discovery::find_text(event, "eventId")).second) return;
-  call.write(discovery::find_text(event, "message"));
+  if (!written_.emplace(time_ms, codec::find_text(event, "eventId")).second) return;
+  call.write(codec::find_text(event, "message"));
   call.write("\n");
 }
 

@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "extensions/discovery/aws.h"
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/container_settings.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_service.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -95,10 +95,10 @@ Result<void> read_task_definition(const Config& config, EcsLaunch* launch) {
   if (launch->definition_name.empty() == body.empty())
     return invalid("set either taskdefName or taskdefBody");
   if (body.empty()) return {};
-  launch->definition = discovery::parse_object(body);
+  launch->definition = codec::parse_object(body);
   const boost::json::object* definition = launch->definition ? &*launch->definition : nullptr;
-  if (discovery::find_array(definition, "containerDefinitions") != nullptr &&
-      !discovery::find_text(definition, "family").empty())
+  if (codec::find_array(definition, "containerDefinitions") != nullptr &&
+      !codec::find_text(definition, "family").empty())
     return {};
   return invalid("taskdefBody: use a JSON object with the fields family and containerDefinitions");
 }
@@ -116,7 +116,7 @@ Result<EcsTarget> read_ecs_target(const RunContext& context) {
                    "dkron-" + attempt_id(context),
                    setting("taskdefName").empty()};
   if (target.cluster.empty()) target.cluster = "default";
-  if (!discovery::is_aws_region(target.identity.region))
+  if (!cloud::is_aws_region(target.identity.region))
     return invalid("region: use a name such as eu-west-1");
   if (!target.identity.role_arn.empty() && !target.identity.role_arn.starts_with("arn:"))
     return invalid("roleArn: use an ARN such as arn:aws:iam::123456789012:role/jobs");

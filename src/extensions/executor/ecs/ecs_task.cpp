@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/ecs/ecs_definition.h"
 #include "extensions/executor/ecs/ecs_log.h"
 #include "lib/base/clock.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -27,7 +27,7 @@ constexpr int kLastEventsFailureLimit = 30;
 constexpr const char* kStopReason = "Stopped by dkron";
 
 const boost::json::value* first_item(const boost::json::object& parent, const char* key) {
-  const boost::json::array* list = discovery::find_array(&parent, key);
+  const boost::json::array* list = codec::find_array(&parent, key);
   return list == nullptr || list->empty() ? nullptr : &list->front();
 }
 
@@ -41,31 +41,31 @@ std::string join_reasons(std::string_view first, std::string_view second) {
 }
 
 bool has_task_stopped(const boost::json::object& task) {
-  const std::string_view status = discovery::find_text(&task, "lastStatus");
+  const std::string_view status = codec::find_text(&task, "lastStatus");
   return status == "STOPPED" || status == "DELETED";
 }
 
 RemoteExit read_task_exit(const boost::json::object& task, const std::string& container_name) {
   const boost::json::object* container =
-      discovery::find_item(&task, "containers", "name", container_name);
-  RemoteExit exit{.was_stopped = discovery::find_text(&task, "stoppedReason") == kStopReason};
-  if (const auto code = discovery::find_number(container, "exitCode"))
+      codec::find_item(&task, "containers", "name", container_name);
+  RemoteExit exit{.was_stopped = codec::find_text(&task, "stoppedReason") == kStopReason};
+  if (const auto code = codec::find_number(container, "exitCode"))
     exit.code = static_cast<std::int32_t>(std::clamp(*code, -2e9, 2e9));
-  if (const auto at = discovery::find_number(&task, "stoppedAt"))
+  if (const auto at = codec::find_number(&task, "stoppedAt"))
     exit.at = Instant::from_unix_nanos(static_cast<std::int64_t>(std::clamp(*at, 0.0, 9e9) * 1e9));
   const bool is_usual =
-      exit.code && discovery::find_text(&task, "stopCode") == "EssentialContainerExited";
-  exit.reason = join_reasons(is_usual ? "" : discovery::find_text(&task, "stoppedReason"),
-                             discovery::find_text(container, "reason"));
+      exit.code && codec::find_text(&task, "stopCode") == "EssentialContainerExited";
+  exit.reason = join_reasons(is_usual ? "" : codec::find_text(&task, "stoppedReason"),
+                             codec::find_text(container, "reason"));
   if (!exit.code) exit.reason = join_reasons("the task stopped without an exit code", exit.reason);
   return exit;
 }
 
 std::vector<std::string> read_task_secrets(const boost::json::object& task,
                                            const std::string& container_name) {
-  const boost::json::object* overrides = discovery::find_item(
-      discovery::find_object(&task, "overrides"), "containerOverrides", "name", container_name);
-  return find_secrets(discovery::read_variables(overrides, "environment"));
+  const boost::json::object* overrides = codec::find_item(
+      codec::find_object(&task, "overrides"), "containerOverrides", "name", container_name);
+  return find_secrets(codec::read_variables(overrides, "environment"));
 }
 
 class EcsTask final : public RemoteWork {
@@ -92,21 +92,21 @@ class EcsTask final : public RemoteWork {
     may_be_running_ = !response && response.error().code == ErrorCode::OutcomeUnknown;
     if (may_be_running_) return "";  // describe() searches for it.
     if (!response) return fail(response.error());
-    arn_ = discovery::find_text(first_object(*response, "tasks"), "taskArn");
+    arn_ = codec::find_text(first_object(*response, "tasks"), "taskArn");
     may_be_running_ = !arn_.empty();
     if (may_be_running_) return arn_;
     const boost::json::object* failure = first_object(*response, "failures");
     return fail(ErrorCode::Unavailable,
                 join_reasons("ECS did not start the task",
-                             join_reasons(discovery::find_text(failure, "reason"),
-                                          discovery::find_text(failure, "detail"))));
+                             join_reasons(codec::find_text(failure, "reason"),
+                                          codec::find_text(failure, "detail"))));
   }
 
   Result<std::optional<RemoteExit>> follow(RemoteCall& call) override {
     const auto task = describe(call);
     if (!task) return fail(task.error());
     if (watched_.name.empty()) {
-      const std::string arn(discovery::find_text(&*task, "taskDefinitionArn"));
+      const std::string arn(codec::find_text(&*task, "taskDefinitionArn"));
       if (auto loaded = load_definition(call, arn); !loaded) return fail(loaded.error());
     }
     open_log(call, *task);
@@ -127,7 +127,7 @@ class EcsTask final : public RemoteWork {
     const auto task = describe(call);
     if (!task) return fail(task.error());
     // A task that is already stopping keeps its own result.
-    if (!may_be_running_ || discovery::find_text(&*task, "desiredStatus") == "STOPPED") return {};
+    if (!may_be_running_ || codec::find_text(&*task, "desiredStatus") == "STOPPED") return {};
     return send_stop(call).map([this] { poll_interval_ = kFirstTaskPoll; });
   }
 
@@ -171,8 +171,8 @@ class EcsTask final : public RemoteWork {
 
   Result<void> take_definition(const Result<boost::json::object>& response) {
     if (!response) return fail(response.error());
-    const boost::json::object* definition = discovery::find_object(&*response, "taskDefinition");
-    definition_arn_ = discovery::find_text(definition, "taskDefinitionArn");
+    const boost::json::object* definition = codec::find_object(&*response, "taskDefinition");
+    definition_arn_ = codec::find_text(definition, "taskDefinitionArn");
     return find_watched_container(definition, target_).map([this](WatchedContainer watched) {
       watched_ = std::move(watched);
     });
@@ -217,8 +217,8 @@ class EcsTask final : public RemoteWork {
   // Without a prefix, the stream is named after the container's ID, which is known once it runs.
   void open_log(RemoteCall& call, const boost::json::object& task) {
     if (log_ || watched_.log_group.empty()) return;
-    std::string stream(discovery::find_text(
-        discovery::find_item(&task, "containers", "name", watched_.name), "runtimeId"));
+    std::string stream(codec::find_text(
+        codec::find_item(&task, "containers", "name", watched_.name), "runtimeId"));
     if (!watched_.log_prefix.empty()) {
       stream = fmt::format("{}/{}/{}", watched_.log_prefix, watched_.name,
                            arn_.substr(arn_.rfind('/') + 1));

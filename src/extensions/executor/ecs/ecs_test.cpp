@@ -2,10 +2,10 @@
 #include <boost/json.hpp>
 #include <deque>
 
-#include "extensions/discovery/cloud_test_support.h"
 #include "extensions/executor/blocking_test_support.h"
 #include "extensions/executor/containers.h"
 #include "extensions/executor/ecs/ecs_plan.h"
+#include "lib/cloud/cloud_test_support.h"
 
 namespace dkron::executor {
 namespace {
@@ -43,7 +43,7 @@ TEST(EcsSettings, a_wrong_setting_is_named) {
   }
 }
 
-class EcsTest : public discovery::test::CloudTest {
+class EcsTest : public cloud::test::CloudTest {
  protected:
   EcsTest() {
     for (const char* name : {"AWS_ENDPOINT_URL_ECS", "AWS_ENDPOINT_URL_CLOUDWATCH_LOGS"})

@@ -7,11 +7,11 @@
 #include <cerrno>
 #include <utility>
 
-#include "extensions/discovery/cloud.h"
 #include "extensions/discovery/k8s.h"
 #include "lib/base/log.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/cloud.h"
 #include "lib/codec/document.h"
 
 namespace dkron::executor {
@@ -123,9 +123,9 @@ Result<KubeAccess> read_service_account(const discovery::KubernetesAccess& pod) 
 
 // Empty if the service account applies.
 std::string kubeconfig_path() {
-  std::string path = discovery::process_environment("KUBECONFIG");
+  std::string path = cloud::process_environment("KUBECONFIG");
   if (!path.empty() || discovery::in_cluster_access()) return path;
-  return discovery::process_environment("HOME") + "/.kube/config";
+  return cloud::process_environment("HOME") + "/.kube/config";
 }
 
 }  // namespace

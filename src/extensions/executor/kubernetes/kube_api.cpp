@@ -4,9 +4,9 @@
 
 #include <utility>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/kubernetes/kube_access.h"
 #include "extensions/executor/timestamped_log.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -70,9 +70,9 @@ Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& re
     if (request.wants_unfinished_line && !line.empty()) request.on_line(line);
     return std::move(response->body);
   }
-  const auto status = discovery::parse_object(response->body);
-  const std::string_view message = discovery::find_text(status ? &*status : nullptr, "message");
-  const std::string_view reason = discovery::find_text(status ? &*status : nullptr, "reason");
+  const auto status = codec::parse_object(response->body);
+  const std::string_view message = codec::find_text(status ? &*status : nullptr, "message");
+  const std::string_view reason = codec::find_text(status ? &*status : nullptr, "reason");
   return fail(code_of_kube_status(response->status, reason),
               fmt::format("{}: status {}{}{}", request.what, response->status,
                           message.empty() ? "" : ": ", message.substr(0, kKubeMessageLimitBytes)));

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/timestamped_log.h"
 #include "lib/base/clock.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -155,16 +155,15 @@ class KubeJob final : public RemoteWork {
       return RemoteExit{.reason = creation_error_};
     if (!body) return fail(body.error());
     next_job_check_ = system_clock().steady() + kPodlessCheckInterval;
-    const auto job = discovery::parse_object(*body);
-    const boost::json::object* status = discovery::find_object(job ? &*job : nullptr, "status");
-    const boost::json::object* failed =
-        discovery::find_item(status, "conditions", "type", "Failed");
+    const auto job = codec::parse_object(*body);
+    const boost::json::object* status = codec::find_object(job ? &*job : nullptr, "status");
+    const boost::json::object* failed = codec::find_item(status, "conditions", "type", "Failed");
     const boost::json::object* complete =
-        discovery::find_item(status, "conditions", "type", "Complete");
+        codec::find_item(status, "conditions", "type", "Complete");
     // Its pod may have been deleted while the node was down.
     if (failed != nullptr)
-      return RemoteExit{.reason = "the Job failed: " +
-                                  std::string(discovery::find_text(failed, "message"))};
+      return RemoteExit{.reason =
+                            "the Job failed: " + std::string(codec::find_text(failed, "message"))};
     if (complete == nullptr) return std::nullopt;
     call.warn("there is no output, because the pod has been deleted");
     return RemoteExit{.code = 0};

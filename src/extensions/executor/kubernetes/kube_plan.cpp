@@ -7,12 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/kubernetes/pod_state.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/ascii.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
 namespace {
@@ -82,8 +82,8 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
                                               const KubeIdentity& identity) {
   const Config& config = context.config;
   const std::string_view text = find_value(config, "template");
-  auto pod = discovery::parse_object(text.empty() ? R"({"spec": {}})" : text);
-  if (!pod || discovery::find_object(&*pod, "spec") == nullptr)
+  auto pod = codec::parse_object(text.empty() ? R"({"spec": {}})" : text);
+  if (!pod || codec::find_object(&*pod, "spec") == nullptr)
     return invalid("template: use a JSON object with the field spec");
   boost::json::value& containers =
       child_object(*pod, "spec")
@@ -96,12 +96,12 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
   container.emplace("name", "job");
   if (const std::string_view image = find_value(config, "image"); !image.empty())
     container["image"] = image;
-  if (discovery::find_text(&container, "image").empty()) return invalid("image is empty");
+  if (codec::find_text(&container, "image").empty()) return invalid("image is empty");
   const auto added = add_pod_program(context, container).and_then([&] {
     return add_pod_resources(config, container);
   });
   if (!added) return fail(added.error());
-  const std::string name(discovery::find_text(&container, "name"));
+  const std::string name(codec::find_text(&container, "name"));
 
   boost::json::object& spec = child_object(*pod, "spec");
   if (spec.emplace("restartPolicy", "Never").first->value() != "Never")

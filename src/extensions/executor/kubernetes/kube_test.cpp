@@ -10,12 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "extensions/discovery/cloud_test_support.h"
 #include "extensions/executor/blocking_test_support.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/containers.h"
 #include "extensions/executor/kubernetes/kube_access.h"
 #include "extensions/executor/kubernetes/pod_state.h"
+#include "lib/cloud/cloud_test_support.h"
 
 namespace dkron::executor {
 namespace {
@@ -68,7 +68,7 @@ TEST(KubeSettings, a_wrong_setting_is_named) {
   }
 }
 
-class KubeTest : public discovery::test::CloudTest {
+class KubeTest : public cloud::test::CloudTest {
  protected:
   KubeTest() {
     ::setenv("KUBECONFIG", kubeconfig_.c_str(), 1);

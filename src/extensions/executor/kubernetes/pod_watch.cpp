@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/kubernetes/kube_access.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http.h"
 
 namespace dkron::executor {
@@ -15,7 +15,7 @@ constexpr Duration kFirstWatchBackoff = milliseconds(100);
 constexpr Duration kLongestWatchBackoff = seconds(5);
 
 std::string_view kube_metadata(const boost::json::object* object, std::string_view key) {
-  return discovery::find_text(discovery::find_object(object, "metadata"), key);
+  return codec::find_text(codec::find_object(object, "metadata"), key);
 }
 
 }  // namespace
@@ -93,8 +93,8 @@ Result<void> PodWatch::list() {
     const auto body =
         send_to_kube(target(), {"cannot list pods", "GET", "/api/v1", path}, is_stopped_);
     if (!body) return fail(body.error());
-    const auto page = discovery::parse_object(*body);
-    const boost::json::array* items = discovery::find_array(page ? &*page : nullptr, "items");
+    const auto page = codec::parse_object(*body);
+    const boost::json::array* items = codec::find_array(page ? &*page : nullptr, "items");
     if (items == nullptr)
       return fail(ErrorCode::Corrupt, "cannot list pods: the response is not a list");
     for (const boost::json::value& item : *items) {
@@ -126,9 +126,9 @@ Result<void> PodWatch::watch() {
               net::encode_query(resource_version_),
       .timeout = seconds(90)};
   request.on_line = [this](std::string_view line) {
-    const auto event = discovery::parse_object(line);
-    const std::string_view type = discovery::find_text(event ? &*event : nullptr, "type");
-    const boost::json::object* object = discovery::find_object(event ? &*event : nullptr, "object");
+    const auto event = codec::parse_object(line);
+    const std::string_view type = codec::find_text(event ? &*event : nullptr, "type");
+    const boost::json::object* object = codec::find_object(event ? &*event : nullptr, "object");
     // An error, such as that of an expired watch, has no version, and so leads to a new list.
     resource_version_ = type == "ERROR" ? "" : kube_metadata(object, "resourceVersion");
     if (resource_version_.empty()) return false;

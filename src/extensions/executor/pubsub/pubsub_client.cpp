@@ -6,11 +6,11 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "extensions/discovery/json_fields.h"
 #include "extensions/executor/broker_settings.h"
 #include "extensions/executor/pubsub/pubsub_endpoint.h"
 #include "lib/base/random.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http_session.h"
 #include "lib/process/masker.h"
 
@@ -40,7 +40,7 @@ class PubSubClient final : public BlockingConnection {
   bool responds(milliseconds) override { return true; }
 
   Result<void> open() {
-    auto endpoint = choose_pubsub_endpoint(settings_.endpoint, discovery::process_environment);
+    auto endpoint = choose_pubsub_endpoint(settings_.endpoint, cloud::process_environment);
     if (!endpoint) return invalid(opening_prefix() + ": " + endpoint.error().message);
     endpoint_ = std::move(*endpoint);
     if (endpoint_.kind == PubSubEndpoint::Kind::JobOnly && !settings_.credentials_file.empty()) {
@@ -139,8 +139,8 @@ class PubSubClient final : public BlockingConnection {
   }
 
   Result<std::string> read_message_id(const std::string& body) {
-    const auto response = discovery::parse_object(body);
-    const auto* ids = discovery::find_array(response ? &*response : nullptr, "messageIds");
+    const auto response = codec::parse_object(body);
+    const auto* ids = codec::find_array(response ? &*response : nullptr, "messageIds");
     const auto* id = ids != nullptr && ids->size() == 1 ? ids->front().if_string() : nullptr;
     if (id != nullptr && !id->empty()) return without_token(*id);
     may_be_published_ = true;
@@ -148,7 +148,7 @@ class PubSubClient final : public BlockingConnection {
   }
 
   std::string describe_refusal(const net::FetchResult& response) const {
-    const std::string explained = discovery::explain_json_error(response.body);
+    const std::string explained = cloud::explain_json_error(response.body);
     // The token is masked first, because a part of it would not be recognized.
     const std::string quoted = go::quote(
         without_token(explained.empty() ? response.body : explained).substr(0, kPubSubShownBytes));
@@ -167,7 +167,7 @@ class PubSubClient final : public BlockingConnection {
   PubSubSettings settings_;
   PubSubEndpoint endpoint_;
   net::HttpSession session_;
-  std::optional<discovery::GoogleAccess> access_;  // Only for a trusted endpoint.
+  std::optional<cloud::GoogleAccess> access_;  // Only for a trusted endpoint.
   bool is_token_reused_ = false;
   bool may_be_published_ = false;
 };

@@ -14,8 +14,8 @@ Result<std::string> read_pubsub_origin(std::string_view name, std::string_view t
                                        std::string_view default_scheme) {
   if (text.empty()) return std::string();
   const bool has_scheme = text.find("://") != std::string_view::npos;
-  const auto url = discovery::split_api_url(
-      has_scheme ? std::string(text) : fmt::format("{}://{}", default_scheme, text));
+  const auto url = cloud::split_api_url(has_scheme ? std::string(text)
+                                                   : fmt::format("{}://{}", default_scheme, text));
   if (url && url->path == "/") return url->origin;
   return invalid(
       fmt::format("{}: use host:port, or an http or https URL without a user or a path", name));
@@ -30,7 +30,7 @@ bool is_google_origin(const std::string& origin) {
 }  // namespace
 
 Result<PubSubEndpoint> choose_pubsub_endpoint(std::string_view job_endpoint,
-                                              const discovery::Environment& environment) {
+                                              const cloud::Environment& environment) {
   using enum PubSubEndpoint::Kind;
   const auto of_job = read_pubsub_origin("endpoint", job_endpoint, "https");
   if (!of_job) return fail(of_job.error());

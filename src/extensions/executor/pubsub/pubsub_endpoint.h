@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
+#include "lib/cloud/cloud.h"
 
 namespace dkron::executor {
 
@@ -28,7 +28,7 @@ struct PubSubEndpoint {
 // The first that is set of: PUBSUB_EMULATOR_HOST, so that a test node never publishes to
 // production; the job's `endpoint`; kPubSubEndpointVariable; Google's global endpoint.
 Result<PubSubEndpoint> choose_pubsub_endpoint(std::string_view job_endpoint,
-                                              const discovery::Environment& environment);
+                                              const cloud::Environment& environment);
 
 // Why an endpoint of the kind JobOnly gets no token, and how to change that.
 std::string explain_untrusted_pubsub_endpoint();

@@ -10,7 +10,7 @@ constexpr Duration kPubSubTokenMargin = seconds(60);
 constexpr Duration kPubSubTokenRequestLimit = seconds(30);
 constexpr std::size_t kPubSubCachedTokenLimit = 64;
 
-constexpr discovery::GoogleNeeds kPubSubNeeds{
+constexpr cloud::GoogleNeeds kPubSubNeeds{
     .scope = "https://www.googleapis.com/auth/pubsub",
     .accepts_users = true,
     .hint =
@@ -19,7 +19,7 @@ constexpr discovery::GoogleNeeds kPubSubNeeds{
 
 }  // namespace
 
-std::optional<discovery::GoogleAccess> PubSubTokens::find(const std::string& file) {
+std::optional<cloud::GoogleAccess> PubSubTokens::find(const std::string& file) {
   const std::lock_guard lock(mutex_);
   const auto found = entries_.find(file);
   if (found == entries_.end() || found->second.renew_at <= system_clock().steady())
@@ -27,15 +27,15 @@ std::optional<discovery::GoogleAccess> PubSubTokens::find(const std::string& fil
   return found->second.access;
 }
 
-Result<discovery::GoogleAccess> PubSubTokens::renew(const std::string& file,
-                                                    const std::string& error_prefix,
-                                                    Duration time_limit) {
+Result<cloud::GoogleAccess> PubSubTokens::renew(const std::string& file,
+                                                const std::string& error_prefix,
+                                                Duration time_limit) {
   const Duration requested_at = system_clock().steady();
-  discovery::Query query;
+  cloud::Query query;
   query.parameters["credentials_file"] = file;
   query.deadline = requested_at + std::min(time_limit, kPubSubTokenRequestLimit);
-  discovery::CloudSession session(error_prefix, query, discovery::process_environment);
-  auto access = discovery::find_google_access(&session, kPubSubNeeds);
+  cloud::CloudSession session(error_prefix, query, cloud::process_environment);
+  auto access = cloud::find_google_access(&session, kPubSubNeeds);
   const std::lock_guard lock(mutex_);
   entries_.erase(file);
   if (!access) return access;

@@ -9,21 +9,21 @@
 #include <optional>
 #include <string>
 
-#include "extensions/discovery/google_token.h"
+#include "lib/cloud/google_token.h"
 
 namespace dkron::executor {
 
 // An empty `file` stands for the node's default credentials.
 class PubSubTokens {
  public:
-  std::optional<discovery::GoogleAccess> find(const std::string& file);
+  std::optional<cloud::GoogleAccess> find(const std::string& file);
   // Requests a new token, which replaces the cached one. Blocks.
-  Result<discovery::GoogleAccess> renew(const std::string& file, const std::string& error_prefix,
-                                        Duration time_limit);
+  Result<cloud::GoogleAccess> renew(const std::string& file, const std::string& error_prefix,
+                                    Duration time_limit);
 
  private:
   struct Entry {
-    discovery::GoogleAccess access;
+    cloud::GoogleAccess access;
     Duration renew_at;  // Steady time.
   };
 

@@ -1,10 +1,10 @@
 // The first two cases are `get-vanilla` and `post-x-www-form-urlencoded` of the test suite that AWS
 // publishes for signature version 4; the others were computed with Debian's python3-botocore.
-#include "extensions/discovery/aws_signature.h"
+#include "lib/cloud/aws_signature.h"
 
 #include <gtest/gtest.h>
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 const net::Headers kForm = {{"Content-Type", "application/x-www-form-urlencoded"}};
@@ -60,4 +60,4 @@ TEST(AwsSignature, covers_the_token_of_temporary_credentials) {
 }
 
 }  // namespace
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

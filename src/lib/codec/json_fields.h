@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-namespace dkron::discovery {
+namespace dkron::codec {
 
 // Nothing for a text that is no JSON object, or one with more than 64 levels.
 std::optional<boost::json::object> parse_object(std::string_view text);
@@ -26,4 +26,4 @@ const boost::json::object* find_item(const boost::json::object* object, std::str
 // A list of objects with the fields "name" and "value", as NAME=value entries.
 std::vector<std::string> read_variables(const boost::json::object* object, std::string_view key);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::codec

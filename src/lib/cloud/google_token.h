@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/cloud.h"
 #include "lib/base/time.h"
+#include "lib/cloud/cloud.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 struct GoogleAccess {
   std::string token;
@@ -49,4 +49,4 @@ Result<ServiceAccount> parse_service_account(std::string_view json);
 Result<std::string> make_google_assertion(const ServiceAccount& account, std::string_view scope,
                                           Instant now);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

@@ -1,4 +1,4 @@
-#include "extensions/discovery/google_token.h"
+#include "lib/cloud/google_token.h"
 
 #include <fmt/format.h>
 #include <openssl/bio.h>
@@ -10,13 +10,13 @@
 #include <filesystem>
 #include <memory>
 
-#include "extensions/discovery/json_fields.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 constexpr std::size_t kGoogleFileLimit = std::size_t{64} * 1024;
@@ -64,8 +64,9 @@ Result<std::string> sign_rs256(const std::string& private_key, const std::string
 Result<GoogleAccess> read_token(CloudSession* session, const std::string& what,
                                 const Result<std::string>& body) {
   if (!body) return fail(body.error());
-  const auto answer = parse_object(*body);
-  GoogleAccess access{std::string(find_text(answer ? &*answer : nullptr, "access_token")), ""};
+  const auto answer = codec::parse_object(*body);
+  GoogleAccess access{std::string(codec::find_text(answer ? &*answer : nullptr, "access_token")),
+                      ""};
   if (!answer || access.token.empty())
     return session->failed(ErrorCode::Corrupt, what + ": the response contains no token");
   session->add_secret(access.token);
@@ -85,18 +86,18 @@ Result<GoogleAccess> exchange_grant(CloudSession* session, std::string_view url,
 
 Result<GoogleAccess> token_of_user(CloudSession* session, const std::string& path,
                                    const boost::json::object& user) {
-  session->add_secret(std::string(find_text(&user, "client_secret")));
-  session->add_secret(std::string(find_text(&user, "refresh_token")));
+  session->add_secret(std::string(codec::find_text(&user, "client_secret")));
+  session->add_secret(std::string(codec::find_text(&user, "refresh_token")));
   std::string form = "grant_type=refresh_token";
   for (const char* name : {"client_id", "client_secret", "refresh_token"}) {
-    const std::string_view value = find_text(&user, name);
+    const std::string_view value = codec::find_text(&user, name);
     if (value.empty())
       return session->failed(ErrorCode::Corrupt, fmt::format("{}: {} is missing", path, name));
     form.append("&").append(name).append("=").append(net::encode_query(value));
   }
-  const std::string_view url = find_text(&user, "token_uri");
+  const std::string_view url = codec::find_text(&user, "token_uri");
   auto access = exchange_grant(session, url.empty() ? kGoogleTokenUrl : url, std::move(form));
-  if (access) access->quota_project = find_text(&user, "quota_project_id");
+  if (access) access->quota_project = codec::find_text(&user, "quota_project_id");
   return access;
 }
 
@@ -107,8 +108,8 @@ Result<GoogleAccess> token_from_file(CloudSession* session, const std::string& p
     return session->failed(ErrorCode::InvalidArgument, "credentials: " + path + " is a pipe");
   const auto text = read_file(path, kGoogleFileLimit);
   if (!text) return session->failed(text.error().code, "credentials: " + text.error().message);
-  if (const auto file = needs.accepts_users ? parse_object(*text) : std::nullopt) {
-    const std::string_view type = find_text(&*file, "type");
+  if (const auto file = needs.accepts_users ? codec::parse_object(*text) : std::nullopt) {
+    const std::string_view type = codec::find_text(&*file, "type");
     if (type == "authorized_user") return token_of_user(session, path, *file);
     if (type != "service_account") {
       return session->failed(
@@ -177,12 +178,14 @@ Result<GoogleAccess> find_google_access(CloudSession* session, const GoogleNeeds
 }
 
 Result<ServiceAccount> parse_service_account(std::string_view text) {
-  const auto file = parse_object(text);
+  const auto file = codec::parse_object(text);
   if (!file) return fail(ErrorCode::Corrupt, "not a JSON object");
-  if (find_text(&*file, "type") != "service_account") {
+  if (codec::find_text(&*file, "type") != "service_account") {
     return fail(ErrorCode::InvalidArgument, "not a service account key");
   }
-  const auto field = [&file](const char* name) { return std::string(find_text(&*file, name)); };
+  const auto field = [&file](const char* name) {
+    return std::string(codec::find_text(&*file, name));
+  };
   ServiceAccount account{field("client_email"), field("private_key_id"), field("private_key"),
                          field("token_uri"), field("project_id")};
   if (account.email.empty() || account.private_key.empty() || account.token_url.empty()) {
@@ -206,4 +209,4 @@ Result<std::string> make_google_assertion(const ServiceAccount& account, std::st
   return text + "." + encode_base64_url(*signature);
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

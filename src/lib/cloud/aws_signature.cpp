@@ -1,4 +1,4 @@
-#include "extensions/discovery/aws_signature.h"
+#include "lib/cloud/aws_signature.h"
 
 #include <fmt/format.h>
 #include <openssl/evp.h>
@@ -12,7 +12,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/time_zone.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 constexpr const char* kAlgorithm = "AWS4-HMAC-SHA256";
@@ -110,4 +110,4 @@ net::Headers sign_aws_request(const AwsRequest& request, const AwsCredentials& c
   return headers;
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

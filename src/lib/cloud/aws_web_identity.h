@@ -7,14 +7,14 @@
 #include <optional>
 #include <string>
 
-#include "extensions/discovery/aws_signature.h"
-#include "extensions/discovery/cloud.h"
+#include "lib/cloud/aws_signature.h"
+#include "lib/cloud/cloud.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 // Nothing if AWS_WEB_IDENTITY_TOKEN_FILE is not set. The file is read at every call, because
 // Kubernetes replaces the token.
 Result<std::optional<AwsCredentials>> assume_web_identity(CloudSession* session,
                                                           const std::string& region);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

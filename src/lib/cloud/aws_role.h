@@ -5,10 +5,10 @@
 
 #include <string>
 
-#include "extensions/discovery/aws_signature.h"
-#include "extensions/discovery/cloud.h"
+#include "lib/cloud/aws_signature.h"
+#include "lib/cloud/cloud.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 // The credentials are valid for an hour.
 Result<AwsCredentials> assume_aws_role(CloudSession* session, const AwsCredentials& own,
@@ -21,4 +21,4 @@ std::string sts_url(const CloudSession& session, const std::string& region);
 Result<AwsCredentials> fetch_assumed_role(CloudSession* session, const CloudRequest& request,
                                           const std::string& action);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

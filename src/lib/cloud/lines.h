@@ -6,7 +6,7 @@
 
 #include "lib/base/text/go_text.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 // Takes the first line off `rest`; gives it without the space around it.
 inline std::string_view take_line(std::string_view* rest) {
@@ -16,4 +16,4 @@ inline std::string_view take_line(std::string_view* rest) {
   return go::trim_space(line);
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "extensions/discovery/aws_signature.h"
-#include "extensions/discovery/cloud.h"
+#include "lib/cloud/aws_signature.h"
+#include "lib/cloud/cloud.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 // The first that there are of: the keys access_key_id, secret_access_key and session_token; the
 // variables AWS_ACCESS_KEY_ID and so on; a web identity (IRSA); the profile AWS_PROFILE of
@@ -33,4 +33,4 @@ Result<std::string> aws_container_url(const CloudSession& session);
 // What the services of containers and instances answer. Corrupt without both keys.
 Result<AwsCredentials> parse_aws_credentials(std::string_view json);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

@@ -7,16 +7,46 @@
 #include <cstdlib>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "extensions/discovery/cloud.h"
-#include "extensions/discovery/test_support.h"
 #include "lib/base/test_directory.h"
+#include "lib/cloud/cloud.h"
+#include "lib/net/http/http_server.h"
+#include "lib/net/test_support.h"
 
-namespace dkron::discovery::test {
+namespace dkron::cloud::test {
+
+// Answers every request with what `respond` makes of it, on a thread of its own.
+class HttpPeer {
+ public:
+  using Respond = std::function<net::Response(const net::Request&)>;
+
+  explicit HttpPeer(Respond respond) {
+    loop_.run([&] {
+      net::HttpServerOptions options;
+      options.host = "127.0.0.1";
+      options.port = 0;
+      server_ =
+          *net::HttpServer::listen(loop_.loop(), options,
+                                   [respond = std::move(respond)](const net::Request& request,
+                                                                  const net::Responder& responder) {
+                                     responder(respond(request));
+                                   });
+    });
+  }
+  ~HttpPeer() {
+    loop_.run([this] { server_.reset(); });
+  }
+  std::string address() const { return "127.0.0.1:" + std::to_string(server_->port()); }
+
+ private:
+  net::test::LoopThread loop_;
+  std::unique_ptr<net::HttpServer> server_;
+};
 
 // Answers "GET /path" (without the query) with what the test says, else with 404, and remembers
 // everything that it was asked.
@@ -86,4 +116,4 @@ class CloudTest : public testing::Test {
       [this](const net::Request& request) { return answer(request); }};  // Ends first.
 };
 
-}  // namespace dkron::discovery::test
+}  // namespace dkron::cloud::test

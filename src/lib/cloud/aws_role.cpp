@@ -1,12 +1,12 @@
-#include "extensions/discovery/aws_role.h"
+#include "lib/cloud/aws_role.h"
 
 #include <pugixml.hpp>
 
-#include "extensions/discovery/aws.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_service.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 Result<AwsCredentials> assume_aws_role(CloudSession* session, const AwsCredentials& own,
                                        const std::string& region, const std::string& role_arn) {
@@ -51,4 +51,4 @@ Result<AwsCredentials> fetch_assumed_role(CloudSession* session, const CloudRequ
                          request.what + ": the response contains no credentials");
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

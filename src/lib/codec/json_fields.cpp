@@ -1,9 +1,9 @@
-#include "extensions/discovery/json_fields.h"
+#include "lib/codec/json_fields.h"
 
 #include <boost/json.hpp>
 #include <utility>
 
-namespace dkron::discovery {
+namespace dkron::codec {
 namespace {
 
 namespace json = boost::json;
@@ -69,4 +69,4 @@ std::vector<std::string> read_variables(const boost::json::object* object, std::
   return entries;
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::codec

@@ -13,10 +13,10 @@
 #include <string_view>
 #include <vector>
 
-#include "extensions/discovery/query.h"
+#include "lib/cloud/query.h"
 #include "lib/net/http/http.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 // The value of a variable, "" when it is not set. A parameter, so that tests need not change the
 // process's own.
@@ -40,13 +40,6 @@ struct CloudRequest {
 };
 
 inline constexpr Duration kMetadataTimeout = seconds(4);
-inline constexpr int kCloudPageLimit = 64;  // Of one list; more is TooLarge.
-
-// What one answer of a list holds.
-struct AddressPage {
-  Addresses addresses;
-  std::string next_page;  // How the next one is asked for; "" at the end.
-};
 
 class CloudSession {
  public:
@@ -61,15 +54,9 @@ class CloudSession {
   // says of it (`403 AuthorizationFailed: ...`); TooLarge; Timeout.
   Result<std::string> fetch(const CloudRequest& request) const;
 
-  // All pages of a list, until there are kMaxAddresses; `ask` gets what the one before called
-  // `next_page`, first "".
-  Result<Addresses> collect(
-      const std::function<Result<AddressPage>(const std::string& page)>& ask) const;
-
   void add_secret(std::string text);
 
   tl::unexpected<Error> failed(ErrorCode code, const std::string& text) const;
-  const Query& query() const { return query_; }
 
  private:
   std::string without_secrets(std::string text) const;
@@ -84,9 +71,6 @@ class CloudSession {
 // The error, and what to do about it.
 tl::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint);
 
-// The text of an IP with the port of gossip; nothing for any other text.
-std::optional<config::HostPort> to_address(std::string_view ip, std::uint16_t port);
-
 // Takes the address of an API apart: "https://api.example.com:8443" and "/path?query" ("/" when it
 // has none). The host is in small letters and without the port that goes without saying, as in a
 // Host header. InvalidArgument for anything but http and https, and for user names.
@@ -97,4 +81,4 @@ struct ApiUrl {
 };
 Result<ApiUrl> split_api_url(std::string_view url);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

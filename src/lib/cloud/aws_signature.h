@@ -10,7 +10,7 @@
 #include "lib/base/time.h"
 #include "lib/net/http/http.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 
 struct AwsCredentials {
   std::string access_key_id;
@@ -36,4 +36,4 @@ std::string encode_aws_path(std::string_view path);
 net::Headers sign_aws_request(const AwsRequest& request, const AwsCredentials& credentials,
                               const std::string& region, const std::string& service, Instant now);
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

@@ -1,17 +1,17 @@
-#include "extensions/discovery/aws_credentials.h"
+#include "lib/cloud/aws_credentials.h"
 
 #include <algorithm>
 #include <array>
 #include <functional>
 
-#include "extensions/discovery/aws_web_identity.h"
-#include "extensions/discovery/json_fields.h"
-#include "extensions/discovery/lines.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_web_identity.h"
+#include "lib/cloud/lines.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http_url.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 constexpr std::size_t kAwsFileLimit = std::size_t{256} * 1024;
@@ -220,15 +220,15 @@ Result<std::string> aws_container_url(const CloudSession& session) {
 }
 
 Result<AwsCredentials> parse_aws_credentials(std::string_view text) {
-  const auto answer = parse_object(text);
+  const auto answer = codec::parse_object(text);
   const boost::json::object* root = answer ? &*answer : nullptr;
-  AwsCredentials credentials{std::string(find_text(root, "AccessKeyId")),
-                             std::string(find_text(root, "SecretAccessKey")),
-                             std::string(find_text(root, "Token"))};
+  AwsCredentials credentials{std::string(codec::find_text(root, "AccessKeyId")),
+                             std::string(codec::find_text(root, "SecretAccessKey")),
+                             std::string(codec::find_text(root, "Token"))};
   if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) {
     return fail(ErrorCode::Corrupt, "the response contains no credentials");
   }
   return credentials;
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

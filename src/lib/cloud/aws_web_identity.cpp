@@ -1,11 +1,11 @@
-#include "extensions/discovery/aws_web_identity.h"
+#include "lib/cloud/aws_web_identity.h"
 
-#include "extensions/discovery/aws.h"
-#include "extensions/discovery/aws_role.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/aws_role.h"
+#include "lib/cloud/aws_service.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 constexpr std::size_t kWebTokenLimitBytes = std::size_t{64} * 1024;
@@ -43,4 +43,4 @@ Result<std::optional<AwsCredentials>> assume_web_identity(CloudSession* session,
   return fetch_assumed_role(session, request, "AssumeRoleWithWebIdentity");
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud

@@ -1,18 +1,16 @@
-#include "extensions/discovery/cloud.h"
+#include "lib/cloud/cloud.h"
 
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
 
-#include "extensions/discovery/discovery.h"
-#include "extensions/discovery/json_fields.h"
-#include "extensions/discovery/names.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http_client.h"
 #include "lib/net/http/http_url.h"
 
-namespace dkron::discovery {
+namespace dkron::cloud {
 namespace {
 
 constexpr const char* kUserAgent = "Dkron/" DKRON_VERSION " (+https://dkron.io/;)";
@@ -44,13 +42,14 @@ std::string process_environment(const char* name) {
 
 // Google and Azure have an object with `code` or `status`, their token services OAuth's two texts.
 std::string explain_json_error(std::string_view body) {
-  const auto answer = parse_object(body);
+  const auto answer = codec::parse_object(body);
   const boost::json::object* root = answer ? &*answer : nullptr;
-  const boost::json::object* error = find_object(root, "error");
+  const boost::json::object* error = codec::find_object(root, "error");
   if (error == nullptr)
-    return joined(find_text(root, "error"), find_text(root, "error_description"));
-  const std::string_view code = find_text(error, "code");
-  return joined(code.empty() ? find_text(error, "status") : code, find_text(error, "message"));
+    return joined(codec::find_text(root, "error"), codec::find_text(root, "error_description"));
+  const std::string_view code = codec::find_text(error, "code");
+  return joined(code.empty() ? codec::find_text(error, "status") : code,
+                codec::find_text(error, "message"));
 }
 
 CloudSession::CloudSession(std::string name, const Query& query, Environment environment)
@@ -121,29 +120,8 @@ Result<std::string> CloudSession::fetch(const CloudRequest& request) const {
   return std::move(answer->body);
 }
 
-Result<Addresses> CloudSession::collect(
-    const std::function<Result<AddressPage>(const std::string& page)>& ask) const {
-  Addresses found;
-  std::string next;
-  for (int pages = 0; pages < kCloudPageLimit; ++pages) {
-    auto page = ask(next);
-    if (!page) return fail(std::move(page.error()));
-    found.insert(found.end(), page->addresses.begin(), page->addresses.end());
-    next = std::move(page->next_page);
-    if (next.empty() || found.size() >= kMaxAddresses) return found;
-  }
-  return failed(ErrorCode::TooLarge,
-                "the list has more than " + std::to_string(kCloudPageLimit) + " pages");
-}
-
 tl::unexpected<Error> fail_with_hint(const Error& error, const std::string& hint) {
   return fail(error.code, error.message + "; " + hint);
-}
-
-std::optional<config::HostPort> to_address(std::string_view ip, std::uint16_t port) {
-  std::string text(ip);
-  if (text.find('\0') != text.npos || !is_ip(text)) return std::nullopt;
-  return config::HostPort{std::move(text), port};
 }
 
 Result<ApiUrl> split_api_url(std::string_view url) {
@@ -166,4 +144,4 @@ Result<ApiUrl> split_api_url(std::string_view url) {
   return ApiUrl{scheme + "://" + host, std::move(host), std::move(path)};
 }
 
-}  // namespace dkron::discovery
+}  // namespace dkron::cloud
