@@ -5,6 +5,10 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 # The same for libraries and programs, so that they can share precompiled headers. Not -fPIC, under which the
 # compiler inlines no function that has a public name.
 add_compile_options(-fPIE)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # On units of this size, GCC spends much of its time collecting garbage. This lets it wait until it has 1 GiB.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=1048576>)
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)

@@ -11,6 +11,9 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(dkron_warnings INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
 endif()
 
+# Boost's targets define these, and a precompiled header is valid only under the same definitions.
+add_compile_definitions(BOOST_CONTAINER_NO_LIB BOOST_JSON_NO_LIB)
+
 # dkron_headers(<target> <header>...): an object library that others take their precompiled headers from.
 function(dkron_headers name)
   if(NOT DKRON_PRECOMPILE)
