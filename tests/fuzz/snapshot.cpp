@@ -11,6 +11,7 @@
 #include "core/state/check.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
+#include "core/state/subject.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "storage/store/generations.h"
@@ -33,7 +34,7 @@ void read_archive(std::string_view bytes) {
   while (true) {
     const auto found = (*reader)->next(&row);
     if (!found || !*found) return;
-    require(row.key > last && archive::is_archived(row.key));
+    require(row.key > last && state::is_archived(row.key));
     last = row.key;
   }
 }

@@ -51,9 +51,6 @@ struct Row {
   std::string value;
 };
 
-// Whether rows of this key are part of an archive.
-bool is_archived(std::string_view key);
-
 // Writes the rows of `state`, which must not change meanwhile (Store::snapshot()). Index and counts
 // of `meta` are filled in; the answer has them.
 Result<Meta> write(const store::Reader& state, Meta meta, int file, const Path& path_for_errors);

@@ -1,8 +1,9 @@
-// What a restore would change: the jobs of two archives side by side. Blocks; memory does not grow
-// with the archives.
+// What a restore would change: the objects of two archives side by side. Blocks; memory does not
+// grow with the archives.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -12,17 +13,18 @@ namespace dkron::archive {
 
 struct Difference {
   static constexpr std::size_t kNamesLimit = 10;
-  // Jobs of one kind: how many, and the first ones by name.
-  struct Jobs {
+  struct Objects {
     std::uint64_t count = 0;
-    std::vector<std::string> names;
+    std::vector<std::string> names;  // The first ones.
   };
-  Jobs added;
-  Jobs changed;  // In what a user writes.
-  Jobs removed;
+  Objects added;
+  Objects changed;  // In what a user writes.
+  Objects removed;
   std::uint64_t same = 0;
 };
 
-Result<Difference> compare(const Path& before, const Path& after);
+// Has each kind of object that is in either archive, by its state::RowKind::prefix.
+using Differences = std::map<std::string_view, Difference>;
+Result<Differences> compare(const Path& before, const Path& after);
 
 }  // namespace dkron::archive

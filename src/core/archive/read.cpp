@@ -10,6 +10,7 @@
 #include "core/archive/meta.h"
 #include "core/archive/sha256.h"
 #include "core/state/stored_versions.h"
+#include "core/state/subject.h"
 #include "storage/store/keys.h"
 #include "storage/store/row_bytes.h"
 
@@ -72,7 +73,7 @@ class FileReader final : public Reader {
     } else {
       row->key = *key;
     }
-    if (row->key <= last_key_ || !is_archived(row->key)) {
+    if (row->key <= last_key_ || !state::is_archived(row->key)) {
       return damaged("state.bin contains unexpected rows");
     }
     last_key_ = row->key;

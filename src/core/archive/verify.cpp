@@ -1,5 +1,7 @@
 #include "core/archive/verify.h"
 
+#include "core/state/invariants.h"
+#include "core/state/subject.h"
 #include "lib/base/scratch.h"
 
 #include <unistd.h>
@@ -43,19 +45,19 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
     if (!state::is_readable_row(row.key, row.value)) {
       return named(name, {ErrorCode::Corrupt, "the snapshot is damaged: a row cannot be decoded"});
     }
-    Contents::Kind& kind = contents.kinds[row.key[0]];
+    Contents::Kind& kind = contents.kinds[state::find_row_kind(row.key)->prefix];
     ++kind.rows;
     kind.bytes += row.key.size() + row.value.size();
     if (auto visited = visit(row); !visited) return fail(visited.error());
   }
-  if (contents.kinds['j'].rows != contents.meta.jobs ||
-      contents.kinds['x'].rows != contents.meta.executions) {
+  if (contents.kinds["j/"].rows != contents.meta.jobs ||
+      contents.kinds["x/"].rows != contents.meta.executions) {
     return named(name, {ErrorCode::Corrupt, "the rows in the snapshot do not match meta.json"});
   }
   return contents;
 }
 
-Result<Verified> verify_all(const Source& source, const Path& parent) {
+Result<Verified> verify_all(const Source& source, const Path& parent, Depth depth) {
   const auto scratch = Scratch::make(parent);
   if (!scratch) return fail(scratch.error());
   auto store = store::Store::open((*scratch)->path());
@@ -72,7 +74,11 @@ Result<Verified> verify_all(const Source& source, const Path& parent) {
   if (auto committed = (*store)->commit(); !committed) return fail(committed.error());
   auto report = state::check_state((*store)->reader(), TimeZone::local());
   if (!report) return fail(report.error());
-  return Verified{std::move(*contents), std::move(*report)};
+  Verified verified{std::move(*contents), std::move(*report)};
+  if (depth == Depth::Invariants && verified.report.problems.empty()) {
+    DK_ASSIGN(verified.violations, state::check_invariants((*store)->reader()));
+  }
+  return verified;
 }
 
 }  // namespace
@@ -84,46 +90,12 @@ Result<Contents> decode(const Path& path, const std::function<void(const Row&)>&
   });
 }
 
-Result<Verified> verify(const Path& path, const Path& scratch) {
-  return verify_all(open_source_at(path), scratch);
+Result<Verified> verify(const Path& path, const Path& scratch, Depth depth) {
+  return verify_all(open_source_at(path), scratch, depth);
 }
 
 Result<Verified> verify_bytes(std::string_view bytes, const Path& scratch) {
-  return verify_all({Reader::open_bytes(bytes), "", bytes.size()}, scratch);
-}
-
-std::string_view name_of_kind(char kind) {
-  switch (kind) {
-    case 'c': return "calendars";
-    case 'd': return "days of statistics";
-    case 'f': return "children to start";
-    case 'g': return "runs under way";
-    case 'h': return "earlier versions of jobs";
-    case 'j': return "jobs";
-    case 'k': return "keys of concurrency";
-    case 'l': return "outcomes of the ledger";
-    case 'o': return "outputs";
-    case 'p': return "runs that wait for further parents";
-    case 'x': return "executions";
-    default: return "";
-  }
-}
-
-std::string_view noun_of_kind(char kind) {
-  switch (kind) {
-    case 'c': return "calendar";
-    case 'd': return "daily statistics record";
-    case 'f': return "pending dependency trigger";
-    case 'g': return "unfinished run";
-    case 'h': return "earlier job version";
-    case 'j': return "job";
-    case 'k': return "concurrency key";
-    case 'l': return "ledger row";
-    case 'o': return "output";
-    case 'p': return "waiting multi-parent run";
-    case 'x': return "execution";
-    default: return "";
-  }
+  return verify_all({Reader::open_bytes(bytes), "", bytes.size()}, scratch, Depth::Restorable);
 }
 
 }  // namespace dkron::archive

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/archive/archive.h"
 #include "core/state/check.h"
@@ -18,7 +19,7 @@ struct Contents {
     std::uint64_t bytes = 0;
   };
   Meta meta;
-  std::map<char, Kind> kinds;  // By the first letter of their keys.
+  std::map<std::string_view, Kind> kinds;  // By state::RowKind::prefix.
   std::uint64_t file_bytes = 0;
 };
 
@@ -30,14 +31,11 @@ Result<Contents> decode(const Path& path, const std::function<void(const Row&)>&
 struct Verified {
   Contents contents;
   state::CheckReport report;
+  std::vector<std::string> violations{};  // Of invariants. They do not prevent a restore.
 };
-Result<Verified> verify(const Path& path, const Path& scratch = {});
+enum class Depth { Restorable, Invariants };
+Result<Verified> verify(const Path& path, const Path& scratch = {},
+                        Depth depth = Depth::Restorable);
 Result<Verified> verify_bytes(std::string_view bytes, const Path& scratch);
-
-// "executions", "" for a kind that nobody needs to know of.
-// These names are JSON keys and must not change.
-std::string_view name_of_kind(char kind);
-// The singular noun that text output uses for the same kinds: "execution".
-std::string_view noun_of_kind(char kind);
 
 }  // namespace dkron::archive

@@ -4,6 +4,7 @@
 #include "core/archive/meta.h"
 #include "core/archive/sha256.h"
 #include "core/archive/tar.h"
+#include "core/state/subject.h"
 #include "storage/store/keys.h"
 #include "storage/store/row_bytes.h"
 
@@ -17,7 +18,7 @@ Result<void> visit_archived(
     const std::function<Result<void>(std::string_view key, std::string_view value)>& visit) {
   Result<void> visited;
   auto scanned = state.scan("", "\xff", [&](std::string_view key, std::string_view value) {
-    if (!is_archived(key)) return true;
+    if (!state::is_archived(key)) return true;
     visited = visit(key, value);
     return visited.has_value();
   });
@@ -67,12 +68,6 @@ Result<std::string> write_state(const store::Reader& state, std::uint64_t size, 
 }
 
 }  // namespace
-
-bool is_archived(std::string_view key) {
-  static constexpr std::string_view kKinds = "bcdefghjklnopstuvx";
-  return key == store::keys::kCluster ||
-         (key.size() >= 2 && key[1] == '/' && kKinds.find(key[0]) != kKinds.npos);
-}
 
 Result<Meta> write(const store::Reader& state, Meta meta, int file, const Path& path) {
   meta.format = kFormat;

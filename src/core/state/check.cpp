@@ -1,8 +1,6 @@
 #include "core/state/check.h"
 
-#include "backfill.pb.h"
-#include "core/state/access/access_rows.h"
-#include "core/state/secrets/secret_rows.h"
+#include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 #include "store.pb.h"
@@ -12,25 +10,6 @@ namespace dkron::state {
 namespace keys = store::keys;
 
 namespace {
-
-template <class Message>
-bool parses(std::string_view value) {
-  Message message;
-  return message.ParseFromArray(value.data(), static_cast<int>(value.size()));
-}
-
-// A key whose instant lies outside the calendar would be looked for under another one.
-bool is_ledger_key(std::string_view key) {
-  return key.size() == 2 + 8 + 12 &&
-         keys::ledger(keys::read_u64(key.substr(2)), keys::ledger_instant(key)).substr(1) ==
-             key.substr(1);
-}
-
-bool is_backfill_of(std::uint64_t uid, std::string_view value) {
-  store::Backfill backfill;
-  return backfill.ParseFromArray(value.data(), static_cast<int>(value.size())) &&
-         backfill.uid() == uid;
-}
 
 class Check {
  public:
@@ -55,20 +34,10 @@ class Check {
       complain("a row of kind " + std::string(key.substr(0, 1)) + " cannot be decoded");
       return {};
     }
-    switch (key[0]) {
-      case 'j': return look_at_job(key.substr(2), value);
-      case 's': return look_at_state(keys::read_u64(key.substr(2)), value);
-      case 'x': ++report_.executions; [[fallthrough]];
-      case 'b':
-      case 'e':
-      case 'g':
-      case 'h':
-      case 'l':
-      case 'n':
-      case 'o':
-      case 'p': return look_at_owner(key);
-      default: return {};
-    }
+    if (key[0] == 'j') return look_at_job(key.substr(2), value);
+    if (key[0] == 's') return look_at_state(keys::read_u64(key.substr(2)), value);
+    if (key[0] == 'x') ++report_.executions;
+    return find_row_kind(key)->owner == Owner::None ? Result<void>() : look_at_owner(key);
   }
 
   Result<void> look_at_job(std::string_view name, std::string_view value) {
@@ -133,32 +102,6 @@ class Check {
 };
 
 }  // namespace
-
-bool is_readable_row(std::string_view key, std::string_view value) {
-  constexpr std::size_t kUidKey = 2 + 8;
-  if (key.size() < 3 || key[1] != '/') return false;
-  switch (key[0]) {
-    case 'b': return key.size() == kUidKey && is_backfill_of(keys::read_u64(key.substr(2)), value);
-    case 'c': return parses<store::Calendar>(value);
-    case 'd': return parses<store::DailyStatistics>(value);
-    case 'e': return is_ledger_key(key) && parses<store::BackfilledRun>(value);
-    case 'f': return key.size() == kUidKey + 8 && parses<store::FollowUp>(value);
-    case 'g': return key.size() == kUidKey + 8 && parses<store::OpenGroup>(value);
-    case 'h': return key.size() == kUidKey + 8 && parses<store::JobDefinition>(value);
-    case 'j': return parses<store::JobDefinition>(value);
-    case 'k': return parses<store::KeyedJobs>(value);
-    case 'l': return is_ledger_key(key) && parses<store::LedgerRow>(value);
-    case 'n': return key.size() == kUidKey && parses<store::BackfillTimes>(value);
-    case 'o': return key.size() > kUidKey + 8;
-    case 'p': return key.size() == kUidKey + 16 && parses<store::Gathering>(value);
-    case 's': return key.size() == kUidKey && parses<store::JobState>(value);
-    case 't': return is_readable_access_row(key, value);
-    case 'u': return key.size() == kUidKey;
-    case 'v': return is_readable_secret_row(key, value);
-    case 'x': return key.size() > kUidKey + 8 && parses<store::Execution>(value);
-    default: return key[0] == 'm' || key[0] == 'q' || key[0] == 'r';
-  }
-}
 
 Result<CheckReport> check_state(const store::Reader& reader, const TimeZone& server_zone) {
   return Check(reader, server_zone).run();

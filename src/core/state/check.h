@@ -27,7 +27,4 @@ struct CheckReport {
 // An Error is a failure to read.
 Result<CheckReport> check_state(const store::Reader& reader, const TimeZone& server_zone);
 
-// Whether a row can be decoded as what its key says.
-bool is_readable_row(std::string_view key, std::string_view value);
-
 }  // namespace dkron::state

@@ -32,12 +32,15 @@ class CommandTeller {
   // In the order of the log.
   std::string tell(const raft::CommandView& command);
 
- private:
-  bool is_known(const std::string& name);
+  // For CommandInfo::describe.
+  static std::string job(const std::string& name);
   std::string job(std::uint64_t uid);
   std::string set_job(const std::string& name);
   std::string delete_job(const std::string& name);
   std::string transaction(const store::TransactionCommand& command);
+
+ private:
+  bool is_known(const std::string& name);
 
   const store::Reader* rows_;
   const bool follows_;  // It knows what was there before each command.

@@ -1,6 +1,6 @@
 // The commands of the replicated log: their numbers, and how they become raft commands.
 //
-// Each has a row in command_table.cpp. A number is never reused, and a change of meaning gets a new
+// Each has a row in its subject.cpp. A number is never reused, and a change of meaning gets a new
 // one. A server that reads a kind or version it does not know stops with "upgrade me"
 // (machine.cpp), because skipping would make it diverge. Messages are in proto/store.proto. Pure
 // functions, thread-safe.

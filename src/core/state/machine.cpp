@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/state/applier.h"
 #include "core/state/manifest.h"
 #include "core/state/stored_versions.h"
+#include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
@@ -69,9 +69,9 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   DK_ASSERT(index > applied_index_);
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
-  Applier applier(store_.batch(), index, changes_, &definitions_);
+  Txn txn(store_.batch(), index, changes_, &definitions_);
   for (const raft::CommandView& command : commands) {
-    auto outcome = apply_once(command, applier);
+    auto outcome = apply_once(command, txn);
     if (!outcome) {
       store_.discard();
       changes_.clear();
@@ -80,7 +80,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
     }
     outcomes.push_back(std::move(*outcome));
   }
-  applier.write_deferred();
+  txn.finish();
   requests_.write(&store_.batch());
   std::string applied;
   keys::append_u64(&applied, index);
@@ -101,8 +101,8 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
 }
 
 // A request that comes again gets the answer of its first time.
-Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Applier& applier) {
-  if (command.request_id == 0) return applier.apply(command);
+Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Txn& txn) {
+  if (command.request_id == 0) return apply_command(txn, command);
   const std::uint64_t fingerprint = fingerprint_of(command);
   const auto before = requests_.find(store_.batch(), command.request_id);
   if (!before) return fail(before.error());
@@ -113,7 +113,7 @@ Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Appl
     }
     return raft::Outcome{static_cast<ErrorCode>(first->code()), first->message(), first->payload()};
   }
-  auto outcome = applier.apply(command);
+  auto outcome = apply_command(txn, command);
   // A client may ask again under its key for what was refused: it did nothing.
   if (!outcome || (fingerprint != 0 && outcome->code != ErrorCode::Ok)) return outcome;
   store::RememberedOutcome* kept = requests_.add(command.request_id);

@@ -45,7 +45,7 @@ inline constexpr std::size_t kRunsLostAtOnce = 256;
 inline constexpr std::uint32_t kRunsCanceledAtOnce = 4'096;
 inline constexpr std::size_t kRowsErasedAtOnce = 4'096;
 
-class Applier;
+class Txn;
 
 class Machine final : public raft::StateMachine {
  public:
@@ -75,7 +75,7 @@ class Machine final : public raft::StateMachine {
  private:
   Machine(store::Store& store, OnChanges on_changes);
   Result<void> load();
-  Result<raft::Outcome> apply_once(const raft::CommandView& command, Applier& applier);
+  Result<raft::Outcome> apply_once(const raft::CommandView& command, Txn& txn);
   void set_newest_checkpoint(const std::string& name);
   bool is_held(const std::string& checkpoint) const;
 

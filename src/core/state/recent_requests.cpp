@@ -1,7 +1,7 @@
 #include "core/state/recent_requests.h"
 
-#include "core/state/applier.h"
 #include "core/state/machine.h"
+#include "core/state/typed_rows.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "core/state/calendars/calendars.h"
-#include "core/state/scan_rows.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"

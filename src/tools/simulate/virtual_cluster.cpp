@@ -6,10 +6,10 @@
 #include <variant>
 
 #include "core/runner/report.h"
-#include "core/state/applier.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
+#include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -242,16 +242,16 @@ Result<void> VirtualCluster::submit(const raft::Command& command) {
 // One entry of the log.
 Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::Command> commands) {
   state::Changes changes;
-  state::Applier applier(store_.batch(), ++log_index_, changes, &definitions_);
+  state::Txn txn(store_.batch(), ++log_index_, changes, &definitions_);
   std::vector<raft::Outcome> outcomes;
   for (const raft::Command& command : commands) {
-    auto outcome = applier.apply({command.kind, command.version, 0, command.payload});
+    auto outcome = state::apply_command(txn, {command.kind, command.version, 0, command.payload});
     if (!outcome) return fail(outcome.error());
     outcomes.push_back(std::move(*outcome));
     const auto kind = static_cast<state::Kind>(command.kind);
     if (kind == state::Kind::Launch || kind == state::Kind::DependentRun) last_launch_ = now();
   }
-  applier.write_deferred();
+  txn.finish();
   if (auto taken = take_ledger_rows(); !taken) return fail(taken.error());
   if (auto committed = store_.commit(); !committed) return fail(committed.error());
   for (const state::Change& change : changes) publish(change);

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "core/state/access/access_rows.h"
-#include "core/state/applier.h"
+#include "core/state/access/rules.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
@@ -51,62 +51,103 @@ Result<void> check_token_policies(const store::Reader& reader, const store::AclT
   return {};
 }
 
-}  // namespace
-
-Result<store::AclState> Applier::access_state() {
-  const auto own = cluster();
-  if (!own) return fail(own.error());
-  auto row = find<store::AclState>(std::string(kAccessStateKey));
-  if (!row) return fail(row.error());
-  store::AclState state = row->value_or(store::AclState());
+Result<store::AclState> access_state(Txn& txn) {
+  DK_ASSIGN(const auto own, txn.cluster());
+  DK_ASSIGN(auto state, txn.read<store::AclState>(kAccessStateKey));
   auto& ids = *state.mutable_cluster_ids();
-  if (ids.empty() || *ids.rbegin() != own->cluster_id()) ids.Add(own->cluster_id());
+  if (ids.empty() || *ids.rbegin() != own.cluster_id()) ids.Add(own.cluster_id());
   while (ids.size() > kClusterIdsLimit) ids.erase(ids.begin());
   return state;
 }
 
-// ---- Policies
+void put_token(Txn& txn, const store::AclToken& token, store::AclState* state) {
+  txn.put(access_key(kTokenRows, token.accessor()), token);
+  txn.batch().put(access_key(kTokenHashRows, token.secret_hash()), token.accessor());
+  if (token.has_expires_at())
+    txn.batch().put(expiry_key(model::get_time(token.expires_at()), token.accessor()),
+                    token.accessor());
+  state->set_tokens(state->tokens() + 1);
+  txn.publish(TokenChanged{token.accessor(), std::make_shared<const store::AclToken>(token),
+                           state->bootstraps()});
+}
 
-Result<void> Applier::prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* command) {
-  if (auto valid = auth::check_policy_name(command->policy().name()); !valid) return valid;
+// Returns the token that was stored, if any.
+Result<std::optional<store::AclToken>> erase_token(Txn& txn, const std::string& accessor,
+                                                   store::AclState* state) {
+  auto stored = txn.find<store::AclToken>(access_key(kTokenRows, accessor));
+  if (!stored || !*stored) return stored;
+  const store::AclToken& token = **stored;
+  txn.batch().erase(access_key(kTokenRows, accessor));
+  txn.batch().erase(access_key(kTokenHashRows, token.secret_hash()));
+  if (token.has_expires_at())
+    txn.batch().erase(expiry_key(model::get_time(token.expires_at()), accessor));
+  state->set_tokens(std::max(state->tokens(), 1U) - 1);
+  txn.publish(TokenChanged{accessor, nullptr});
+  return stored;
+}
+
+Result<void> purge_tokens(Txn& txn, Instant now, store::AclState* state) {
+  std::vector<std::string> accessors;
+  DK_TRY(txn.batch().scan(kTokenExpiryRows, expiry_key(now - kExpiredTokenRetention, ""),
+                          [&accessors](std::string_view, std::string_view accessor) {
+                            accessors.emplace_back(accessor);
+                            return accessors.size() < kTokensPurgedAtOnce;
+                          }));
+  for (const std::string& accessor : accessors) DK_TRY(erase_token(txn, accessor, state));
+  return {};
+}
+
+Result<void> keep_access_row(Txn& txn, const std::string& key, const std::string& value,
+                             store::AclState* state) {
+  if (key.starts_with(kPolicyRows)) {
+    DK_ASSIGN(const auto replaced, txn.batch().get(key));
+    if (!replaced) state->set_policies(state->policies() + 1);
+    txn.batch().put(key, value);
+  }
+  store::AclToken token;
+  if (!key.starts_with(kTokenRows) || !token.ParseFromString(value)) return {};
+  DK_ASSIGN(const auto namesake, txn.batch().get(access_key(kTokenHashRows, token.secret_hash())));
+  for (const std::string& accessor : {token.accessor(), namesake.value_or("")})
+    DK_TRY(erase_token(txn, accessor, state));
+  put_token(txn, token, state);
+  return {};
+}
+
+}  // namespace
+
+Result<void> prepare_set_policy(const PrepareContext&, store::SetPolicyCommand* command) {
+  DK_TRY(auth::check_policy_name(command->policy().name()));
   if (command->policy().name() == auth::kAdminPolicy)
     return invalid("the built-in policy \"admin\" cannot be replaced");
   return auth::parse_policy(command->policy().rules()).map([](const auth::Policy&) {});
 }
 
-Result<raft::Outcome> Applier::set_policy(const store::SetPolicyCommand& command) {
+Result<Outcome> apply_set_policy(Txn& txn, const store::SetPolicyCommand& command) {
   const std::string key = access_key(kPolicyRows, command.policy().name());
-  const auto stored = batch_.get(key);
-  if (!stored) return fail(stored.error());
-  auto state = access_state();
-  if (!state) return fail(state.error());
-  if (!*stored && state->policies() >= kPoliciesLimit)
+  DK_ASSIGN(const auto stored, txn.batch().get(key));
+  DK_ASSIGN(auto state, access_state(txn));
+  if (!stored && state.policies() >= kPoliciesLimit)
     return refuse(ErrorCode::Conflict, "there are already 1000 policies; delete unused ones");
-  if (!*stored) state->set_policies(state->policies() + 1);
-  put(key, command.policy());
-  put(std::string(kAccessStateKey), *state);
-  changes_.emplace_back(PolicyChanged{command.policy().name(), command.policy().rules()});
+  if (!stored) state.set_policies(state.policies() + 1);
+  txn.put(key, command.policy());
+  txn.put(kAccessStateKey, state);
+  txn.publish(PolicyChanged{command.policy().name(), command.policy().rules()});
   return Outcome{};
 }
 
-Result<raft::Outcome> Applier::delete_policy(const store::DeletePolicyCommand& command) {
+Result<Outcome> apply_delete_policy(Txn& txn, const store::DeletePolicyCommand& command) {
   const std::string key = access_key(kPolicyRows, command.name());
-  const auto stored = batch_.get(key);
-  if (!stored) return fail(stored.error());
-  if (!*stored) return refuse(ErrorCode::NotFound, "policy not found");
-  auto state = access_state();
-  if (!state) return fail(state.error());
-  state->set_policies(std::max(state->policies(), 1U) - 1);
-  batch_.erase(key);
-  put(std::string(kAccessStateKey), *state);
-  changes_.emplace_back(PolicyChanged{command.name(), ""});
+  DK_ASSIGN(const auto stored, txn.batch().get(key));
+  if (!stored) return refuse(ErrorCode::NotFound, "policy not found");
+  DK_ASSIGN(auto state, access_state(txn));
+  state.set_policies(std::max(state.policies(), 1U) - 1);
+  txn.batch().erase(key);
+  txn.put(kAccessStateKey, state);
+  txn.publish(PolicyChanged{command.name(), ""});
   return Outcome{};
 }
 
-// ---- Tokens
-
-Result<void> Applier::prepare_set_token(const PrepareContext& context,
-                                        store::SetTokenCommand* command) {
+Result<void> prepare_set_token(const PrepareContext& context, store::SetTokenCommand* command) {
   store::AclToken& token = *command->mutable_token();
   if (!auth::check_policy_name(token.accessor()))
     return invalid("an accessor must have 1 to 128 letters, digits or hyphens; use a UUID");
@@ -121,101 +162,54 @@ Result<void> Applier::prepare_set_token(const PrepareContext& context,
   return check_token_policies(context.reader, token);
 }
 
-Result<raft::Outcome> Applier::set_token(const store::SetTokenCommand& command) {
+Result<Outcome> apply_set_token(Txn& txn, const store::SetTokenCommand& command) {
   store::AclToken token = command.token();
-  auto state = access_state();
-  if (!state) return fail(state.error());
+  DK_ASSIGN(auto state, access_state(txn));
   if (command.has_earlier_bootstraps()) {
-    if (command.earlier_bootstraps() != state->bootstraps())
+    if (command.earlier_bootstraps() != state.bootstraps())
       return refuse(ErrorCode::Forbidden, "the ACL system has already been bootstrapped");
-    state->set_bootstraps(state->bootstraps() + 1);
+    state.set_bootstraps(state.bootstraps() + 1);
   }
-  if (auto purged = purge_tokens(model::get_time(token.created_at()), &*state); !purged)
-    return fail(purged.error());
-  const auto stored = erase_token(token.accessor(), &*state);
-  if (!stored) return fail(stored.error());
-  if (*stored) {
-    if (token.secret_hash().empty()) token.set_secret_hash((*stored)->secret_hash());
-    *token.mutable_created_at() = (*stored)->created_at();
-    token.set_created_by((*stored)->created_by());
+  DK_TRY(purge_tokens(txn, model::get_time(token.created_at()), &state));
+  DK_ASSIGN(const auto stored, erase_token(txn, token.accessor(), &state));
+  if (stored) {
+    if (token.secret_hash().empty()) token.set_secret_hash(stored->secret_hash());
+    *token.mutable_created_at() = stored->created_at();
+    token.set_created_by(stored->created_by());
   }
   if (token.secret_hash().empty())
     return refuse(ErrorCode::InvalidArgument, "a new token needs a secret");
-  const auto namesake = batch_.get(access_key(kTokenHashRows, token.secret_hash()));
-  if (!namesake) return fail(namesake.error());
-  if (*namesake) return refuse(ErrorCode::InvalidArgument, "another token has the same secret");
-  if (state->tokens() >= kTokensLimit && !command.has_earlier_bootstraps())
+  DK_ASSIGN(const auto namesake, txn.batch().get(access_key(kTokenHashRows, token.secret_hash())));
+  if (namesake) return refuse(ErrorCode::InvalidArgument, "another token has the same secret");
+  if (state.tokens() >= kTokensLimit && !command.has_earlier_bootstraps())
     return refuse(ErrorCode::Conflict, "there are already 100000 tokens; delete unused ones");
-  put_token(token, &*state);
-  put(std::string(kAccessStateKey), *state);
+  put_token(txn, token, &state);
+  txn.put(kAccessStateKey, state);
   return accept(token);
 }
 
-Result<raft::Outcome> Applier::delete_token(const store::DeleteTokenCommand& command) {
-  auto state = access_state();
-  if (!state) return fail(state.error());
-  const auto erased = erase_token(command.accessor(), &*state);
-  if (!erased) return fail(erased.error());
-  if (!*erased) return refuse(ErrorCode::NotFound, "token not found");
-  put(std::string(kAccessStateKey), *state);
+Result<Outcome> apply_delete_token(Txn& txn, const store::DeleteTokenCommand& command) {
+  DK_ASSIGN(auto state, access_state(txn));
+  DK_ASSIGN(const auto erased, erase_token(txn, command.accessor(), &state));
+  if (!erased) return refuse(ErrorCode::NotFound, "token not found");
+  txn.put(kAccessStateKey, state);
   return Outcome{};
 }
-
-void Applier::put_token(const store::AclToken& token, store::AclState* state) {
-  put(access_key(kTokenRows, token.accessor()), token);
-  batch_.put(access_key(kTokenHashRows, token.secret_hash()), token.accessor());
-  if (token.has_expires_at())
-    batch_.put(expiry_key(model::get_time(token.expires_at()), token.accessor()), token.accessor());
-  state->set_tokens(state->tokens() + 1);
-  changes_.emplace_back(TokenChanged{
-      token.accessor(), std::make_shared<const store::AclToken>(token), state->bootstraps()});
-}
-
-Result<std::optional<store::AclToken>> Applier::erase_token(const std::string& accessor,
-                                                            store::AclState* state) {
-  auto stored = find<store::AclToken>(access_key(kTokenRows, accessor));
-  if (!stored || !*stored) return stored;
-  const store::AclToken& token = **stored;
-  batch_.erase(access_key(kTokenRows, accessor));
-  batch_.erase(access_key(kTokenHashRows, token.secret_hash()));
-  if (token.has_expires_at())
-    batch_.erase(expiry_key(model::get_time(token.expires_at()), accessor));
-  state->set_tokens(std::max(state->tokens(), 1U) - 1);
-  changes_.emplace_back(TokenChanged{accessor, nullptr});
-  return stored;
-}
-
-Result<void> Applier::purge_tokens(Instant now, store::AclState* state) {
-  std::vector<std::string> accessors;
-  auto scanned = batch_.scan(kTokenExpiryRows, expiry_key(now - kExpiredTokenRetention, ""),
-                             [&accessors](std::string_view, std::string_view accessor) {
-                               accessors.emplace_back(accessor);
-                               return accessors.size() < kTokensPurgedAtOnce;
-                             });
-  if (!scanned) return scanned;
-  for (const std::string& accessor : accessors) {
-    if (auto erased = erase_token(accessor, state); !erased) return fail(erased.error());
-  }
-  return {};
-}
-
-// ---- Restoring a snapshot
 
 // A restore must neither revive a revoked token nor lock the administrator out, so the current
 // tokens and policies are always kept. Those of the snapshot are added only if it comes from a
 // cluster whose tokens this one has never had, as after a disaster.
-Result<void> Applier::carry_over_access(std::uint32_t generation) {
+Result<void> carry_over_access(Txn& txn, std::uint32_t generation) {
   const std::string state_key(kAccessStateKey);
   const std::string end = store::keys::end_of(kAccessRows);
-  store::GenerationBatch beside(batch_, generation);
+  store::GenerationBatch beside(txn.batch(), generation);
   Changes unpublished;  // The table is loaded again after a restore.
-  Applier restored(beside, index_, unpublished);
-  auto current = find<store::AclState>(state_key);
+  Txn restored(beside, txn.index(), unpublished);
+  auto current = txn.find<store::AclState>(state_key);
   if (!current || !*current) return current.map([](const auto&) {});
-  const auto archived = restored.find<store::AclState>(state_key);
-  if (!archived) return fail(archived.error());
+  DK_ASSIGN(const auto archived, restored.find<store::AclState>(state_key));
 
-  store::AclState state = archived->value_or(store::AclState());
+  store::AclState state = archived.value_or(store::AclState());
   const auto& known = (*current)->cluster_ids();
   if (state.cluster_ids().empty() || std::ranges::count(known, *state.cluster_ids().rbegin()) > 0) {
     beside.erase_range(kAccessRows, end);
@@ -225,34 +219,12 @@ Result<void> Applier::carry_over_access(std::uint32_t generation) {
   state.set_bootstraps(std::max(state.bootstraps(), (*current)->bootstraps()));
 
   std::vector<std::pair<std::string, std::string>> rows;
-  auto scanned = batch_.scan(kPolicyRows, end, [&](std::string_view key, std::string_view value) {
+  DK_TRY(txn.batch().scan(kPolicyRows, end, [&](std::string_view key, std::string_view value) {
     rows.emplace_back(key, value);
     return true;
-  });
-  if (!scanned) return scanned;
-  for (const auto& [key, value] : rows) {
-    if (auto kept = restored.keep_access_row(key, value, &state); !kept) return kept;
-  }
+  }));
+  for (const auto& [key, value] : rows) DK_TRY(keep_access_row(restored, key, value, &state));
   restored.put(state_key, state);
-  return {};
-}
-
-Result<void> Applier::keep_access_row(const std::string& key, const std::string& value,
-                                      store::AclState* state) {
-  if (key.starts_with(kPolicyRows)) {
-    const auto replaced = batch_.get(key);
-    if (!replaced) return fail(replaced.error());
-    if (!*replaced) state->set_policies(state->policies() + 1);
-    batch_.put(key, value);
-  }
-  store::AclToken token;
-  if (!key.starts_with(kTokenRows) || !token.ParseFromString(value)) return {};
-  const auto namesake = batch_.get(access_key(kTokenHashRows, token.secret_hash()));
-  if (!namesake) return fail(namesake.error());
-  for (const std::string& accessor : {token.accessor(), namesake->value_or("")}) {
-    if (auto erased = erase_token(accessor, state); !erased) return fail(erased.error());
-  }
-  put_token(token, state);
   return {};
 }
 

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "core/state/access/audit_rows.h"
-#include "core/state/applier.h"
+#include "core/state/access/rules.h"
 #include "domain/auth/audit_log.h"
 
 namespace dkron::state {
@@ -26,8 +26,7 @@ void remember_audit_source(const store::AuditRecord& record, store::AuditState* 
 
 }  // namespace
 
-Result<void> Applier::prepare_append_audit(const PrepareContext& context,
-                                           store::AuditBatch* batch) {
+Result<void> prepare_append_audit(const PrepareContext& context, store::AuditBatch* batch) {
   constexpr std::size_t kRecordLimitBytes = 4'096;
   const auto is_too_large = [](const auto& one) { return one.ByteSizeLong() > kRecordLimitBytes; };
   if (batch->records_size() > auth::AuditLog::kBatchLimit ||
@@ -37,10 +36,8 @@ Result<void> Applier::prepare_append_audit(const PrepareContext& context,
   return {};
 }
 
-Result<raft::Outcome> Applier::append_audit(const store::AuditBatch& command) {
-  auto row = find<store::AuditState>(std::string(kAuditStateKey));
-  if (!row) return fail(row.error());
-  store::AuditState state = row->value_or(store::AuditState());
+Result<Outcome> apply_append_audit(Txn& txn, const store::AuditBatch& command) {
+  DK_ASSIGN(auto state, txn.read<store::AuditState>(kAuditStateKey));
   std::array<store::AuditBatch, auth::kAuditRecordsKept.size()> batches;
   while (state.series_size() < static_cast<int>(batches.size())) state.add_series();
   for (const store::AuditRecord& record : command.records()) {
@@ -53,21 +50,20 @@ Result<raft::Outcome> Applier::append_audit(const store::AuditBatch& command) {
     if (batch.records().empty()) continue;
     store::AuditState::Series& series = *state.mutable_series(static_cast<int>(i));
     batch.set_recorded_at_ns(command.recorded_at_ns());
-    put(audit_batch_key(i, series.next_batch()), batch);
+    txn.put(audit_batch_key(i, series.next_batch()), batch);
     series.set_next_batch(series.next_batch() + 1);
     series.set_records(series.records() + static_cast<std::uint64_t>(batch.records_size()));
     while (series.records() > auth::kAuditRecordsKept.at(i) &&
            series.first_batch() < series.next_batch()) {
       const std::string key = audit_batch_key(i, series.first_batch());
-      const auto oldest = find<store::AuditBatch>(key);
-      if (!oldest) return fail(oldest.error());
-      const auto count = static_cast<std::uint64_t>(*oldest ? (*oldest)->records_size() : 0);
-      batch_.erase(key);
+      DK_ASSIGN(const auto oldest, txn.find<store::AuditBatch>(key));
+      const auto count = static_cast<std::uint64_t>(oldest ? oldest->records_size() : 0);
+      txn.batch().erase(key);
       series.set_records(series.records() - count);
       series.set_first_batch(series.first_batch() + 1);
     }
   }
-  put(std::string(kAuditStateKey), state);
+  txn.put(kAuditStateKey, state);
   return Outcome{};
 }
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/state/scan_rows.h"
+#include "core/state/typed_rows.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {

@@ -1,7 +1,7 @@
 // What the cluster records about single nodes: which are drained, and which servers are fenced.
 #include <algorithm>
 
-#include "core/state/applier.h"
+#include "core/state/cluster/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -20,27 +20,25 @@ Result<void> check_node_name(const std::string& name) {
 
 }  // namespace
 
-Result<void> Applier::prepare_set_node_drain(const PrepareContext& context,
-                                             store::SetNodeDrainCommand* command) {
+Result<void> prepare_set_node_drain(const PrepareContext& context,
+                                    store::SetNodeDrainCommand* command) {
   model::set_time(command->mutable_node()->mutable_since(), context.now);
   command->mutable_node()->set_by(context.by);
   return check_node_name(command->node().name());
 }
 
-Result<raft::Outcome> Applier::set_node_drain(const store::SetNodeDrainCommand& command) {
-  auto nodes = read_drained_nodes(batch_);
-  if (!nodes) return fail(nodes.error());
+Result<Outcome> apply_set_node_drain(Txn& txn, const store::SetNodeDrainCommand& command) {
+  DK_ASSIGN(auto nodes, read_drained_nodes(txn.batch()));
   const std::string& name = command.node().name();
-  const auto active_runs = count_active_runs(batch_, name);
-  if (!active_runs) return fail(active_runs.error());
-  auto& list = *nodes->mutable_list();
+  DK_ASSIGN(const auto active_runs, count_active_runs(txn.batch(), name));
+  auto& list = *nodes.mutable_list();
   const auto found = std::find_if(list.begin(), list.end(),
                                   [&name](const auto& node) { return node.name() == name; });
   const bool was_drained = found != list.end();
 
   store::NodeDrainAnswer answer;
   answer.set_changed(was_drained != command.drained());
-  answer.set_active_runs(*active_runs);
+  answer.set_active_runs(active_runs);
   if (command.drained()) *answer.mutable_node() = was_drained ? *found : command.node();
   if (!answer.changed()) return accept(answer);
 
@@ -55,23 +53,22 @@ Result<raft::Outcome> Applier::set_node_drain(const store::SetNodeDrainCommand& 
     std::sort(list.begin(), list.end(),
               [](const auto& a, const auto& b) { return a.name() < b.name(); });
   }
-  put(std::string(store::keys::kDrained), *nodes);
-  changes_.emplace_back(DrainChanged{std::move(*nodes)});
+  txn.put(store::keys::kDrained, nodes);
+  txn.publish(DrainChanged{std::move(nodes)});
   return accept(answer);
 }
 
-bool Applier::is_drained(const store::DrainedNodes& nodes, const std::string& name) {
+bool is_drained(const store::DrainedNodes& nodes, const std::string& name) {
   return std::any_of(nodes.list().begin(), nodes.list().end(),
                      [&name](const store::DrainedNode& node) { return node.name() == name; });
 }
 
-Result<raft::Outcome> Applier::check_not_drained(const std::vector<RunTarget>& targets,
-                                                 const std::vector<RunTarget>& others) {
-  const auto nodes = read_drained_nodes(batch_);
-  if (!nodes) return fail(nodes.error());
+Result<Outcome> check_not_drained(Txn& txn, const std::vector<RunTarget>& targets,
+                                  const std::vector<RunTarget>& others) {
+  DK_ASSIGN(const auto nodes, read_drained_nodes(txn.batch()));
   for (const auto* chosen : {&targets, &others}) {
     for (const RunTarget& target : *chosen) {
-      if (!is_drained(*nodes, target.node)) continue;
+      if (!is_drained(nodes, target.node)) continue;
       return refuse(ErrorCode::Unavailable,
                     "node " + target.node + " was drained at the same time; try again");
     }
@@ -79,16 +76,15 @@ Result<raft::Outcome> Applier::check_not_drained(const std::vector<RunTarget>& t
   return Outcome{};
 }
 
-Result<raft::Outcome> Applier::refuse_without_target(const std::string& job_name) {
-  const auto nodes = read_drained_nodes(batch_);
-  if (!nodes) return fail(nodes.error());
+Result<Outcome> refuse_without_target(Txn& txn, const std::string& job_name) {
+  DK_ASSIGN(const auto nodes, read_drained_nodes(txn.batch()));
   std::string message = "no target nodes found to run job " + job_name;
-  if (nodes->list_size() > 0) message += "; drained nodes get no new runs (see `dkron members`)";
+  if (nodes.list_size() > 0) message += "; drained nodes get no new runs (see `dkron members`)";
   return refuse(ErrorCode::Conflict, std::move(message));
 }
 
-Result<void> Applier::prepare_set_fenced_server(const PrepareContext& context,
-                                                store::SetFencedServerCommand* command) {
+Result<void> prepare_set_fenced_server(const PrepareContext& context,
+                                       store::SetFencedServerCommand* command) {
   if (command->server().address().size() > kNodeTextLimitBytes) {
     return invalid("a server address must be at most " + std::to_string(kNodeTextLimitBytes) +
                    " bytes long");
@@ -97,11 +93,9 @@ Result<void> Applier::prepare_set_fenced_server(const PrepareContext& context,
   return check_node_name(command->server().name());
 }
 
-Result<raft::Outcome> Applier::set_fenced_server(const store::SetFencedServerCommand& command) {
+Result<Outcome> apply_set_fenced_server(Txn& txn, const store::SetFencedServerCommand& command) {
   const std::string key(store::keys::kFenced);
-  auto row = find<store::FencedServers>(key);
-  if (!row) return fail(row.error());
-  store::FencedServers servers = row->value_or(store::FencedServers());
+  DK_ASSIGN(auto servers, txn.read<store::FencedServers>(key));
   auto& list = *servers.mutable_list();
   const store::FencedServer& server = command.server();
   const bool is_any_address = command.forget() && server.address().empty();
@@ -123,7 +117,7 @@ Result<raft::Outcome> Applier::set_fenced_server(const store::SetFencedServerCom
   } else {
     *list.Add() = server;
   }
-  put(key, servers);
+  txn.put(key, servers);
   return Outcome{};
 }
 

@@ -1,7 +1,7 @@
 // Pausing and resuming the scheduler; see scheduler_pause.h. Both commands are idempotent.
 #include <utility>
 
-#include "core/state/applier.h"
+#include "core/state/cluster/rules.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -9,69 +9,70 @@
 
 namespace dkron::state {
 
-Result<void> Applier::prepare_pause_scheduler(const PrepareContext& context,
-                                              store::PauseSchedulerCommand* command) {
+namespace {
+
+void put_scheduler(Txn& txn, store::SchedulerState state) {
+  state.set_revision(txn.index());
+  txn.put(store::keys::kScheduler, state);
+  txn.publish(SchedulerChanged{std::move(state)});
+}
+
+}  // namespace
+
+Result<void> prepare_pause_scheduler(const PrepareContext& context,
+                                     store::PauseSchedulerCommand* command) {
   model::set_time(command->mutable_now(), context.now);
   command->set_by(context.by);
   return {};
 }
 
-Result<void> Applier::prepare_resume_scheduler(const PrepareContext& context,
-                                               store::ResumeSchedulerCommand* command) {
+Result<void> prepare_resume_scheduler(const PrepareContext& context,
+                                      store::ResumeSchedulerCommand* command) {
   model::set_time(command->mutable_now(), context.now);
   return {};
 }
 
-Result<raft::Outcome> Applier::pause_scheduler(const store::PauseSchedulerCommand& command) {
+Result<Outcome> apply_pause_scheduler(Txn& txn, const store::PauseSchedulerCommand& command) {
   // Only a recovery can get here at a lower version.
   store::SetClusterVersionCommand version;
   version.set_version(requirement_of(Kind::PauseScheduler).version);
-  if (auto raised = set_cluster_version(version); !raised) return raised;
+  DK_TRY(apply_set_cluster_version(txn, version));
 
-  auto state = read_scheduler(batch_);
-  if (!state) return fail(state.error());
+  DK_ASSIGN(auto state, read_scheduler(txn.batch()));
   store::SchedulerAnswer answer;
-  answer.set_changed(!state->has_pause());
+  answer.set_changed(!state.has_pause());
   if (answer.changed()) {
-    *state->mutable_pause()->mutable_since() = command.now();
-    state->mutable_pause()->set_by(command.by());
-    put_scheduler(*state);
+    *state.mutable_pause()->mutable_since() = command.now();
+    state.mutable_pause()->set_by(command.by());
+    put_scheduler(txn, state);
   }
-  *answer.mutable_pause() = state->pause();
+  *answer.mutable_pause() = state.pause();
   return accept(answer);
 }
 
-Result<raft::Outcome> Applier::resume_scheduler(const store::ResumeSchedulerCommand& command) {
-  auto state = read_scheduler(batch_);
-  if (!state) return fail(state.error());
+Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCommand& command) {
+  DK_ASSIGN(auto state, read_scheduler(txn.batch()));
   store::SchedulerAnswer answer;
-  if (!state->has_pause()) return accept(answer);
+  if (!state.has_pause()) return accept(answer);
 
   store::SchedulerPause& ended = *answer.mutable_pause();
-  ended = state->pause();
+  ended = state.pause();
   *ended.mutable_until() = command.now();
   ended.set_skips_missed(command.skips_missed());
-  state->clear_pause();
-  *state->add_past() = ended;
-  if (state->past_size() > kPastPausesLimit) state->mutable_past()->DeleteSubrange(0, 1);
-  if (command.skips_missed()) *state->mutable_skip_until() = command.now();
-  put_scheduler(std::move(*state));
+  state.clear_pause();
+  *state.add_past() = ended;
+  if (state.past_size() > kPastPausesLimit) state.mutable_past()->DeleteSubrange(0, 1);
+  if (command.skips_missed()) *state.mutable_skip_until() = command.now();
+  put_scheduler(txn, std::move(state));
   answer.set_changed(true);
   return accept(answer);
 }
 
-Result<Applier::Gate> Applier::gate_of(const store::Time& instant, const store::Time& now) {
-  const auto state = read_scheduler(batch_);
-  if (!state) return fail(state.error());
-  if (state->has_pause()) return Gate::Paused;
-  const Instant limit = skip_limit(*state, model::get_time(now));
+Result<Gate> gate_of(Txn& txn, const store::Time& instant, const store::Time& now) {
+  DK_ASSIGN(const auto state, read_scheduler(txn.batch()));
+  if (state.has_pause()) return Gate::Paused;
+  const Instant limit = skip_limit(state, model::get_time(now));
   return !limit.is_zero() && model::get_time(instant) <= limit ? Gate::Skipped : Gate::Open;
-}
-
-void Applier::put_scheduler(store::SchedulerState state) {
-  state.set_revision(index_);
-  put(std::string(store::keys::kScheduler), state);
-  changes_.emplace_back(SchedulerChanged{std::move(state)});
 }
 
 }  // namespace dkron::state

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "core/state/applier.h"
+#include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -24,11 +24,28 @@ bool needs_all(const store::JobDefinition& definition) {
   return definition.parents_size() > 0 && definition.parents_needed() != "any";
 }
 
+// A missing parent is not an error: it may have been deleted by an older version.
+Result<void> edit_dependents(Txn& txn, const std::string& parent, const std::string& child,
+                             bool add) {
+  if (txn.deferred_dependents() && add) {
+    (*txn.deferred_dependents())[parent].push_back(child);
+    return {};
+  }
+  DK_TRY(add_deferred_dependents(txn));
+  DK_ASSIGN(auto found, txn.find_job(parent));
+  if (!found) return {};
+  auto& names = *found->state.mutable_dependent_jobs();
+  names.erase(std::remove(names.begin(), names.end(), child), names.end());
+  if (add) *names.Add() = child;
+  txn.put_state(found->definition, &found->state);
+  return {};
+}
+
 }  // namespace
 
 // Follows the parents of `definition` as they would be. Each ancestor remembers the child by which
 // it was reached, so that a cycle can be told, and who of the parents goes back to it.
-Result<raft::Outcome> Applier::check_parents(const store::JobDefinition& definition) {
+Result<Outcome> check_parents(Txn& txn, const store::JobDefinition& definition) {
   struct Ancestor {
     std::string child;
     std::set<std::string> parents;
@@ -36,7 +53,7 @@ Result<raft::Outcome> Applier::check_parents(const store::JobDefinition& definit
   std::map<std::string, Ancestor> ancestors;
   const std::vector<std::string> parents = model::parents_of(definition);
   for (const std::string& parent : parents) {
-    auto row = find<store::JobDefinition>(keys::definition(parent));
+    auto row = txn.find<store::JobDefinition>(keys::definition(parent));
     if (!row) return fail(row.error());
     if (!*row) return refuse(ErrorCode::NotFound, "specified parent job not found");
     std::set<std::string> seen{parent};
@@ -45,7 +62,7 @@ Result<raft::Outcome> Applier::check_parents(const store::JobDefinition& definit
     for (; !open.empty(); open.pop_front()) {
       const std::string name = open.front();
       ancestors[name].parents.insert(parent);
-      row = find<store::JobDefinition>(keys::definition(name));
+      row = txn.find<store::JobDefinition>(keys::definition(name));
       if (!row) return fail(row.error());
       if (!*row) continue;
       for (const std::string& next : model::parents_of(**row)) {
@@ -71,87 +88,66 @@ Result<raft::Outcome> Applier::check_parents(const store::JobDefinition& definit
                 "other. Give them a common ancestor, or set parents_needed to \"any\"");
 }
 
-Result<void> Applier::move_to_parents(const std::string& child,
-                                      const std::vector<std::string>& before,
-                                      const std::vector<std::string>& after) {
+Result<void> move_to_parents(Txn& txn, const std::string& child,
+                             const std::vector<std::string>& before,
+                             const std::vector<std::string>& after) {
   const auto is_in = [](const std::vector<std::string>& names, const std::string& name) {
     return std::find(names.begin(), names.end(), name) != names.end();
   };
   for (const std::string& parent : before) {
     if (is_in(after, parent)) continue;
-    if (auto edited = edit_dependents(parent, child, false); !edited) return edited;
+    DK_TRY(edit_dependents(txn, parent, child, false));
   }
   for (const std::string& parent : after) {
     if (is_in(before, parent)) continue;
-    if (auto edited = edit_dependents(parent, child, true); !edited) return edited;
+    DK_TRY(edit_dependents(txn, parent, child, true));
   }
   return {};
 }
 
-// A missing parent is not an error: it may have been deleted by an older version.
-Result<void> Applier::edit_dependents(const std::string& parent, const std::string& child,
-                                      bool add) {
-  if (deferred_dependents_ && add) {
-    (*deferred_dependents_)[parent].push_back(child);
-    return {};
-  }
-  if (auto added = add_deferred_dependents(); !added) return added;
-  auto found = find_job(parent);
-  if (!found) return fail(found.error());
-  if (!*found) return {};
-  auto& names = *(*found)->state.mutable_dependent_jobs();
-  names.erase(std::remove(names.begin(), names.end(), child), names.end());
-  if (add) *names.Add() = child;
-  put_state((*found)->definition, &(*found)->state);
-  return {};
-}
-
-Result<void> Applier::add_deferred_dependents() {
-  if (!deferred_dependents_) return {};
-  for (const auto& [parent, children] : std::exchange(*deferred_dependents_, {})) {
-    auto found = find_job(parent);
-    if (!found) return fail(found.error());
-    if (!*found) continue;
+Result<void> add_deferred_dependents(Txn& txn) {
+  if (!txn.deferred_dependents()) return {};
+  for (const auto& [parent, children] : std::exchange(*txn.deferred_dependents(), {})) {
+    DK_ASSIGN(auto found, txn.find_job(parent));
+    if (!found) continue;
     const std::set<std::string> added(children.begin(), children.end());
-    auto& names = *(*found)->state.mutable_dependent_jobs();
+    auto& names = *found->state.mutable_dependent_jobs();
     names.erase(std::remove_if(names.begin(), names.end(),
                                [&added](const std::string& name) { return added.contains(name); }),
                 names.end());
     names.Add(children.begin(), children.end());
-    put_state((*found)->definition, &(*found)->state);
+    txn.put_state(found->definition, &found->state);
   }
   return {};
 }
 
 // A run of `parent` that goes back to `root` has ended as `child` wants it: whether that is the
 // last thing it waits for.
-Result<bool> Applier::gather(const store::JobDefinition& child, const std::string& parent,
-                             const store::Root& root) {
+Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
+                    const store::Root& root) {
   if (!needs_all(child)) return true;
   const std::string key = keys::gathering(child.uid(), root.uid(), root.group());
-  auto stored = find<store::Gathering>(key);
-  if (!stored) return fail(stored.error());
-  store::Gathering gathering = stored->value_or(store::Gathering());
+  DK_ASSIGN(auto stored, txn.find<store::Gathering>(key));
+  store::Gathering gathering = stored.value_or(store::Gathering());
   std::set<std::string> there(gathering.parents().begin(), gathering.parents().end());
   there.insert(parent);
   const bool is_whole = std::all_of(child.parents().begin(), child.parents().end(),
                                     [&there](const auto& name) { return there.count(name) != 0; });
   if (is_whole) {
-    batch_.erase(key);
+    txn.batch().erase(key);
     return true;
   }
   gathering.mutable_parents()->Assign(there.begin(), there.end());
-  put(key, gathering);
-  if (*stored) return false;
+  txn.put(key, gathering);
+  if (stored) return false;
   // Those that will never be whole, since a parent failed, make room for new ones.
   std::vector<std::string> all;
   const std::string rows = keys::gatherings_of(child.uid());
-  auto scanned = batch_.scan(rows, keys::end_of(rows), [&all](std::string_view found, auto) {
+  DK_TRY(txn.batch().scan(rows, keys::end_of(rows), [&all](std::string_view found, auto) {
     all.emplace_back(found);
     return true;
-  });
-  if (!scanned) return fail(scanned.error());
-  if (all.size() > kGatherings) batch_.erase(all.front());
+  }));
+  if (all.size() > kGatherings) txn.batch().erase(all.front());
   return false;
 }
 

@@ -5,7 +5,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "core/state/applier.h"
+#include "core/state/jobs/rules.h"
+#include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/imported_history.h"
 #include "domain/model/rows.h"
@@ -91,64 +92,11 @@ void count_imported(bool is_success, store::JobState* state) {
   }
 }
 
-}  // namespace
-
-Result<void> Applier::prepare_import_history(const PrepareContext& context,
-                                             store::ImportHistoryCommand* command) {
-  if (auto complete = complete_imported_executions(command); !complete) return complete;
-  if (command->results().status().size() > model::kNameLimitBytes)
-    return invalid("status must have at most 255 bytes");
-  set_time(command->mutable_now(), context.now);
-  command->set_by(context.by);
-  command->clear_last_instant();
-  command->clear_next();
-  if (get_time(command->enable_after()) > context.now + minutes(1))
-    return invalid("enable_after is more than a minute ahead; use the job's starts_at instead");
-  const auto job = state::find_job(context.reader, command->name());
-  if (!job) return fail(job.error());
-  if (!*job) return fail(ErrorCode::NotFound, "job " + command->name() + " not found");
-  command->set_schedule_revision((*job)->schedule_revision);
-  if ((*job)->is_child() || (!command->has_phase() && !command->has_enable_after())) return {};
-  const auto schedule = model::parse_schedule(**job, context.server_zone);
-  if (!schedule) return fail(schedule.error());
-  const auto bytes = context.reader.get(store::keys::state((*job)->uid));
-  if (!bytes) return fail(bytes.error());
-  store::JobState row;
-  row.ParseFromString(bytes->value_or(""));
-  // Without ledger rows, last_instant comes from an earlier import.
-  plan_imported_schedule(**job, *schedule, row.ledger_rows() > 0 ? (*job)->last_instant : Instant(),
-                         command);
-  return {};
-}
-
-Result<raft::Outcome> Applier::import_history(const store::ImportHistoryCommand& command) {
-  auto moved = move_imported_schedule(command);
-  if (!moved || moved->code != ErrorCode::Ok) return moved;
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  auto& [definition, state] = **found;
-  store::ImportHistoryAnswer answer;
-  store::DoneCommand newest;
-  *newest.mutable_now() = command.now();
-  for (const store::ImportedExecution& execution : command.executions()) {
-    const auto is_new = add_imported_execution(execution, &state);
-    if (!is_new) return fail(is_new.error());
-    if (!*is_new) continue;
-    answer.set_added_executions(answer.added_executions() + 1);
-    if (command.adds_to_counters()) count_imported(execution.row().success(), &state);
-  }
-  merge_imported_results(command.results(), &state);
-  if (auto trimmed = trim_executions(newest, definition, &state, false); !trimmed)
-    return fail(trimmed.error());
-  put_state(definition, &state);
-  return accept(answer);
-}
-
-Result<raft::Outcome> Applier::move_imported_schedule(const store::ImportHistoryCommand& command) {
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
-  auto& [definition, state] = **found;
+// Sets the phase and enables the job, as far as the command asks. Refuses an unknown job.
+Result<Outcome> move_imported_schedule(Txn& txn, const store::ImportHistoryCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  auto& [definition, state] = *found;
   const bool enables = command.has_enable_after() && definition.disabled();
   if (!enables && !command.has_last_instant()) return Outcome{};
   const bool is_overtaken = command.has_last_instant() && state.ledger_rows() > 0 &&
@@ -157,7 +105,7 @@ Result<raft::Outcome> Applier::move_imported_schedule(const store::ImportHistory
     return refuse(ErrorCode::Conflict, kScheduleChangedDuringImport);
   if (command.has_last_instant()) *state.mutable_last_instant() = command.last_instant();
   if (!enables && command.has_next()) *state.mutable_next() = command.next();
-  put(store::keys::state(state.uid()), state);
+  txn.put(store::keys::state(state.uid()), state);
   if (!enables) return Outcome{};
   store::ToggleJobCommand toggle;
   toggle.set_name(command.name());
@@ -166,34 +114,79 @@ Result<raft::Outcome> Applier::move_imported_schedule(const store::ImportHistory
   *toggle.mutable_now() = command.now();
   toggle.mutable_overdue()->set_schedule_revision(command.schedule_revision());
   if (command.has_next()) *toggle.mutable_next_if_enabled() = command.next();
-  return toggle_job(toggle);
+  return apply_toggle_job(txn, toggle);
 }
 
-Result<bool> Applier::add_imported_execution(const store::ImportedExecution& execution,
-                                             store::JobState* state) {
+// False if the execution is known, or too old to keep.
+Result<bool> add_imported_execution(Txn& txn, const store::ImportedExecution& execution,
+                                    store::JobState* state) {
   const store::Execution& row = execution.row();
   // Retention has passed this group, so a repeated import must not bring it back or count it.
   if (state->oldest_group() != 0 && row.group() <= state->oldest_group()) return false;
   const auto key_of = [&](std::uint32_t attempt) {
     return store::keys::execution(state->uid(), row.group(), row.node(), attempt);
   };
-  const auto present = batch_.get(key_of(row.attempt()));
-  if (!present) return fail(present.error());
-  if (present->has_value()) return false;
-  put(key_of(row.attempt()), row);
+  DK_ASSIGN(const auto present, txn.batch().get(key_of(row.attempt())));
+  if (present.has_value()) return false;
+  txn.put(key_of(row.attempt()), row);
   if (!execution.output().empty()) {
-    batch_.put(store::keys::output(state->uid(), row.group(), row.node(), row.attempt()),
-               execution.output());
+    txn.batch().put(store::keys::output(state->uid(), row.group(), row.node(), row.attempt()),
+                    execution.output());
   }
   state->set_execution_count(state->execution_count() + 1);
   if (row.attempt() <= 1) return true;
-  auto before = find<store::Execution>(key_of(row.attempt() - 1));
-  if (!before) return fail(before.error());
-  if (*before) {
-    (*before)->set_has_retry(true);
-    put(key_of(row.attempt() - 1), **before);
+  DK_ASSIGN(auto before, txn.find<store::Execution>(key_of(row.attempt() - 1)));
+  if (before) {
+    before->set_has_retry(true);
+    txn.put(key_of(row.attempt() - 1), *before);
   }
   return true;
+}
+
+}  // namespace
+
+Result<void> prepare_import_history(const PrepareContext& context,
+                                    store::ImportHistoryCommand* command) {
+  DK_TRY(complete_imported_executions(command));
+  if (command->results().status().size() > model::kNameLimitBytes)
+    return invalid("status must have at most 255 bytes");
+  set_time(command->mutable_now(), context.now);
+  command->set_by(context.by);
+  command->clear_last_instant();
+  command->clear_next();
+  if (get_time(command->enable_after()) > context.now + minutes(1))
+    return invalid("enable_after is more than a minute ahead; use the job's starts_at instead");
+  DK_ASSIGN(const auto job, state::find_job(context.reader, command->name()));
+  if (!job) return fail(ErrorCode::NotFound, "job " + command->name() + " not found");
+  command->set_schedule_revision(job->schedule_revision);
+  if (job->is_child() || (!command->has_phase() && !command->has_enable_after())) return {};
+  DK_ASSIGN(const auto schedule, model::parse_schedule(*job, context.server_zone));
+  DK_ASSIGN(const auto bytes, context.reader.get(store::keys::state(job->uid)));
+  store::JobState row;
+  row.ParseFromString(bytes.value_or(""));
+  // Without ledger rows, last_instant comes from an earlier import.
+  plan_imported_schedule(*job, schedule, row.ledger_rows() > 0 ? job->last_instant : Instant(),
+                         command);
+  return {};
+}
+
+Result<Outcome> apply_import_history(Txn& txn, const store::ImportHistoryCommand& command) {
+  DK_TRY_RULE(move_imported_schedule(txn, command));
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  auto& [definition, state] = *found;
+  store::ImportHistoryAnswer answer;
+  store::DoneCommand newest;
+  *newest.mutable_now() = command.now();
+  for (const store::ImportedExecution& execution : command.executions()) {
+    DK_ASSIGN(const auto is_new, add_imported_execution(txn, execution, &state));
+    if (!is_new) continue;
+    answer.set_added_executions(answer.added_executions() + 1);
+    if (command.adds_to_counters()) count_imported(execution.row().success(), &state);
+  }
+  merge_imported_results(command.results(), &state);
+  DK_TRY(trim_executions(txn, newest, definition, &state, false));
+  txn.put_state(definition, &state);
+  return accept(answer);
 }
 
 }  // namespace dkron::state

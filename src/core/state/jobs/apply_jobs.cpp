@@ -1,9 +1,12 @@
 // Commands about definitions (spec engine 2.3, rest-api 11).
 #include <algorithm>
 
-#include "core/state/applier.h"
+#include "core/state/calendars/rules.h"
 #include "core/state/jobs/job_versions.h"
+#include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/runs/rules.h"
+#include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -66,180 +69,147 @@ store::JobAnswer answer_of(store::JobDefinition definition, store::JobState stat
   return answer;
 }
 
+// The activations of a job are about to follow another rule.
+Result<void> leave_schedule(Txn& txn, const store::Overdue& overdue, Instant now,
+                            const store::JobDefinition& definition, store::JobState* state) {
+  DK_TRY(record_overdue(txn, overdue, now, definition, state));
+  // A job that waits for a future that will not come for long is freed by an edit.
+  return void_future(txn, state, now);
+}
+
 }  // namespace
 
-Result<raft::Outcome> Applier::init_cluster(const store::InitClusterCommand& command) {
-  auto state = cluster();
-  if (!state) return fail(state.error());
-  if (state->cluster_id() == 0) {
-    state->set_cluster_id(command.cluster_id());
-    state->set_format_version(1);
-    put(std::string(keys::kCluster), *state);
-  }
-  return Outcome{};
-}
-
-// The activations of a job are about to follow another rule.
-Result<void> Applier::leave_schedule(const store::Overdue& overdue, Instant now,
-                                     const store::JobDefinition& definition,
-                                     store::JobState* state) {
-  if (auto recorded = record_overdue(overdue, now, definition, state); !recorded) return recorded;
-  // A job that waits for a future that will not come for long is freed by an edit.
-  return void_future(state, now);
-}
-
-Result<raft::Outcome> Applier::set_job(const store::SetJobCommand& command) {
-  auto cluster_state = cluster();
-  if (!cluster_state) return fail(cluster_state.error());
-  if (cluster_state->paused()) {
+Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
+  DK_ASSIGN(auto cluster_state, txn.cluster());
+  if (cluster_state.paused()) {
     return refuse(ErrorCode::Unavailable, "New job submissions are currently paused");
   }
   store::JobDefinition definition = command.definition();
-  auto stored = find_job(definition.name());
-  if (!stored) return fail(stored.error());
-  auto checked = check_parents(definition);
-  if (!checked || checked->code != ErrorCode::Ok) return checked;
+  DK_ASSIGN(auto stored, txn.find_job(definition.name()));
+  DK_TRY_RULE(check_parents(txn, definition));
 
   store::JobState state;
   std::vector<std::string> old_parents;
   std::string old_key;
   bool activations_moved = true;
-  if (*stored) {
-    state = std::move((*stored)->state);
-    old_parents = model::parents_of((*stored)->definition);
-    old_key = (*stored)->definition.concurrency_key();
-    definition.set_uid((*stored)->definition.uid());
-    activations_moved = !same_activations((*stored)->definition, definition);
-    definition.set_schedule_revision((*stored)->definition.schedule_revision());
+  if (stored) {
+    state = std::move(stored->state);
+    old_parents = model::parents_of(stored->definition);
+    old_key = stored->definition.concurrency_key();
+    definition.set_uid(stored->definition.uid());
+    activations_moved = !same_activations(stored->definition, definition);
+    definition.set_schedule_revision(stored->definition.schedule_revision());
     // Who sends the same again, as tools do every hour, has changed nothing.
-    if (is_same_definition((*stored)->definition, definition)) {
-      *definition.mutable_changed_at() = (*stored)->definition.changed_at();
-      definition.set_changed_by((*stored)->definition.changed_by());
-    } else if (auto kept = keep_version((*stored)->definition, &batch_); !kept) {
-      return fail(kept.error());
-    } else if (auto marked = mark_runs_outdated(state); !marked) {
-      return fail(marked.error());
+    if (is_same_definition(stored->definition, definition)) {
+      *definition.mutable_changed_at() = stored->definition.changed_at();
+      definition.set_changed_by(stored->definition.changed_by());
+    } else {
+      DK_TRY(keep_version(stored->definition, &txn.batch()));
+      DK_TRY(mark_runs_outdated(txn, state));
     }
   } else {
-    cluster_state->set_last_uid(cluster_state->last_uid() + 1);
-    put(std::string(keys::kCluster), *cluster_state);
-    definition.set_uid(cluster_state->last_uid());
+    cluster_state.set_last_uid(cluster_state.last_uid() + 1);
+    txn.put(keys::kCluster, cluster_state);
+    definition.set_uid(cluster_state.last_uid());
     state.set_uid(definition.uid());
     state.set_name(definition.name());
-    batch_.put(keys::name_of(definition.uid()), definition.name());
+    txn.batch().put(keys::name_of(definition.uid()), definition.name());
   }
-  auto dated = move_to_calendars(
-      *stored ? &(*stored)->definition : nullptr, &definition,
-      activations_moved ? std::optional(command.calendars_revision()) : std::nullopt);
-  if (!dated || dated->code != ErrorCode::Ok) return dated;
-  definition.set_revision(index_);
+  DK_TRY_RULE(move_to_calendars(
+      txn, stored ? &stored->definition : nullptr, &definition,
+      activations_moved ? std::optional(command.calendars_revision()) : std::nullopt));
+  definition.set_revision(txn.index());
   if (activations_moved) {
-    if (*stored) {
+    if (stored) {
       const Instant now = get_time(command.now());
-      auto left = leave_schedule(command.overdue(), now, (*stored)->definition, &state);
-      if (!left) return fail(left.error());
+      DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, &state));
     }
-    definition.set_schedule_revision(index_);
+    definition.set_schedule_revision(txn.index());
     set_next_row(&state, command.next(), command.has_next());
   }
   if (command.is_restore()) merge_restored(command.restored(), &state);
-  adopt_failure_options(*stored ? (*stored)->definition : store::JobDefinition::default_instance(),
+  adopt_failure_options(stored ? stored->definition : store::JobDefinition::default_instance(),
                         definition, get_time(command.now()), &state);
-  auto keyed = move_to_key(definition.uid(), old_key, definition.concurrency_key());
-  if (!keyed || keyed->code != ErrorCode::Ok) return keyed;
-  if (state.is_queued() && old_key != definition.concurrency_key()) {
-    if (auto given = give_turns(definition, &state); !given) return fail(given.error());
-  }
-  put(keys::definition(definition.name()), definition);
-  put_state(definition, &state, true);
-  auto moved = move_to_parents(definition.name(), old_parents, model::parents_of(definition));
-  if (!moved) return fail(moved.error());
+  DK_TRY_RULE(move_to_key(txn, definition.uid(), old_key, definition.concurrency_key()));
+  if (state.is_queued() && old_key != definition.concurrency_key())
+    DK_TRY(give_turns(txn, definition, &state));
+  txn.put(keys::definition(definition.name()), definition);
+  txn.put_state(definition, &state, true);
+  DK_TRY(move_to_parents(txn, definition.name(), old_parents, model::parents_of(definition)));
   return accept(answer_of(std::move(definition), std::move(state)));
 }
 
-Result<raft::Outcome> Applier::delete_job(const store::DeleteJobCommand& command) {
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
-  const store::JobDefinition& definition = (*found)->definition;
+Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  const store::JobDefinition& definition = found->definition;
   if (command.expected_uid() != 0 && command.expected_uid() != definition.uid()) {
     return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   }
-  if ((*found)->state.dependent_jobs_size() > 0) {
+  if (found->state.dependent_jobs_size() > 0) {
     return refuse(ErrorCode::Conflict,
                   "store: could not delete job with dependent jobs, delete children first");
   }
-  const auto running = list_deleted_runs(**found);
-  if (!running) return fail(running.error());
-  if (auto erased = erase_job(definition); !erased) return fail(erased.error());
-  for (const store::DeletedRun& run : running->list())
-    changes_.push_back(DeletedRunChanged{run, true});
+  DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));
+  DK_TRY(erase_job(txn, definition));
+  for (const store::DeletedRun& run : running.list()) txn.publish(DeletedRunChanged{run, true});
   return Outcome{};
 }
 
-Result<void> Applier::erase_job(const store::JobDefinition& definition) {
+Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   const std::uint64_t uid = definition.uid();
-  for (const std::string& prefix :
-       {keys::executions_of(uid), keys::outputs_of(uid), keys::ledger_of(uid), keys::groups_of(uid),
-        keys::versions_of(uid), keys::gatherings_of(uid), keys::backfilled_of(uid)}) {
-    batch_.erase_range(prefix, keys::end_of(prefix));
+  for (const RowKind* kind : row_kinds()) {
+    std::string key(kind->prefix);
+    keys::append_u64(&key, uid);
+    if (kind->owner == Owner::JobOnce) txn.batch().erase(key);
+    if (kind->owner == Owner::Job) txn.batch().erase_range(key, keys::end_of(key));
   }
-  batch_.erase(keys::definition(definition.name()));
-  batch_.erase(keys::state(uid));
-  batch_.erase(keys::name_of(uid));
-  batch_.erase(keys::backfill(uid));
-  batch_.erase(keys::backfill_times(uid));
-  changes_.push_back(JobDeleted{uid, definition.name()});
-  if (auto left = move_to_calendars(&definition, nullptr, std::nullopt); !left)
-    return fail(left.error());
-  if (auto left = move_to_key(uid, definition.concurrency_key(), ""); !left)
-    return fail(left.error());
-  return move_to_parents(definition.name(), model::parents_of(definition), {});
+  txn.batch().erase(keys::definition(definition.name()));
+  txn.publish(JobDeleted{uid, definition.name()});
+  DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));
+  DK_TRY(move_to_key(txn, uid, definition.concurrency_key(), ""));
+  return move_to_parents(txn, definition.name(), model::parents_of(definition), {});
 }
 
-Result<raft::Outcome> Applier::toggle_job(const store::ToggleJobCommand& command) {
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
-  store::JobDefinition& definition = (*found)->definition;
+Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  store::JobDefinition& definition = found->definition;
   const bool disable = command.wish() == store::ToggleJobCommand::FLIP
                            ? !definition.disabled()
                            : command.wish() == store::ToggleJobCommand::DISABLE;
-  if (disable == definition.disabled()) return accept(answer_of(definition, (*found)->state));
+  if (disable == definition.disabled()) return accept(answer_of(definition, found->state));
   if (!disable && command.overdue().schedule_revision() != definition.schedule_revision()) {
     return refuse(ErrorCode::Conflict, kChangedMeanwhile);
   }
-  auto left =
-      leave_schedule(command.overdue(), get_time(command.now()), definition, &(*found)->state);
-  if (!left) return fail(left.error());
-  if (auto kept = keep_version(definition, &batch_); !kept) return fail(kept.error());
-  if (auto marked = mark_runs_outdated((*found)->state); !marked) return fail(marked.error());
+  DK_TRY(
+      leave_schedule(txn, command.overdue(), get_time(command.now()), definition, &found->state));
+  DK_TRY(keep_version(definition, &txn.batch()));
+  DK_TRY(mark_runs_outdated(txn, found->state));
   copy_time(definition.mutable_changed_at(), command.now());
   definition.set_changed_by(command.by());
   definition.set_disabled(disable);
   if (!disable) {
-    (*found)->state.clear_consecutive_failures();
-    (*found)->state.clear_disabled_reason();
+    found->state.clear_consecutive_failures();
+    found->state.clear_disabled_reason();
   }
-  definition.set_revision(index_);
-  definition.set_schedule_revision(index_);
-  set_next_row(&(*found)->state, command.next_if_enabled(),
-               !disable && command.has_next_if_enabled());
-  put(keys::definition(definition.name()), definition);
-  put_state(definition, &(*found)->state, true);
-  return accept(answer_of(definition, (*found)->state));
+  definition.set_revision(txn.index());
+  definition.set_schedule_revision(txn.index());
+  set_next_row(&found->state, command.next_if_enabled(), !disable && command.has_next_if_enabled());
+  txn.put(keys::definition(definition.name()), definition);
+  txn.put_state(definition, &found->state, true);
+  return accept(answer_of(definition, found->state));
 }
 
 // Finished executions go; those under way stay, since their results are still to come.
-Result<raft::Outcome> Applier::delete_executions(const store::DeleteExecutionsCommand& command) {
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
-  store::JobState& state = (*found)->state;
+Result<Outcome> apply_delete_executions(Txn& txn, const store::DeleteExecutionsCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  store::JobState& state = found->state;
   const std::string rows = keys::executions_of(state.uid());
   const std::string outputs = keys::outputs_of(state.uid());
-  batch_.erase_range(rows, keys::end_of(rows));
-  batch_.erase_range(outputs, keys::end_of(outputs));
+  txn.batch().erase_range(rows, keys::end_of(rows));
+  txn.batch().erase_range(outputs, keys::end_of(outputs));
   state.set_execution_count(0);
   state.set_oldest_group(0);
   state.set_success_count(0);
@@ -247,52 +217,29 @@ Result<raft::Outcome> Applier::delete_executions(const store::DeleteExecutionsCo
   state.clear_last_success();
   state.clear_last_error();
   state.clear_last_missed();
-  put_state((*found)->definition, &state);
+  txn.put_state(found->definition, &state);
   return Outcome{};
 }
 
-Result<raft::Outcome> Applier::record_recovery(const store::RecordRecoveryCommand& command) {
-  auto stored = find<store::Recoveries>(std::string(keys::kRecoveries));
-  if (!stored) return fail(stored.error());
-  store::Recoveries recoveries = stored->value_or(store::Recoveries());
-  *recoveries.add_list() = command.recovery();
-  auto& list = *recoveries.mutable_list();
-  if (list.size() > kRememberedRecoveries) list.erase(list.begin());
-  put(std::string(keys::kRecoveries), recoveries);
-  if (auto ended = abandon_backfills(command.recovery().at(), "an outage recovery"); !ended)
-    return fail(ended.error());
-  return Outcome{};
-}
-
-Result<raft::Outcome> Applier::set_pause(const store::SetPauseCommand& command) {
-  auto state = cluster();
-  if (!state) return fail(state.error());
-  state->set_paused(command.paused());
-  put(std::string(keys::kCluster), *state);
-  changes_.push_back(PauseChanged{command.paused()});
-  return Outcome{};
-}
-
-Result<raft::Outcome> Applier::set_next(const store::SetNextCommand& command) {
-  auto found = find_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  if ((*found)->definition.schedule_revision() != command.schedule_revision()) {
+Result<Outcome> apply_set_next(Txn& txn, const store::SetNextCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  if (found->definition.schedule_revision() != command.schedule_revision()) {
     return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
-  auto& [definition, state] = **found;
+  auto& [definition, state] = *found;
   if (command.clock_went_back()) {
     const Instant now = get_time(command.now());
     const Instant next = get_time(state.next());
     if (state.has_next() && next <= now && next > get_time(state.last_instant()))
       return refuse(ErrorCode::Canceled, "the scheduled time is still due after the clock step");
-    if (auto voided = void_future(&state, now); !voided) return fail(voided.error());
+    DK_TRY(void_future(txn, &state, now));
     // Launches that were planned with the old clock are refused.
-    definition.set_schedule_revision(index_);
-    put(keys::definition(definition.name()), definition);
+    definition.set_schedule_revision(txn.index());
+    txn.put(keys::definition(definition.name()), definition);
   }
   set_next_row(&state, command.next(), command.has_next());
-  put_state(definition, &state, command.clock_went_back());
+  txn.put_state(definition, &state, command.clock_went_back());
   return Outcome{};
 }
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/state/applier.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -15,15 +15,6 @@ namespace dkron::state {
 namespace keys = store::keys;
 
 namespace {
-
-store::JobDefinition without_origin(store::JobDefinition definition) {
-  definition.clear_uid();
-  definition.clear_revision();
-  definition.clear_schedule_revision();
-  definition.clear_changed_at();
-  definition.clear_changed_by();
-  return definition;
-}
 
 Result<JobVersion> read_version(std::string_view row) {
   store::JobDefinition definition;
@@ -37,6 +28,15 @@ Result<JobVersion> read_version(std::string_view row) {
 }
 
 }  // namespace
+
+store::JobDefinition without_origin(store::JobDefinition definition) {
+  definition.clear_uid();
+  definition.clear_revision();
+  definition.clear_schedule_revision();
+  definition.clear_changed_at();
+  definition.clear_changed_by();
+  return definition;
+}
 
 bool is_same_definition(const store::JobDefinition& a, const store::JobDefinition& b) {
   return google::protobuf::util::MessageDifferencer::Equals(without_origin(a), without_origin(b));

@@ -18,6 +18,8 @@ namespace dkron::state {
 inline constexpr std::size_t kVersions = 50;
 inline constexpr std::size_t kVersionsBytes = std::size_t{256} * 1024;
 
+// Only the fields that users write.
+store::JobDefinition without_origin(store::JobDefinition definition);
 // Whether both say the same about the job, whoever wrote them when.
 bool is_same_definition(const store::JobDefinition& a, const store::JobDefinition& b);
 

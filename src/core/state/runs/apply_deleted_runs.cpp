@@ -4,7 +4,7 @@
 // new job with the same name or concurrency key does not overlap them.
 #include <algorithm>
 
-#include "core/state/applier.h"
+#include "core/state/runs/rules.h"
 #include "domain/model/run_limit.h"
 #include "storage/store/keys.h"
 
@@ -36,42 +36,49 @@ std::vector<std::string> rows_listing(const store::DeletedRun& run) {
   return rows;
 }
 
+// Queued runs that waited for the deleted one may start now.
+Result<void> give_turns_after(Txn& txn, const store::DeletedRun& run) {
+  DK_ASSIGN(auto successor, txn.find_job(run.job_name()));
+  const bool shares_key = successor && !run.concurrency_key().empty() &&
+                          successor->definition.concurrency_key() == run.concurrency_key();
+  if (successor && !shares_key) {
+    DK_ASSIGN(auto rivals, rivals_of(txn, successor->definition, successor->state));
+    DK_TRY(give_turns(txn, std::move(rivals), nullptr));
+  }
+  if (run.concurrency_key().empty()) return {};
+  DK_ASSIGN(auto keyed, keyed_jobs(txn, run.concurrency_key()));
+  return give_turns(txn, std::move(keyed), nullptr);
+}
+
 }  // namespace
 
-Result<std::vector<store::OpenGroup>> Applier::groups_to_outlive(const store::JobState& state) {
+Result<std::vector<store::OpenGroup>> groups_to_outlive(Txn& txn, const store::JobState& state) {
   std::vector<store::OpenGroup> groups;
   if (state.open_groups() == 0) return groups;
-  const auto cluster_state = cluster();
-  if (!cluster_state) return fail(cluster_state.error());
-  if (cluster_version_of(*cluster_state) < 4) return groups;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < 4) return groups;
   const std::string rows = keys::groups_of(state.uid());
-  bool readable = true;
-  auto scanned =
-      batch_.scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view value) {
-        readable =
-            groups.emplace_back().ParseFromArray(value.data(), static_cast<int>(value.size()));
-        return readable;
-      });
-  if (!scanned) return fail(scanned.error());
-  if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable run row");
+  DK_TRY(scan_prefix<store::OpenGroup>(txn.batch(), rows,
+                                       [&](std::string_view, store::OpenGroup&& group) {
+                                         groups.push_back(std::move(group));
+                                         return true;
+                                       }));
   return groups;
 }
 
-Result<void> Applier::mark_runs_outdated(const store::JobState& state) {
-  auto groups = groups_to_outlive(state);
-  if (!groups) return fail(groups.error());
-  for (store::OpenGroup& group : *groups) {
+Result<void> mark_runs_outdated(Txn& txn, const store::JobState& state) {
+  DK_ASSIGN(auto groups, groups_to_outlive(txn, state));
+  for (store::OpenGroup& group : groups) {
     group.set_is_outdated(true);
-    put(keys::group(group.uid(), group.group()), group);
+    txn.put(keys::group(group.uid(), group.group()), group);
   }
   return {};
 }
 
-Result<store::DeletedRuns> Applier::list_deleted_runs(const FoundJob& job) {
-  const auto groups = groups_to_outlive(job.state);
-  if (!groups) return fail(groups.error());
+Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job) {
+  DK_ASSIGN(const auto groups, groups_to_outlive(txn, job.state));
   store::DeletedRuns runs;
-  for (const store::OpenGroup& group : *groups) {
+  for (const store::OpenGroup& group : groups) {
     for (const store::Target& target : group.targets()) {
       if (target.phase() != store::Target::OPEN || runs.list_size() == kDeletedRunsLimit) continue;
       store::DeletedRun* run = runs.add_list();
@@ -87,73 +94,50 @@ Result<store::DeletedRuns> Applier::list_deleted_runs(const FoundJob& job) {
   }
   if (runs.list().empty()) return runs;
   for (const std::string& key : rows_listing(runs.list(0))) {
-    auto row = find<store::DeletedRuns>(key);
-    if (!row) return fail(row.error());
-    store::DeletedRuns listed = row->value_or(store::DeletedRuns());
+    DK_ASSIGN(auto listed, txn.read<store::DeletedRuns>(key));
     listed.MergeFrom(runs);
-    put(key, listed);
+    txn.put(key, listed);
   }
   return runs;
 }
 
-Result<store::DeletedRuns> Applier::find_deleted_rivals(const store::JobDefinition& definition) {
+Result<store::DeletedRuns> find_deleted_rivals(const store::Reader& reader,
+                                               const store::JobDefinition& definition) {
   store::DeletedRuns rivals;
   for (const std::string& key : rows_of_rivals(definition.name(), definition.concurrency_key())) {
-    const auto row = find<store::DeletedRuns>(key);
-    if (!row) return fail(row.error());
-    if (*row) rivals.MergeFrom(**row);
+    DK_ASSIGN(const auto row, find_message<store::DeletedRuns>(reader, key));
+    if (row) rivals.MergeFrom(*row);
   }
   return rivals;
 }
 
-Result<void> Applier::replace_deleted_runs(const store::JobDefinition& definition) {
-  const auto rivals = find_deleted_rivals(definition);
-  if (!rivals) return fail(rivals.error());
-  for (const store::DeletedRun& run : rivals->list()) {
-    changes_.emplace_back(CancelOrdered{run.uid(), run.job_name(), run.group(), run.node(),
-                                        run.attempt(), std::string(model::kReplacedText)});
+Result<void> replace_deleted_runs(Txn& txn, const store::JobDefinition& definition) {
+  DK_ASSIGN(const auto rivals, find_deleted_rivals(txn.batch(), definition));
+  for (const store::DeletedRun& run : rivals.list()) {
+    txn.publish(CancelOrdered{run.uid(), run.job_name(), run.group(), run.node(), run.attempt(),
+                              std::string(model::kReplacedText)});
   }
   return {};
 }
 
-Result<bool> Applier::end_deleted_run(const store::DoneCommand& command) {
+Result<bool> end_deleted_run(Txn& txn, const store::DoneCommand& command) {
   const auto is_it = [&command](const store::DeletedRun& run) {
     return run.uid() == command.uid() && run.group() == command.group() &&
            run.node() == command.node() && run.attempt() == command.attempt();
   };
-  const auto own = find<store::DeletedRuns>(deleted_runs_of(command.uid()));
-  if (!own) return fail(own.error());
-  if (!*own) return false;
-  const auto run = std::ranges::find_if((*own)->list(), is_it);
-  if (run == (*own)->list().end()) return false;
+  DK_ASSIGN(const auto own, txn.find<store::DeletedRuns>(deleted_runs_of(command.uid())));
+  if (!own) return false;
+  const auto run = std::ranges::find_if(own->list(), is_it);
+  if (run == own->list().end()) return false;
   for (const std::string& key : rows_listing(*run)) {
-    auto row = find<store::DeletedRuns>(key);
-    if (!row) return fail(row.error());
-    store::DeletedRuns listed = row->value_or(store::DeletedRuns());
+    DK_ASSIGN(auto listed, txn.read<store::DeletedRuns>(key));
     auto& list = *listed.mutable_list();
     list.erase(std::remove_if(list.begin(), list.end(), is_it), list.end());
-    list.empty() ? batch_.erase(key) : put(key, listed);
+    list.empty() ? txn.batch().erase(key) : txn.put(key, listed);
   }
-  changes_.emplace_back(DeletedRunChanged{*run, false});
-  if (auto given = give_turns_after(*run); !given) return fail(given.error());
+  txn.publish(DeletedRunChanged{*run, false});
+  DK_TRY(give_turns_after(txn, *run));
   return true;
-}
-
-// Queued runs that waited for the deleted one may start now.
-Result<void> Applier::give_turns_after(const store::DeletedRun& run) {
-  auto successor = find_job(run.job_name());
-  if (!successor) return fail(successor.error());
-  const bool shares_key = *successor && !run.concurrency_key().empty() &&
-                          (*successor)->definition.concurrency_key() == run.concurrency_key();
-  if (*successor && !shares_key) {
-    auto rivals = rivals_of((*successor)->definition, (*successor)->state);
-    if (!rivals) return fail(rivals.error());
-    if (auto given = give_turns(std::move(*rivals), nullptr); !given) return given;
-  }
-  if (run.concurrency_key().empty()) return {};
-  auto keyed = keyed_jobs(run.concurrency_key());
-  if (!keyed) return fail(keyed.error());
-  return give_turns(std::move(*keyed), nullptr);
 }
 
 }  // namespace dkron::state

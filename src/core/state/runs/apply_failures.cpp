@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "core/state/applier.h"
 #include "core/state/jobs/job_versions.h"
+#include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "storage/store/keys.h"
@@ -39,23 +39,22 @@ void expect_success(const store::JobDefinition& definition, Instant since, store
 
 }  // namespace
 
-void Applier::count_run(const store::JobDefinition& definition, const store::OpenGroup& group,
-                        bool has_succeeded, store::JobState* state) {
+void count_run(Txn& txn, const store::JobDefinition& definition, const store::OpenGroup& group,
+               bool has_succeeded, store::JobState* state) {
   if (has_succeeded) return count_success(definition, state);
   const std::uint32_t limit = failure_limit_of(definition);
   if (limit == 0 || definition.disabled() || is_canceled_by_user(group)) return;
   state->set_consecutive_failures(state->consecutive_failures() + 1);
-  if (state->consecutive_failures() >= limit) failing_jobs_.push_back(definition.uid());
+  if (state->consecutive_failures() >= limit) txn.failing_jobs().push_back(definition.uid());
 }
 
-void Applier::count_success(const store::JobDefinition& definition, store::JobState* state) {
+void count_success(const store::JobDefinition& definition, store::JobState* state) {
   state->clear_consecutive_failures();
   expect_success(definition, model::get_time(state->last_success()), state);
 }
 
-void Applier::adopt_failure_options(const store::JobDefinition& before,
-                                    const store::JobDefinition& after, Instant now,
-                                    store::JobState* state) {
+void adopt_failure_options(const store::JobDefinition& before, const store::JobDefinition& after,
+                           Instant now, store::JobState* state) {
   if (!after.disabled()) state->clear_disabled_reason();
   if (failure_limit_of(after) == 0 || (before.disabled() && !after.disabled()))
     state->clear_consecutive_failures();
@@ -64,45 +63,43 @@ void Applier::adopt_failure_options(const store::JobDefinition& before,
                  state);
 }
 
-Result<void> Applier::disable_failing_jobs() {
-  for (const std::uint64_t uid : std::exchange(failing_jobs_, {})) {
-    auto found = find_job(uid);
-    if (!found) return fail(found.error());
-    if (!*found || (*found)->definition.disabled()) continue;
-    auto& [definition, state] = **found;
-    if (auto kept = keep_version(definition, &batch_); !kept) return kept;
+Result<void> disable_failing_jobs(Txn& txn) {
+  for (const std::uint64_t uid : std::exchange(txn.failing_jobs(), {})) {
+    DK_ASSIGN(auto found, txn.find_job(uid));
+    if (!found || found->definition.disabled()) continue;
+    auto& [definition, state] = *found;
+    DK_TRY(keep_version(definition, &txn.batch()));
     const std::uint32_t failures = state.consecutive_failures();
     state.set_disabled_reason(
         failures == 1 ? "a run failed" : std::to_string(failures) + " consecutive runs failed");
     state.clear_next();
     definition.set_disabled(true);
-    definition.set_revision(index_);
-    definition.set_schedule_revision(index_);
+    definition.set_revision(txn.index());
+    definition.set_schedule_revision(txn.index());
     *definition.mutable_changed_at() = state.last_error();
     definition.set_changed_by(definition.stop_on_failure() ? "stop_on_failure"
                                                            : "disable_after_failures");
-    put(store::keys::definition(definition.name()), definition);
-    put_state(definition, &state, true);
-    changes_.emplace_back(JobAutoDisabled{uid, definition.name(), state.disabled_reason(),
-                                          model::get_time(state.last_error())});
+    txn.put(store::keys::definition(definition.name()), definition);
+    txn.put_state(definition, &state, true);
+    txn.publish(JobAutoDisabled{uid, definition.name(), state.disabled_reason(),
+                                model::get_time(state.last_error())});
   }
   return {};
 }
 
-Result<raft::Outcome> Applier::success_overdue(const store::SuccessOverdueCommand& command) {
-  auto found = find_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  auto& [definition, state] = **found;
+Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  auto& [definition, state] = *found;
   const Instant deadline = model::get_time(command.deadline());
   if (!state.has_success_deadline() || model::get_time(state.success_deadline()) != deadline)
     return refuse(ErrorCode::Conflict, "the job has succeeded, or was already reported");
   state.clear_success_deadline();
   state.set_is_success_overdue(true);
-  put_state(definition, &state);
-  changes_.emplace_back(SuccessOverdue{command.uid(), definition.name(),
-                                       Duration(definition.expect_success_within_ns()), deadline,
-                                       model::get_time(state.last_success())});
+  txn.put_state(definition, &state);
+  txn.publish(SuccessOverdue{command.uid(), definition.name(),
+                             Duration(definition.expect_success_within_ns()), deadline,
+                             model::get_time(state.last_success())});
   return Outcome{};
 }
 

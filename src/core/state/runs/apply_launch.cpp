@@ -7,7 +7,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/state/applier.h"
+#include "core/state/cluster/rules.h"
+#include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -69,16 +70,19 @@ void add_defaults(const store::JobDefinition& definition, store::OpenGroup* grou
   }
 }
 
-}  // namespace
-
-// For whoever writes somewhere else: of two attempts of a job, the later one has the higher number.
-std::uint64_t Applier::next_fence(store::JobState* state) const {
-  state->set_last_fence(std::max(index_, state->last_fence() + 1));
-  return state->last_fence();
+// An attempt whose pause is over, or one that its node never got.
+bool is_to_begin(const store::Target& target, const store::RetryCommand& command) {
+  if (!command.is_move()) {
+    return target.phase() == store::Target::RETRY_PENDING &&
+           target.attempt() + 1 == command.attempt();
+  }
+  return target.phase() == store::Target::OPEN && target.attempt() == command.attempt() &&
+         !target.has_started_at() && target.canceled_by().empty();
 }
 
-store::LedgerRow Applier::row_of(const Admission& admission, const store::Time& instant,
-                                 const store::Time& now) {
+// All but the outcome.
+store::LedgerRow row_of(const Admission& admission, const store::Time& instant,
+                        const store::Time& now) {
   LedgerRow row;
   *row.mutable_first() = instant;
   *row.mutable_last() = instant;
@@ -90,12 +94,55 @@ store::LedgerRow Applier::row_of(const Admission& admission, const store::Time& 
   return row;
 }
 
-Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
-  auto found = find_runnable_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  const store::JobDefinition& definition = (*found)->parsed->definition;
-  store::JobState& state = (*found)->state;
+// A child has no due instants; what kept it from running stands under the time of its run, which is
+// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
+// set back.
+Result<void> add_skipped_child(Txn& txn, const store::DependentRunCommand& command,
+                               const Admission& admission, store::JobState* state) {
+  const Instant time = std::min(Instant::from_unix_nanos(command.group()), get_time(command.now()));
+  const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
+  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
+  LedgerRow row = row_of(admission, state->last_instant(), command.now());
+  row.set_outcome(LedgerRow::SKIPPED);
+  return add_ledger_row(txn, state, row);
+}
+
+// On the first of the proposed nodes on which the run is not yet; else the target stays where it
+// is. A node knows an attempt by its number, and another target of the run may have been there
+// before.
+Result<void> place_retry(Txn& txn, const store::RetryCommand& command, const Taken& taken,
+                         const store::OpenGroup& group, store::Target* target) {
+  DK_ASSERT(target->phase() == store::Target::OPEN);
+  DK_ASSIGN(const auto drained, read_drained_nodes(txn.batch()));
+  for (const RunTarget& other : others_of(command)) {
+    const bool is_there = std::any_of(group.targets().begin(), group.targets().end(),
+                                      [&other](const auto& t) { return t.node() == other.node; });
+    if (is_there || taken.nodes.count(other.node) != 0 || is_drained(drained, other.node)) continue;
+    target->set_node(other.node);
+    target->set_journal(other.journal);
+    break;
+  }
+  for (target->set_attempt(command.attempt());; target->set_attempt(target->attempt() + 1)) {
+    DK_ASSIGN(auto present, txn.batch().get(keys::execution(command.uid(), command.group(),
+                                                            target->node(), target->attempt())));
+    if (!present.has_value()) return {};
+    target->set_skipped_attempts(target->skipped_attempts() + 1);
+  }
+}
+
+}  // namespace
+
+// For whoever writes somewhere else: of two attempts of a job, the later one has the higher number.
+std::uint64_t next_fence(Txn& txn, store::JobState* state) {
+  state->set_last_fence(std::max(txn.index(), state->last_fence() + 1));
+  return state->last_fence();
+}
+
+Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
+  DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const store::JobDefinition& definition = found->parsed->definition;
+  store::JobState& state = found->state;
   if (definition.schedule_revision() != command.schedule_revision()) {
     return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
@@ -107,19 +154,16 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
   // A proposer with an old view of the job would leave out what lies between.
   if (instant != get_time(state.next()))
     return refuse(ErrorCode::Conflict, "the scheduled time is not the job's next one");
-  const auto gate = gate_of(command.instant(), command.now());
-  if (!gate) return fail(gate.error());
-  if (*gate != Gate::Open) return refuse(ErrorCode::Conflict, "the scheduler was paused");
+  DK_ASSIGN(const auto gate, gate_of(txn, command.instant(), command.now()));
+  if (gate != Gate::Open) return refuse(ErrorCode::Conflict, "the scheduler was paused");
   std::vector<RunTarget> targets = targets_of(command);
   const std::vector<RunTarget> others = others_of(command);
-  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
-    return usable;
-  auto admission = admit(definition, state, instant, others, &targets);
-  if (!admission) return fail(admission.error());
-  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
-  const LedgerRow::Reason reason = admission->reason;
+  DK_TRY_RULE(check_not_drained(txn, targets, others));
+  DK_ASSIGN(auto admission, admit(txn, definition, state, instant, others, &targets));
+  if (lacks_node(admission.reason) && command.is_drained()) admission.reason = LedgerRow::DRAINED;
+  const LedgerRow::Reason reason = admission.reason;
 
-  LedgerRow row = row_of(*admission, command.instant(), command.now());
+  LedgerRow row = row_of(admission, command.instant(), command.now());
   move_on(&state, command.instant(), command.next(), command.has_next());
   if (reason == LedgerRow::NONE) {
     row.set_outcome(command.late() ? LedgerRow::LATE : LedgerRow::LAUNCHED);
@@ -129,33 +173,28 @@ Result<raft::Outcome> Applier::launch(const store::LaunchCommand& command) {
     group.set_group(command.group());
     group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
     *group.mutable_scheduled_at() = command.instant();
-    const auto& parsed = (*found)->parsed;
-    auto opened = open_group(definition, &state, std::move(group), std::move(targets), true,
-                             {parsed, &parsed->job});
-    if (!opened || opened->code != ErrorCode::Ok) return opened;
+    const auto& parsed = found->parsed;
+    DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets), true,
+                           {parsed, &parsed->job}));
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
-    if (reason == LedgerRow::QUEUED) wait_for_turn(command.instant(), std::nullopt, &state);
+    if (reason == LedgerRow::QUEUED) wait_for_turn(txn, command.instant(), std::nullopt, &state);
     if (lacks_node(reason)) {
-      if (auto recorded = record_without_node(command.group(), &command.instant(), command.now(),
-                                              definition, reason, command.why_no_target(), &state);
-          !recorded)
-        return fail(recorded.error());
+      DK_TRY(record_without_node(txn, command.group(), &command.instant(), command.now(),
+                                 definition, reason, command.why_no_target(), &state));
     }
-    changes_.push_back(
-        InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
+    txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
   }
-  if (auto added = add_ledger_row(&state, row); !added) return fail(added.error());
-  put_state(definition, &state);
+  DK_TRY(add_ledger_row(txn, &state, row));
+  txn.put_state(definition, &state);
   return accept(launch_answer(reason, command.group()));
 }
 
-Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
-  auto found = find_runnable_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  const store::JobDefinition& definition = (*found)->parsed->definition;
-  store::JobState& state = (*found)->state;
+Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
+  DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const store::JobDefinition& definition = found->parsed->definition;
+  store::JobState& state = found->state;
   if (definition.schedule_revision() != command.schedule_revision()) {
     return refuse(ErrorCode::Conflict, "the schedule was changed by another request");
   }
@@ -179,29 +218,24 @@ Result<raft::Outcome> Applier::miss(const store::MissCommand& command) {
   row.set_count(command.count());
   row.set_count_is_minimum(command.count_is_minimum());
   move_on(&state, command.last(), command.next(), command.has_next());
-  if (auto added = add_ledger_row(&state, row); !added) return fail(added.error());
-  changes_.push_back(InstantsSkipped{state.uid(), definition.name(), row.reason(), row.count(),
-                                     get_time(row.first()), get_time(row.last())});
-  put_state(definition, &state);
+  DK_TRY(add_ledger_row(txn, &state, row));
+  txn.publish(InstantsSkipped{state.uid(), definition.name(), row.reason(), row.count(),
+                              get_time(row.first()), get_time(row.last())});
+  txn.put_state(definition, &state);
   return Outcome{};
 }
 
-Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command) {
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
-  auto& [definition, state] = **found;
-  if (command.targets_size() == 0) return refuse_without_target(command.name());
+Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  auto& [definition, state] = *found;
+  if (command.targets_size() == 0) return refuse_without_target(txn, command.name());
   std::vector<RunTarget> targets = targets_of(command);
-  if (!command.is_recalled()) {
-    auto usable = check_not_drained(targets, others_of(command));
-    if (!usable || usable->code != ErrorCode::Ok) return usable;
-  }
+  if (!command.is_recalled()) DK_TRY_RULE(check_not_drained(txn, targets, others_of(command)));
   if (command.respect_concurrency()) {
-    const auto holder = find_holder(definition, state, others_of(command), &targets);
-    if (!holder) return fail(holder.error());
-    if (*holder) {
-      const std::string& running = (*holder)->job_name;
+    DK_ASSIGN(const auto holder, find_holder(txn, definition, state, others_of(command), &targets));
+    if (holder) {
+      const std::string& running = holder->job_name;
       return refuse(ErrorCode::Conflict, "job " + (running.empty() ? command.name() : running) +
                                              " is already running, concurrency policy forbids "
                                              "another run");
@@ -213,96 +247,72 @@ Result<raft::Outcome> Applier::manual_run(const store::ManualRunCommand& command
   if (command.has_inputs()) *group.mutable_inputs() = command.inputs();
   group.set_repeats(command.repeats());
   if (command.has_scheduled_at()) *group.mutable_scheduled_at() = command.scheduled_at();
-  auto opened = open_group(definition, &state, std::move(group), std::move(targets),
-                           command.respect_concurrency());
-  if (!opened || opened->code != ErrorCode::Ok) return opened;
-  put_state(definition, &state);
+  DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets),
+                         command.respect_concurrency()));
+  txn.put_state(definition, &state);
   return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
 
-// A child has no due instants; what kept it from running stands under the time of its run, which is
-// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
-// set back.
-Result<void> Applier::add_skipped_child(const store::DependentRunCommand& command,
-                                        const Admission& admission, store::JobState* state) {
-  const Instant time = std::min(Instant::from_unix_nanos(command.group()), get_time(command.now()));
-  const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
-  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
-  LedgerRow row = row_of(admission, state->last_instant(), command.now());
-  row.set_outcome(LedgerRow::SKIPPED);
-  return add_ledger_row(state, row);
-}
-
 // Starts one child of a finished run and strikes it off the parent's list, in one step.
-Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& command) {
+Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command) {
   const std::string list_key = keys::follow_up(command.parent_uid(), command.parent_group());
-  auto list = find<store::FollowUp>(list_key);
-  if (!list) return fail(list.error());
-  if (!*list) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
-  auto& names = *(*list)->mutable_children();
+  DK_ASSIGN(auto list, txn.find<store::FollowUp>(list_key));
+  if (!list) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
+  auto& names = *list->mutable_children();
   const auto name = std::find(names.begin(), names.end(), command.name());
   if (name == names.end())
     return refuse(ErrorCode::Conflict, "the dependent job has already been started");
   names.erase(name);
   // The run that waited for this one; all others have no due time.
-  const bool waited = command.name() == (*list)->job_name();
+  const bool waited = command.name() == list->job_name();
   std::optional<store::Time> instant;
-  if (waited && (*list)->has_queued_instant()) instant = (*list)->queued_instant();
+  if (waited && list->has_queued_instant()) instant = list->queued_instant();
   std::optional<store::Root> root;
-  if (waited && (*list)->has_queued_root()) root = (*list)->queued_root();
-  if (!waited && (*list)->has_root()) root = (*list)->root();
+  if (waited && list->has_queued_root()) root = list->queued_root();
+  if (!waited && list->has_root()) root = list->root();
   if (names.empty()) {
-    batch_.erase(list_key);
+    txn.batch().erase(list_key);
   } else {
-    put(list_key, **list);
+    txn.put(list_key, *list);
   }
 
-  auto found = find_job(command.name());
-  if (!found) return fail(found.error());
-  if (!*found) return accept(launch_answer(LedgerRow::DISABLED, 0));
-  auto& [definition, state] = **found;
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return accept(launch_answer(LedgerRow::DISABLED, 0));
+  auto& [definition, state] = *found;
   std::vector<RunTarget> targets = targets_of(command);
   const std::vector<RunTarget> others = others_of(command);
   // A queued run is the launch of a scheduled time, so it waits for the end of a pause.
-  const auto gate = instant ? gate_of(*instant, command.now()) : Result<Gate>(Gate::Open);
-  if (!gate) return fail(gate.error());
-  if (*gate == Gate::Paused) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
-  if (auto usable = check_not_drained(targets, others); !usable || usable->code != ErrorCode::Ok)
-    return usable;
-  auto admission =
-      admit(definition, state, get_time(instant.value_or(command.now())), others, &targets);
-  if (!admission) return fail(admission.error());
-  if (lacks_node(admission->reason) && command.is_drained()) admission->reason = LedgerRow::DRAINED;
-  if (*gate == Gate::Skipped) *admission = Admission{LedgerRow::PAUSED, {}};
-  const LedgerRow::Reason reason = admission->reason;
+  DK_ASSIGN(const auto gate,
+            instant ? gate_of(txn, *instant, command.now()) : Result<Gate>(Gate::Open));
+  if (gate == Gate::Paused) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
+  DK_TRY_RULE(check_not_drained(txn, targets, others));
+  DK_ASSIGN(auto admission, admit(txn, definition, state, get_time(instant.value_or(command.now())),
+                                  others, &targets));
+  if (lacks_node(admission.reason) && command.is_drained()) admission.reason = LedgerRow::DRAINED;
+  if (gate == Gate::Skipped) admission = Admission{LedgerRow::PAUSED, {}};
+  const LedgerRow::Reason reason = admission.reason;
   if (instant) {
-    auto settled = settle_queued(state.uid(), *instant, reason,
-                                 reason == LedgerRow::NONE ? command.group() : 0);
-    if (!settled) return fail(settled.error());
+    DK_TRY(settle_queued(txn, state.uid(), *instant, reason,
+                         reason == LedgerRow::NONE ? command.group() : 0));
   }
   if (reason != LedgerRow::NONE) {
-    if (reason == LedgerRow::QUEUED) wait_for_turn(instant, root, &state);
+    if (reason == LedgerRow::QUEUED) wait_for_turn(txn, instant, root, &state);
     if (lacks_node(reason)) {
-      auto recorded =
-          record_without_node(command.group(), instant ? &*instant : nullptr, command.now(),
-                              definition, reason, command.why_no_target(), &state);
-      if (!recorded) return fail(recorded.error());
+      DK_TRY(record_without_node(txn, command.group(), instant ? &*instant : nullptr, command.now(),
+                                 definition, reason, command.why_no_target(), &state));
     }
     if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
-      put_state(definition, &state);
+      txn.put_state(definition, &state);
       return accept(launch_answer(reason, 0));
     }
     // One that got a schedule since has due instants, whose rows stand in order.
-    if (!waited && reason != LedgerRow::QUEUED && !state.has_next()) {
-      if (auto added = add_skipped_child(command, *admission, &state); !added)
-        return fail(added.error());
-    }
+    if (!waited && reason != LedgerRow::QUEUED && !state.has_next())
+      DK_TRY(add_skipped_child(txn, command, admission, &state));
     // A turn that is not taken is the next one's.
-    if (auto given = waited ? give_turns(definition, &state) : Result<void>(); !given)
-      return fail(given.error());
-    put_state(definition, &state);
+    DK_TRY(waited ? give_turns(txn, definition, &state) : Result<void>());
+    txn.put_state(definition, &state);
     const Instant due = instant ? get_time(*instant) : Instant();
-    changes_.push_back(InstantsSkipped{state.uid(), definition.name(), reason, 1, due, due});
+    txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, due, due});
     return accept(launch_answer(reason, 0));
   }
   store::OpenGroup group;
@@ -310,37 +320,20 @@ Result<raft::Outcome> Applier::dependent_run(const store::DependentRunCommand& c
   group.set_kind(instant ? store::OpenGroup::LATE : store::OpenGroup::DEPENDENT);
   if (instant) *group.mutable_scheduled_at() = *instant;
   if (root) *group.mutable_root() = *root;
-  auto opened = open_group(definition, &state, std::move(group), std::move(targets), true);
-  if (!opened || opened->code != ErrorCode::Ok) return opened;
-  put_state(definition, &state);
+  DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets), true));
+  txn.put_state(definition, &state);
   return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
 
-namespace {
-
-// An attempt whose pause is over, or one that its node never got.
-bool is_to_begin(const store::Target& target, const store::RetryCommand& command) {
-  if (!command.is_move()) {
-    return target.phase() == store::Target::RETRY_PENDING &&
-           target.attempt() + 1 == command.attempt();
-  }
-  return target.phase() == store::Target::OPEN && target.attempt() == command.attempt() &&
-         !target.has_started_at() && target.canceled_by().empty();
-}
-
-}  // namespace
-
-Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
+Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
   const std::string group_key = keys::group(command.uid(), command.group());
-  auto group = find<store::OpenGroup>(group_key);
-  if (!group) return fail(group.error());
-  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
-  auto found = find_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  auto& [definition, state] = **found;
+  DK_ASSIGN(auto group, txn.find<store::OpenGroup>(group_key));
+  if (!group) return refuse(ErrorCode::NotFound, "the run has already finished");
+  DK_ASSIGN(auto found, txn.find_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  auto& [definition, state] = *found;
   std::uint32_t target_number = 0;
-  for (store::Target& target : *(*group)->mutable_targets()) {
+  for (store::Target& target : *group->mutable_targets()) {
     ++target_number;
     if (target.node() != command.node()) continue;
     if (!is_to_begin(target, command)) break;
@@ -348,62 +341,32 @@ Result<raft::Outcome> Applier::retry(const store::RetryCommand& command) {
     target.set_journal(command.journal());
     target.clear_started_at();
     target.clear_retry_at();
-    const auto taken = find_taken(definition, state);
-    if (!taken) return fail(taken.error());
-    if (auto placed = place_retry(command, *taken, **group, &target); !placed)
-      return fail(placed.error());
+    DK_ASSIGN(const auto taken, find_taken(txn, definition, state));
+    DK_TRY(place_retry(txn, command, taken, *group, &target));
     if (command.is_move()) {
       if (target.node() == command.node())
         return refuse(ErrorCode::Conflict, "no other node is available");
-      changes_.push_back(
-          AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
+      txn.publish(AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
     }
-    target.set_fence(next_fence(&state));
-    put(group_key, **group);
-    put_state(definition, &state);
-    changes_.push_back(AttemptOpened{
-        std::make_shared<const model::Job>(model::to_job(definition, state)), command.group(),
-        target.node(), target.attempt(), target.fence(), get_time((*group)->scheduled_at()),
-        target.journal(), model::get_inputs(**group), true, is_repetition(**group), Instant(),
-        target_number});
+    target.set_fence(next_fence(txn, &state));
+    txn.put(group_key, *group);
+    txn.put_state(definition, &state);
+    txn.publish(AttemptOpened{std::make_shared<const model::Job>(model::to_job(definition, state)),
+                              command.group(), target.node(), target.attempt(), target.fence(),
+                              get_time(group->scheduled_at()), target.journal(),
+                              model::get_inputs(*group), true, is_repetition(*group), Instant(),
+                              target_number});
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry has already been started");
 }
 
-// On the first of the proposed nodes on which the run is not yet; else the target stays where it
-// is. A node knows an attempt by its number, and another target of the run may have been there
-// before.
-Result<void> Applier::place_retry(const store::RetryCommand& command, const Taken& taken,
-                                  const store::OpenGroup& group, store::Target* target) {
-  const auto drained = read_drained_nodes(batch_);
-  if (!drained) return fail(drained.error());
-  for (const RunTarget& other : others_of(command)) {
-    const bool is_there = std::any_of(group.targets().begin(), group.targets().end(),
-                                      [&other](const auto& t) { return t.node() == other.node; });
-    if (is_there || taken.nodes.count(other.node) != 0 || is_drained(*drained, other.node))
-      continue;
-    target->set_node(other.node);
-    target->set_journal(other.journal);
-    break;
-  }
-  for (target->set_attempt(command.attempt());; target->set_attempt(target->attempt() + 1)) {
-    auto present = batch_.get(
-        keys::execution(command.uid(), command.group(), target->node(), target->attempt()));
-    if (!present) return fail(present.error());
-    if (!present->has_value()) return {};
-    target->set_skipped_attempts(target->skipped_attempts() + 1);
-  }
-}
-
-Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
-  const auto group = edit_group(command.uid(), command.group());
-  if (!group) return fail(group.error());
-  if (!*group) return refuse(ErrorCode::NotFound, "the run has already finished");
-  auto state = find<store::JobState>(keys::state(command.uid()));
-  if (!state) return fail(state.error());
-  if (!*state) return refuse(ErrorCode::NotFound, "the job was deleted");
-  for (store::Target& target : *(*group)->mutable_targets()) {
+Result<Outcome> apply_started(Txn& txn, const store::StartedCommand& command) {
+  DK_ASSIGN(const auto group, txn.open_groups().edit(command.uid(), command.group()));
+  if (!group) return refuse(ErrorCode::NotFound, "the run has already finished");
+  DK_ASSIGN(auto state, txn.find<store::JobState>(keys::state(command.uid())));
+  if (!state) return refuse(ErrorCode::NotFound, "the job was deleted");
+  for (store::Target& target : *group->mutable_targets()) {
     const bool meant = target.node() == command.node() && target.attempt() == command.attempt() &&
                        target.phase() == store::Target::OPEN;
     if (!meant) continue;
@@ -411,27 +374,25 @@ Result<raft::Outcome> Applier::started(const store::StartedCommand& command) {
     if (target.has_started_at() && get_time(target.started_at()) == get_time(command.started_at()))
       return Outcome{};
     *target.mutable_started_at() = command.started_at();
-    put_group(**group);
-    changes_.push_back(AttemptStarted{command.uid(), running(**state, **group, target)});
+    txn.open_groups().put(*group);
+    txn.publish(AttemptStarted{command.uid(), running(*state, *group, target)});
     return Outcome{};
   }
   return refuse(ErrorCode::Conflict, "the attempt has already finished");
 }
 
-Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
+Result<Outcome> apply_too_long(Txn& txn, const store::TooLongCommand& command) {
   const std::string group_key = keys::group(command.uid(), command.group());
-  auto group = find<store::OpenGroup>(group_key);
-  if (!group) return fail(group.error());
-  auto state = find<store::JobState>(keys::state(command.uid()));
-  if (!state) return fail(state.error());
-  if (!*group || !*state) return refuse(ErrorCode::NotFound, "the run has already finished");
-  for (store::Target& target : *(*group)->mutable_targets()) {
+  DK_ASSIGN(auto group, txn.find<store::OpenGroup>(group_key));
+  DK_ASSIGN(auto state, txn.find<store::JobState>(keys::state(command.uid())));
+  if (!group || !state) return refuse(ErrorCode::NotFound, "the run has already finished");
+  for (store::Target& target : *group->mutable_targets()) {
     if (target.node() != command.node() || target.phase() == store::Target::FINAL ||
         target.is_too_long())
       continue;
     target.set_is_too_long(true);
-    put(group_key, **group);
-    changes_.push_back(RunTooLong{command.uid(), running(**state, **group, target)});
+    txn.put(group_key, *group);
+    txn.publish(RunTooLong{command.uid(), running(*state, *group, target)});
     return Outcome{};
   }
   return refuse(ErrorCode::Conflict,
@@ -440,15 +401,14 @@ Result<raft::Outcome> Applier::too_long(const store::TooLongCommand& command) {
 
 // Refused when a run with that group ID is in progress: its row would be lost and the job count it
 // for ever.
-Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition,
-                                          store::JobState* state, store::OpenGroup group,
-                                          std::vector<RunTarget> targets, bool may_replace,
-                                          std::shared_ptr<const model::Job> job) {
+Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
+                           store::OpenGroup group, std::vector<RunTarget> targets, bool may_replace,
+                           std::shared_ptr<const model::Job> job) {
+  DK_ASSERT(!targets.empty() && group.targets().empty());
   const std::string key = keys::group(definition.uid(), group.group());
   if (state->open_groups() > 0) {
-    auto present = batch_.get(key);
-    if (!present) return fail(present.error());
-    if (present->has_value())
+    DK_ASSIGN(auto present, txn.batch().get(key));
+    if (present.has_value())
       return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
   }
   std::sort(targets.begin(), targets.end());
@@ -456,12 +416,10 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
   targets.erase(std::unique(targets.begin(), targets.end(), same_node), targets.end());
 
   group.set_uid(definition.uid());
-  if (may_replace && definition.concurrency() == "replace" && state->open_groups() > 0) {
-    if (auto replaced = replace_runs(definition, state); !replaced) return fail(replaced.error());
-  }
-  if (may_replace && definition.concurrency() == "replace") {
-    if (auto replaced = replace_deleted_runs(definition); !replaced) return fail(replaced.error());
-  }
+  if (may_replace && definition.concurrency() == "replace" && state->open_groups() > 0)
+    DK_TRY(replace_runs(txn, definition, state));
+  if (may_replace && definition.concurrency() == "replace")
+    DK_TRY(replace_deleted_runs(txn, definition));
   add_defaults(definition, &group);
   const model::RunInputsPtr inputs = model::get_inputs(group);
   if (job == nullptr) job = std::make_shared<const model::Job>(model::to_job(definition, *state));
@@ -470,14 +428,14 @@ Result<raft::Outcome> Applier::open_group(const store::JobDefinition& definition
     target->set_node(chosen.node);
     target->set_journal(chosen.journal);
     target->set_attempt(1);
-    target->set_fence(next_fence(state));
-    changes_.push_back(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
-                                     get_time(group.scheduled_at()), chosen.journal, inputs, true,
-                                     is_repetition(group), Instant(),
-                                     static_cast<std::uint32_t>(group.targets_size())});
+    target->set_fence(next_fence(txn, state));
+    txn.publish(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
+                              get_time(group.scheduled_at()), chosen.journal, inputs, true,
+                              is_repetition(group), Instant(),
+                              static_cast<std::uint32_t>(group.targets_size())});
   }
   state->set_open_groups(state->open_groups() + 1);
-  put(key, group);
+  txn.put(key, group);
   return Outcome{};
 }
 

@@ -1,9 +1,9 @@
 // The ledger's rows: one outcome for each due instant, consecutive alike ones folded into a range.
 #include <algorithm>
 
-#include "core/state/applier.h"
 #include "core/state/features.h"
 #include "core/state/machine.h"
+#include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -38,11 +38,61 @@ bool is_missed(LedgerRow::Reason reason) {
   }
 }
 
+// One seek, where cut_ledger() visits every row that it keeps.
+Result<bool> has_expired_ledger_row(Txn& txn, std::uint64_t uid, Instant now) {
+  bool is_found = false;
+  DK_TRY(txn.batch().scan(keys::ledger(uid, now - kLedgerAgeLimit - nanoseconds(1)),
+                          keys::end_of(keys::ledger_of(uid)),
+                          [&is_found](std::string_view, std::string_view) {
+                            is_found = true;
+                            return false;
+                          }));
+  return is_found;
+}
+
+// Leaves the newest rows, as many as the limits of number and age allow.
+Result<void> cut_ledger(Txn& txn, store::JobState* state, Instant now) {
+  const std::string rows = keys::ledger_of(state->uid());
+  const std::string end = keys::end_of(rows);
+  std::uint32_t kept = 0;
+  std::string from;
+  DK_TRY(txn.batch().scan(rows, end, [&](std::string_view key, std::string_view) {
+    const bool old = now - keys::ledger_instant(key) > kLedgerAgeLimit;
+    if (kept >= kLedgerRowsLimit || old) {
+      from = key;
+      return false;
+    }
+    ++kept;
+    return true;
+  }));
+  if (from.empty()) return {};
+  txn.batch().erase_range(from, end);
+  state->set_ledger_rows(kept);
+  return {};
+}
+
+// Trims in steps, once the rows exceed the limit by a quarter or enough rows have passed for age to
+// matter, so that a launch costs one put. Of a job that gets no rows any more TrimLedger takes
+// care.
+Result<void> trim_ledger(Txn& txn, store::JobState* state, Instant now) {
+  constexpr std::uint32_t kSlack = kLedgerRowsLimit / 4;
+  constexpr std::uint32_t kAgeCheckRows = 64;
+  const bool too_many = state->ledger_rows() > kLedgerRowsLimit + kSlack;
+  if (too_many) return cut_ledger(txn, state, now);
+  if (state->ledger_rows() % kAgeCheckRows != 0) return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  // Below version 8, the age check also cuts a ledger that is only slightly over the limit.
+  const bool checks_count = state->ledger_rows() > kLedgerRowsLimit && version < 8;
+  DK_ASSIGN(const auto must_cut,
+            checks_count ? Result<bool>(true) : has_expired_ledger_row(txn, state->uid(), now));
+  return must_cut ? cut_ledger(txn, state, now) : Result<void>();
+}
+
 }  // namespace
 
 // `row` is newer than all rows of the job, and no due instant lies between them, because each
 // instant gets its outcome in order; so a newest row of the same kind simply grows.
-Result<void> Applier::add_ledger_row(store::JobState* state, const LedgerRow& row) {
+Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& row) {
   const Instant last = get_time(row.last());
   if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
   LedgerRow merged = row;
@@ -50,11 +100,11 @@ Result<void> Applier::add_ledger_row(store::JobState* state, const LedgerRow& ro
   if (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) {
     const std::string rows = keys::ledger_of(state->uid());
     bool readable = true;
-    auto scanned =
-        batch_.scan(rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
+    DK_TRY(txn.batch().scan(
+        rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
           LedgerRow newest;
           readable = newest.ParseFromArray(value.data(), static_cast<int>(value.size()));
-          if (readable && extends(newest, row)) {
+          if (extends(newest, row)) {
             *merged.mutable_first() = newest.first();
             const std::uint64_t total = std::uint64_t{newest.count()} + row.count();
             merged.set_count(
@@ -64,23 +114,21 @@ Result<void> Applier::add_ledger_row(store::JobState* state, const LedgerRow& ro
             replaced = key;
           }
           return false;
-        });
-    if (!scanned) return scanned;
+        }));
     if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable ledger row");
   }
   if (!replaced.empty()) {
-    batch_.erase(replaced);
+    txn.batch().erase(replaced);
   } else {
     state->set_ledger_rows(state->ledger_rows() + 1);
   }
-  put(keys::ledger(state->uid(), last), merged);
-  return trim_ledger(state, get_time(row.recorded_at()));
+  txn.put(keys::ledger(state->uid(), last), merged);
+  return trim_ledger(txn, state, get_time(row.recorded_at()));
 }
 
 // Instants that were due before an edit of the schedule and had no turn yet (no leader, overload).
-Result<void> Applier::record_overdue(const store::Overdue& overdue, Instant now,
-                                     const store::JobDefinition& definition,
-                                     store::JobState* state) {
+Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now,
+                            const store::JobDefinition& definition, store::JobState* state) {
   const Instant next = get_time(state->next());
   const Instant decided = get_time(state->last_instant());
   if (!state->has_next() || next > now) return {};
@@ -107,27 +155,26 @@ Result<void> Applier::record_overdue(const store::Overdue& overdue, Instant now,
     set_time(row.mutable_last(), now);
   }
   *state->mutable_last_instant() = row.last();
-  changes_.push_back(InstantsSkipped{state->uid(), definition.name(), row.reason(), row.count(),
-                                     get_time(row.first()), get_time(row.last())});
-  return add_ledger_row(state, row);
+  txn.publish(InstantsSkipped{state->uid(), definition.name(), row.reason(), row.count(),
+                              get_time(row.first()), get_time(row.last())});
+  return add_ledger_row(txn, state, row);
 }
 
 // What became of an instant whose run waited for the end of another (concurrency `queue`). `group`
 // 0: it did not run, because of `reason`.
-Result<void> Applier::settle_queued(std::uint64_t uid, const store::Time& instant,
-                                    LedgerRow::Reason reason, std::int64_t group) {
+Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& instant,
+                           LedgerRow::Reason reason, std::int64_t group) {
   const std::string key = keys::ledger(uid, get_time(instant));
-  auto row = find<LedgerRow>(key);
-  if (!row) return fail(row.error());
+  DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
   // Trimmed, or void since the clock went back.
-  if (!*row || (*row)->reason() != LedgerRow::QUEUED) return {};
+  if (!row || row->reason() != LedgerRow::QUEUED) return {};
   if (group != 0) {
-    (*row)->set_outcome(LedgerRow::LATE);
-    (*row)->set_group(group);
+    row->set_outcome(LedgerRow::LATE);
+    row->set_group(group);
   } else {
-    (*row)->set_reason(reason);
+    row->set_reason(reason);
   }
-  put(key, **row);
+  txn.put(key, *row);
   return {};
 }
 
@@ -135,100 +182,37 @@ Result<void> Applier::settle_queued(std::uint64_t uid, const store::Time& instan
 // be due. Executions stay. A range that reaches over `now` keeps its older part, uncounted. What
 // lies only a little ahead stays: it may have been launched by the right clock since `now` was
 // read.
-Result<void> Applier::void_future(store::JobState* state, Instant now) {
+Result<void> void_future(Txn& txn, store::JobState* state, Instant now) {
   if (get_time(state->last_instant()) - now <= kClockBack) return {};
   set_time(state->mutable_last_instant(), now);
   const std::string rows = keys::ledger_of(state->uid());
   std::vector<std::string> doomed;
   std::optional<LedgerRow> cut;
-  bool readable = true;
-  auto scanned =
-      batch_.scan(rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
-        if (keys::ledger_instant(key) <= now) return false;
-        LedgerRow row;
-        readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-        if (!readable) return false;
-        doomed.emplace_back(key);
-        if (get_time(row.first()) <= now) cut = std::move(row);
-        return true;
-      });
-  if (!scanned) return scanned;
-  if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable ledger row");
-  for (const std::string& key : doomed) batch_.erase(key);
+  DK_TRY(scan_prefix<LedgerRow>(txn.batch(), rows, [&](std::string_view key, LedgerRow&& row) {
+    if (keys::ledger_instant(key) <= now) return false;
+    doomed.emplace_back(key);
+    if (get_time(row.first()) <= now) cut = std::move(row);
+    return true;
+  }));
+  for (const std::string& key : doomed) txn.batch().erase(key);
   state->set_ledger_rows(state->ledger_rows() - static_cast<std::uint32_t>(doomed.size()));
   if (!cut) return {};
   set_time(cut->mutable_last(), now);
   cut->set_count(1);
   cut->set_count_is_minimum(true);
-  put(keys::ledger(state->uid(), now), *cut);
+  txn.put(keys::ledger(state->uid(), now), *cut);
   state->set_ledger_rows(state->ledger_rows() + 1);
   return {};
 }
 
-// Trims in steps, once the rows exceed the limit by a quarter or enough rows have passed for age to
-// matter, so that a launch costs one put. Of a job that gets no rows any more TrimLedger takes
-// care.
-Result<void> Applier::trim_ledger(store::JobState* state, Instant now) {
-  constexpr std::uint32_t kSlack = kLedgerRowsLimit / 4;
-  constexpr std::uint32_t kAgeCheckRows = 64;
-  const bool too_many = state->ledger_rows() > kLedgerRowsLimit + kSlack;
-  if (too_many) return cut_ledger(state, now);
-  if (state->ledger_rows() % kAgeCheckRows != 0) return {};
-  const auto cluster_state = cluster();
-  if (!cluster_state) return fail(cluster_state.error());
-  // Below version 8, the age check also cuts a ledger that is only slightly over the limit.
-  const bool checks_count =
-      state->ledger_rows() > kLedgerRowsLimit && cluster_version_of(*cluster_state) < 8;
-  const auto must_cut =
-      checks_count ? Result<bool>(true) : has_expired_ledger_row(state->uid(), now);
-  if (!must_cut) return fail(must_cut.error());
-  return *must_cut ? cut_ledger(state, now) : Result<void>();
-}
-
-// One seek, where cut_ledger() visits every row that it keeps.
-Result<bool> Applier::has_expired_ledger_row(std::uint64_t uid, Instant now) {
-  bool is_found = false;
-  auto scanned = batch_.scan(keys::ledger(uid, now - kLedgerAgeLimit - nanoseconds(1)),
-                             keys::end_of(keys::ledger_of(uid)),
-                             [&is_found](std::string_view, std::string_view) {
-                               is_found = true;
-                               return false;
-                             });
-  if (!scanned) return fail(scanned.error());
-  return is_found;
-}
-
-Result<raft::Outcome> Applier::trim_ledger_by_age(const store::TrimLedgerCommand& command) {
-  auto found = find_job(command.uid());
-  if (!found) return fail(found.error());
-  if (!*found) return refuse(ErrorCode::NotFound, "the job was deleted");
-  auto& [definition, state] = **found;
+Result<Outcome> apply_trim_ledger(Txn& txn, const store::TrimLedgerCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  auto& [definition, state] = *found;
   const std::uint32_t before = state.ledger_rows();
-  if (auto cut = cut_ledger(&state, get_time(command.now())); !cut) return fail(cut.error());
-  if (state.ledger_rows() != before) put_state(definition, &state);
+  DK_TRY(cut_ledger(txn, &state, get_time(command.now())));
+  if (state.ledger_rows() != before) txn.put_state(definition, &state);
   return Outcome{};
-}
-
-// Leaves the newest rows, as many as the limits of number and age allow.
-Result<void> Applier::cut_ledger(store::JobState* state, Instant now) {
-  const std::string rows = keys::ledger_of(state->uid());
-  const std::string end = keys::end_of(rows);
-  std::uint32_t kept = 0;
-  std::string from;
-  auto scanned = batch_.scan(rows, end, [&](std::string_view key, std::string_view) {
-    const bool old = now - keys::ledger_instant(key) > kLedgerAgeLimit;
-    if (kept >= kLedgerRowsLimit || old) {
-      from = key;
-      return false;
-    }
-    ++kept;
-    return true;
-  });
-  if (!scanned) return scanned;
-  if (from.empty()) return {};
-  batch_.erase_range(from, end);
-  state->set_ledger_rows(kept);
-  return {};
 }
 
 }  // namespace dkron::state

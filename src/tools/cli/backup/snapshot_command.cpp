@@ -7,6 +7,7 @@
 
 #include "coordination/recover/report.h"
 #include "core/archive/s3_files.h"
+#include "core/state/subject.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "store.pb.h"
@@ -105,7 +106,7 @@ std::string to_text(const archive::Contents& contents) {
          server.node_name + " at " + server.address + (server.is_voter ? "" : " (non-voter)"));
   }
   for (const auto& [kind, size] : contents.kinds) {
-    const std::string_view noun = archive::noun_of_kind(kind);
+    const std::string_view noun = state::find_row_kind(kind)->noun;
     if (noun.empty()) continue;
     line("Holds", count_text(size.rows, noun) + ", " + count_text(size.bytes, "byte"));
   }
@@ -118,7 +119,7 @@ std::string to_json(const archive::Contents& contents) {
   std::string body = "{\"meta\":" + archive::to_json(contents.meta) +
                      ",\"file_bytes\":" + std::to_string(contents.file_bytes) + ",\"holds\":{";
   for (const auto& [kind, size] : contents.kinds) {
-    const std::string_view name = archive::name_of_kind(kind);
+    const std::string_view name = state::find_row_kind(kind)->json_name;
     if (name.empty()) continue;
     if (body.back() == '}') body += ',';
     model::append_json_string(&body, name);
@@ -239,12 +240,18 @@ Result<int> list_snapshots(const Flags& flags) {
 Result<int> verify(const Flags& flags) {
   const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
   if (!file) return fail(file.error());
-  const auto verified = archive::verify(file->file());
+  const auto verified = archive::verify(file->file(), {}, archive::Depth::Invariants);
   if (!verified) return fail(verified.error());
   for (const std::string& warning : verified->report.warnings) print_line("warning: " + warning);
   for (const std::string& problem : verified->report.problems) print_line("problem: " + problem);
   if (!verified->report.problems.empty()) {
     return fail(ErrorCode::Corrupt, file->name() + ": the snapshot cannot be restored");
+  }
+  for (const std::string& violation : verified->violations) print_line("problem: " + violation);
+  if (!verified->violations.empty()) {
+    return fail(ErrorCode::Corrupt, file->name() +
+                                        ": the state in the snapshot is inconsistent. It can still "
+                                        "be restored, with these problems");
   }
   print_line(file->name() + " is valid: " + summary_of(verified->contents));
   return 0;

@@ -15,6 +15,7 @@
 #include "core/archive/compare.h"
 #include "core/archive/new_cluster.h"
 #include "core/archive/pages.h"
+#include "core/state/subject.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "tools/cli/api_addresses.h"
@@ -100,12 +101,12 @@ class Upload {
 
 // ---- What it changes
 
-void print_difference(const char* what, const archive::Difference::Jobs& jobs) {
-  if (jobs.count == 0) return;
+void print_difference(const char* what, const archive::Difference::Objects& objects) {
+  if (objects.count == 0) return;
   std::string names;
-  for (const std::string& name : jobs.names) names += (names.empty() ? "" : ", ") + name;
-  if (jobs.count > jobs.names.size()) names += " ...";
-  print_line("  " + std::to_string(jobs.count) + " " + what + ": " + names);
+  for (const std::string& name : objects.names) names += (names.empty() ? "" : ", ") + name;
+  if (objects.count > objects.names.size()) names += " ...";
+  print_line("    " + std::to_string(objects.count) + " " + what + ": " + names);
 }
 
 Result<bool> is_confirmed(const Flags& flags) {
@@ -160,10 +161,18 @@ Result<void> show_difference(const Path& before, const Path& after,
              count_text(meta.jobs, "job") + "):");
   if (meta.cluster_id != present.meta.cluster_id)
     print_line("  the snapshot is from a different cluster");
-  print_difference("added", difference->added);
-  print_difference("changed", difference->changed);
-  print_difference("removed", difference->removed);
-  print_line("  " + std::to_string(difference->same) + " unchanged");
+  for (const auto& [prefix, objects] : *difference) {
+    const state::RowKind& kind = *state::find_row_kind(prefix);
+    if (kind.restore == state::Restore::Merged) {
+      print_line("  " + std::string(kind.json_name) + ": the current ones are kept");
+      continue;
+    }
+    print_line("  " + std::string(kind.json_name) + ":");
+    print_difference("added", objects.added);
+    print_difference("changed", objects.changed);
+    print_difference("removed", objects.removed);
+    print_line("    " + std::to_string(objects.same) + " unchanged");
+  }
   return {};
 }
 

@@ -1,0 +1,69 @@
+// The descriptor of backfills.
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
+#include "core/state/subject_builder.h"
+
+namespace dkron::state {
+namespace {
+
+bool is_own_backfill(std::string_view key, std::string_view value) {
+  store::Backfill backfill;
+  return key.size() == kUidKeyBytes && parse_into(value, &backfill) &&
+         backfill.uid() == uid_in(key);
+}
+
+Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
+  const std::uint64_t uid = job.state.uid();
+  DK_ASSIGN(const auto backfill, find_backfill(check.reader, uid));
+  if (!backfill) return {};
+  check.expect(backfill->launched() <= backfill->total(), "its backfill launched too many runs");
+  DK_ASSIGN(const auto times,
+            read_message<store::BackfillTimes>(check.reader, store::keys::backfill_times(uid)));
+  check.expect_count(static_cast<std::uint64_t>(times.steps_ns_size()),
+                     has_pending(*backfill) ? backfill->total() : 0, "backfill times");
+  std::uint64_t running = 0;
+  DK_TRY(scan_prefix<store::OpenGroup>(check.reader, store::keys::groups_of(uid),
+                                       [&](std::string_view, const auto& group) {
+                                         if (group.kind() == store::OpenGroup::BACKFILL) ++running;
+                                         return true;
+                                       }));
+  check.expect_count(running, running_of(*backfill), "backfill runs in progress");
+  check.expect(
+      backfill->status() != store::Backfill::RUNNING || running > 0 || has_pending(*backfill),
+      "its backfill is running but has nothing left to do");
+  return {};
+}
+
+}  // namespace
+
+Subject backfill_subject() {
+  Subject subject;
+  subject.commands = {
+      command_row<apply_start_backfill, prepare_start_backfill>(
+          Kind::StartBackfill, "StartBackfill", 7, Origin::User,
+          [](auto& teller, auto& c) { return "backfill of " + teller.job(c.name()) + " started"; }),
+      command_row<apply_cancel_backfill, prepare_cancel_backfill>(
+          Kind::CancelBackfill, "CancelBackfill", 7, Origin::User,
+          [](auto& teller, auto& c) {
+            return "backfill of " + teller.job(c.name()) + " canceled";
+          }),
+      command_row<apply_backfill_run>(
+          Kind::BackfillRun, "BackfillRun", 7, Origin::Cluster,
+          [](auto& teller, auto& c) { return teller.job(c.uid()) + " run by a backfill"; }),
+  };
+  subject.rows = {
+      {.prefix = "b/",
+       .is_readable = is_own_backfill,
+       .owner = Owner::JobOnce,
+       .noun = "backfill",
+       .json_name = "backfills"},
+      {.prefix = "e/", .is_readable = is_timed_row_of<store::BackfilledRun>, .owner = Owner::Job},
+      {.prefix = "n/",
+       .is_readable = is_row_of<store::BackfillTimes, kUidKeyBytes>,
+       .owner = Owner::JobOnce},
+  };
+  subject.check_job = check_backfill;
+  return subject;
+}
+
+}  // namespace dkron::state

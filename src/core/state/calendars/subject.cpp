@@ -1,0 +1,60 @@
+// The descriptor of calendars.
+#include "core/state/calendars/rules.h"
+#include "core/state/subject_builder.h"
+
+namespace dkron::state {
+namespace {
+
+std::string calendar_content(std::string_view value) {
+  auto calendar = parse_as<store::Calendar>(value);
+  // The leader keeps adding days to a recurring calendar.
+  if (calendar.has_recurrence())
+    return calendar.recurrence().timezone() + '\n' + calendar.recurrence().events();
+  store::Calendar days;
+  days.mutable_days()->Swap(calendar.mutable_days());
+  return to_row_bytes(days);
+}
+
+Result<void> check_calendar_users(InvariantCheck& check) {
+  std::map<std::string, std::uint64_t> users;
+  DK_TRY(
+      scan_prefix<store::JobDefinition>(check.reader, "j/", [&](std::string_view, const auto& job) {
+        for (const std::string& name : calendars_of(job)) ++users[name];
+        return true;
+      }));
+  DK_TRY(scan_prefix<store::Calendar>(
+      check.reader, "c/", [&](std::string_view key, const auto& calendar) {
+        const std::string name(key.substr(2));
+        check.expect_count(users[name], calendar.jobs(), "jobs that use calendar " + name);
+        users.erase(name);
+        return true;
+      }));
+  for (const auto& [name, count] : users)
+    check.expect(false, "calendar " + name + " is in use but does not exist");
+  return {};
+}
+
+}  // namespace
+
+Subject calendars_subject() {
+  Subject subject;
+  subject.commands = {
+      command_row<apply_set_calendar, prepare_set_calendar>(
+          Kind::SetCalendar, "SetCalendar", 1, Origin::User,
+          [](auto&, auto& c) { return "calendar " + go::quote(c.name()) + " saved"; }),
+      command_row<apply_delete_calendar, prepare_delete_calendar>(
+          Kind::DeleteCalendar, "DeleteCalendar", 1, Origin::User,
+          [](auto&, auto& c) { return "calendar " + go::quote(c.name()) + " deleted"; }),
+  };
+  subject.rows = {
+      {.prefix = "c/",
+       .is_readable = is_row_of<store::Calendar>,
+       .noun = "calendar",
+       .json_name = "calendars",
+       .content = calendar_content},
+  };
+  subject.check = check_calendar_users;
+  return subject;
+}
+
+}  // namespace dkron::state

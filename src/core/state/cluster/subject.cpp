@@ -1,0 +1,84 @@
+// The descriptor of the cluster itself, its scheduler and its nodes.
+#include <algorithm>
+
+#include "core/state/cluster/rules.h"
+#include "core/state/subject_builder.h"
+#include "core/state/views.h"
+
+namespace dkron::state {
+namespace {
+
+// The cluster keeps its own ID and version, but must never reuse a uid of the archive.
+bool reserve_archived_uids(RestoredRow* row) {
+  store::ClusterState cluster;
+  if (!parse_into(row->value, &cluster)) return false;
+  row->used_uid = cluster.last_uid();
+  return true;
+}
+
+Result<void> check_cluster(InvariantCheck& check) {
+  DK_ASSIGN(const auto drained, read_drained_nodes(check.reader));
+  check.expect(std::ranges::adjacent_find(drained.list(), std::greater_equal(),
+                                          &store::DrainedNode::name) == drained.list().end(),
+               "the drained nodes are not sorted and distinct");
+  return {};
+}
+
+}  // namespace
+
+Subject cluster_subject() {
+  Subject subject;
+  subject.commands = {
+      command_row<apply_init_cluster>(Kind::InitCluster, "InitCluster", 1, Origin::Cluster,
+                                      [](auto&, auto&) { return "cluster ID recorded"; }),
+      command_row<apply_set_pause, prepare_as_sent>(Kind::SetPause, "SetPause", 1, Origin::User,
+                                                    [](auto&, auto& c) {
+                                                      return c.paused() ? "job submissions paused"
+                                                                        : "job submissions resumed";
+                                                    }),
+      command_row<apply_record_recovery>(Kind::RecordRecovery, "RecordRecovery", 1, Origin::Cluster,
+                                         [](auto&, auto&) { return "recovery recorded"; }),
+      // The leader proposes it only when every member supports the version that it carries.
+      command_row<apply_set_cluster_version>(
+          Kind::SetClusterVersion, "SetClusterVersion", 1, Origin::Cluster,
+          [](auto&, auto& c) {
+            return "cluster version raised to " + std::to_string(c.version());
+          }),
+      command_row<apply_pause_scheduler, prepare_pause_scheduler>(
+          Kind::PauseScheduler, "PauseScheduler", 3, Origin::User,
+          [](auto&, auto&) { return "scheduler paused"; }),
+      command_row<apply_resume_scheduler, prepare_resume_scheduler>(
+          Kind::ResumeScheduler, "ResumeScheduler", 3, Origin::User,
+          [](auto&, auto& c) {
+            return c.skips_missed() ? "scheduler resumed, skipping missed runs"
+                                    : "scheduler resumed";
+          }),
+      command_row<apply_set_node_drain, prepare_set_node_drain>(
+          Kind::SetNodeDrain, "SetNodeDrain", 3, Origin::User,
+          [](auto&, auto& c) {
+            return "node " + c.node().name() + (c.drained() ? " drained" : " undrained");
+          }),
+      command_row<apply_set_fenced_server, prepare_set_fenced_server>(
+          Kind::SetFencedServer, "SetFencedServer", 3, Origin::Cluster,
+          [](auto&, auto& c) {
+            return "server " + c.server().name() +
+                   (c.forget() ? " no longer listed as fenced" : " listed as fenced");
+          }),
+  };
+  subject.rows = {
+      {.prefix = store::keys::kCluster,
+       .restore = Restore::Dropped,
+       .adapt = reserve_archived_uids},
+      {.prefix = store::keys::kApplied, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kDrained, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kFenced, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kRecoveries, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kScheduler, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kRequests, .restore = Restore::NotArchived},
+      {.prefix = "r/", .restore = Restore::NotArchived},
+  };
+  subject.check = check_cluster;
+  return subject;
+}
+
+}  // namespace dkron::state

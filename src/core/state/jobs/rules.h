@@ -1,0 +1,37 @@
+// The apply rules of job definitions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/state/txn.h"
+#include "migration.pb.h"
+
+namespace dkron::state {
+
+// apply_family.cpp
+Result<Outcome> check_parents(Txn& txn, const store::JobDefinition& definition);
+Result<void> move_to_parents(Txn& txn, const std::string& child,
+                             const std::vector<std::string>& before,
+                             const std::vector<std::string>& after);
+Result<void> add_deferred_dependents(Txn& txn);
+Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
+                    const store::Root& root);
+
+// apply_import.cpp
+Result<void> prepare_import_history(const PrepareContext& context,
+                                    store::ImportHistoryCommand* command);
+Result<Outcome> apply_import_history(Txn& txn, const store::ImportHistoryCommand& command);
+
+// apply_jobs.cpp
+Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command);
+Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& command);
+Result<void> erase_job(Txn& txn, const store::JobDefinition& definition);
+Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& command);
+Result<Outcome> apply_delete_executions(Txn& txn, const store::DeleteExecutionsCommand& command);
+Result<Outcome> apply_set_next(Txn& txn, const store::SetNextCommand& command);
+
+// apply_transaction.cpp
+Result<Outcome> apply_transaction(Txn& txn, const store::TransactionCommand& command);
+
+}  // namespace dkron::state

@@ -1,0 +1,45 @@
+#include "core/state/runs/open_groups.h"
+
+#include "core/state/typed_rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::state {
+
+void OpenGroups::set_deferring(bool is_deferring) {
+  if (is_deferring && is_deferring_) return;
+  is_deferring_ = false;
+  for (const auto& [key, copy] : copies_) {
+    if (copy.phase == Phase::Changed) put(copy.row);
+  }
+  copies_.clear();
+  is_deferring_ = is_deferring;
+}
+
+Result<store::OpenGroup*> OpenGroups::edit(std::uint64_t uid, std::int64_t group) {
+  if (!is_deferring_) copies_.clear();
+  auto found = copies_.find({uid, group});
+  if (found == copies_.end()) {
+    DK_ASSIGN(auto&& row, find_message<store::OpenGroup>(batch_, store::keys::group(uid, group)));
+    if (!row) return nullptr;
+    found = copies_.emplace(std::pair(uid, group), Copy{std::move(*row)}).first;
+  }
+  return found->second.phase == Phase::Erased ? nullptr : &found->second.row;
+}
+
+void OpenGroups::put(const store::OpenGroup& group) {
+  if (is_deferring_) return mark(group, Phase::Changed);
+  batch_.put(store::keys::group(group.uid(), group.group()), to_row_bytes(group));
+}
+
+void OpenGroups::erase(const store::OpenGroup& group) {
+  batch_.erase(store::keys::group(group.uid(), group.group()));
+  if (is_deferring_) mark(group, Phase::Erased);
+}
+
+void OpenGroups::mark(const store::OpenGroup& group, Phase phase) {
+  Copy& copy = copies_.at({group.uid(), group.group()});
+  DK_ASSERT(&copy.row == &group && copy.phase != Phase::Erased);
+  copy.phase = phase;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,133 @@
+// The apply rules of runs: launches, admission, results and the ledger.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/txn.h"
+
+namespace dkron::state {
+
+// A run that keeps others from starting.
+struct Holder {
+  std::string job_name;  // Empty if it is a run of the same job.
+  std::int64_t group = 0;
+  bool is_backfill = false;
+};
+// Where a job's concurrency policy allows no further run.
+struct Taken {
+  std::optional<Holder> everywhere;
+  std::map<std::string, Holder> nodes;
+};
+struct Admission {
+  store::LedgerRow::Reason reason = store::LedgerRow::NONE;  // NONE: the run starts.
+  Holder holder;                                             // Set for CONCURRENCY and QUEUED.
+};
+
+// apply_admission.cpp
+Result<std::vector<FoundJob>> keyed_jobs(Txn& txn, const std::string& key);
+Result<std::vector<FoundJob>> rivals_of(Txn& txn, const store::JobDefinition& definition,
+                                        const store::JobState& state);
+Result<Taken> find_taken(Txn& txn, const store::JobDefinition& definition,
+                         const store::JobState& state);
+Result<std::optional<Holder>> find_holder(Txn& txn, const store::JobDefinition& definition,
+                                          const store::JobState& state,
+                                          const std::vector<RunTarget>& others,
+                                          std::vector<RunTarget>* targets);
+Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
+                        const store::JobState& state, Instant instant,
+                        const std::vector<RunTarget>& others, std::vector<RunTarget>* targets);
+void wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
+                   const std::optional<store::Root>& root, store::JobState* state);
+void stop_waiting(store::JobState* state);
+Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
+Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState* held);
+Result<Outcome> move_to_key(Txn& txn, std::uint64_t uid, const std::string& before,
+                            const std::string& after);
+
+// apply_cancel.cpp
+Result<Outcome> apply_cancel_runs(Txn& txn, const store::CancelRunsCommand& command);
+Result<void> replace_runs(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
+Result<void> cancel_targets(Txn& txn, const store::CancelRunsCommand& command,
+                            const std::string& job_name, store::OpenGroup* group);
+
+// apply_deleted_runs.cpp
+// The job's open runs; none below cluster version 4.
+Result<std::vector<store::OpenGroup>> groups_to_outlive(Txn& txn, const store::JobState& state);
+Result<void> mark_runs_outdated(Txn& txn, const store::JobState& state);
+// Stores and returns the open attempts of a job that is about to be erased.
+Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job);
+Result<store::DeletedRuns> find_deleted_rivals(const store::Reader& reader,
+                                               const store::JobDefinition& definition);
+Result<void> replace_deleted_runs(Txn& txn, const store::JobDefinition& definition);
+// False when the attempt is not listed.
+Result<bool> end_deleted_run(Txn& txn, const store::DoneCommand& command);
+
+// apply_done.cpp
+// The record of a finished attempt. `group` is null if its run has finished.
+store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
+                               const store::OpenGroup* group);
+// Whether no attempt is open and no retry is pending.
+bool is_complete(const store::OpenGroup& group);
+Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command);
+Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definition,
+                                 const store::OpenGroup& group, store::JobState* state);
+Result<void> store_result(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
+                          store::JobState* state);
+// `scheduled_at` is null for a run without a scheduled time.
+Result<void> record_without_node(Txn& txn, std::int64_t group_number,
+                                 const store::Time* scheduled_at, const store::Time& now,
+                                 const store::JobDefinition& definition,
+                                 store::LedgerRow::Reason reason, const std::string& why,
+                                 store::JobState* state);
+Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t group);
+// Ends the run without starting its children.
+Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
+                         const store::OpenGroup& group, store::JobState* state);
+Result<void> trim_executions(Txn& txn, const store::DoneCommand& newest,
+                             const store::JobDefinition& definition, store::JobState* state,
+                             bool is_backfill);
+
+// apply_failures.cpp
+// Call these before the job's state is written.
+void count_run(Txn& txn, const store::JobDefinition& definition, const store::OpenGroup& group,
+               bool has_succeeded, store::JobState* state);
+void count_success(const store::JobDefinition& definition, store::JobState* state);
+void adopt_failure_options(const store::JobDefinition& before, const store::JobDefinition& after,
+                           Instant now, store::JobState* state);
+// Runs when a command is otherwise complete.
+Result<void> disable_failing_jobs(Txn& txn);
+Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueCommand& command);
+
+// apply_launch.cpp
+std::uint64_t next_fence(Txn& txn, store::JobState* state);
+Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command);
+Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command);
+Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& command);
+Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command);
+Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command);
+Result<Outcome> apply_started(Txn& txn, const store::StartedCommand& command);
+Result<Outcome> apply_too_long(Txn& txn, const store::TooLongCommand& command);
+Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
+                           store::OpenGroup group, std::vector<RunTarget> targets, bool may_replace,
+                           std::shared_ptr<const model::Job> job = nullptr);
+
+// apply_ledger.cpp
+Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::LedgerRow& row);
+Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now,
+                            const store::JobDefinition& definition, store::JobState* state);
+Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& instant,
+                           store::LedgerRow::Reason reason, std::int64_t group);
+Result<void> void_future(Txn& txn, store::JobState* state, Instant now);
+Result<Outcome> apply_trim_ledger(Txn& txn, const store::TrimLedgerCommand& command);
+
+// invariants.cpp
+class InvariantCheck;
+Result<void> check_runs(InvariantCheck& check, const FoundJob& job);
+Result<void> check_concurrency_keys(InvariantCheck& check);
+
+}  // namespace dkron::state

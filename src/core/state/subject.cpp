@@ -1,0 +1,50 @@
+#include "core/state/subject.h"
+
+#include <algorithm>
+
+#include "core/state/subject_builder.h"
+
+namespace dkron::state {
+
+std::span<const Subject> subjects() {
+  static const std::vector kSubjects{access_subject(),    backfill_subject(), backup_subject(),
+                                     calendars_subject(), cluster_subject(),  jobs_subject(),
+                                     runs_subject(),      secrets_subject()};
+  return kSubjects;
+}
+
+std::span<const RowKind* const> row_kinds() {
+  static const std::vector<const RowKind*> kKinds = [] {
+    std::vector<const RowKind*> all;
+    for (const Subject& subject : subjects()) {
+      for (const RowKind& kind : subject.rows) all.push_back(&kind);
+    }
+    std::ranges::sort(all, {}, &RowKind::prefix);
+    return all;
+  }();
+  return kKinds;
+}
+
+const RowKind* find_row_kind(std::string_view key) {
+  const auto kinds = row_kinds();
+  // The prefixes of a key sort before it, with the longest one last.
+  for (auto at = std::ranges::upper_bound(kinds, key, {}, &RowKind::prefix); at != kinds.begin();) {
+    const RowKind* kind = *--at;
+    if (kind->prefix.ends_with('/') ? key.starts_with(kind->prefix) : key == kind->prefix)
+      return kind;
+  }
+  return nullptr;
+}
+
+bool is_archived(std::string_view key) {
+  const RowKind* kind = find_row_kind(key);
+  return kind != nullptr && kind->restore != Restore::NotArchived;
+}
+
+bool is_readable_row(std::string_view key, std::string_view value) {
+  const RowKind* kind = find_row_kind(key);
+  return kind != nullptr && key.size() > 2 &&
+         (kind->is_readable == nullptr || kind->is_readable(key, value));
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,75 @@
+// Subject: one part of the replicated state, such as jobs or secrets.
+//
+// Each sub-folder describes its subject in subject.cpp, and subjects() lists them all. The machine,
+// the version gate, snapshots, restores, `recover inspect` and the invariant checks work from these
+// descriptors, so they cannot miss a new command or kind of row. Immutable and thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/state/command_table.h"
+
+namespace dkron::state {
+
+class InvariantCheck;
+struct FoundJob;
+
+// What a snapshot archive and its restore do with a kind of row.
+enum class Restore {
+  Replaced,     // The archive's rows replace the current ones.
+  Merged,       // Subject::merge combines the two.
+  Dropped,      // Archives contain the rows, but a restore does not store them.
+  NotArchived,  // The rows describe the live cluster, and a restore leaves them unchanged.
+};
+
+// A job's rows have its uid after the prefix. They are erased with the job.
+enum class Owner { None, Job, JobOnce };
+
+// A row of an archive on its way into the store.
+struct RestoredRow {
+  std::string_view key;
+  std::string value;
+  std::uint64_t index = 0;     // Of the entry that restores it.
+  std::uint64_t used_uid = 0;  // The highest uid that the row reserves.
+};
+
+struct RowKind {
+  // A key belongs to the longest prefix that matches. Without a final slash, this is a whole key.
+  std::string_view prefix;
+  // Null if any bytes are valid, or if the row never comes from an archive.
+  bool (*is_readable)(std::string_view key, std::string_view value) = nullptr;
+  Restore restore = Restore::Replaced;
+  Owner owner = Owner::None;
+  // How `snapshot inspect` counts the rows: a singular noun, and a JSON key that must not change.
+  std::string_view noun{};
+  std::string_view json_name{};
+  // Set if each row is an object that users manage, with its name after the prefix. Returns bytes
+  // that are equal if two rows define the same object, and that contain no secret.
+  std::string (*content)(std::string_view value) = nullptr;
+  // Fits a readable row of an archive to this cluster's log. Returns false to refuse the archive.
+  bool (*adapt)(RestoredRow* row) = nullptr;
+};
+
+struct Subject {
+  std::vector<CommandInfo> commands;
+  std::vector<RowKind> rows;
+  // The subject's invariants: those of each job, and then the others.
+  Result<void> (*check_job)(InvariantCheck& check, const FoundJob& job) = nullptr;
+  Result<void> (*check)(InvariantCheck& check) = nullptr;
+  // Carries the current rows over into the generation that a restore is about to activate.
+  Result<void> (*merge)(Txn& txn, std::uint32_t generation) = nullptr;
+};
+
+std::span<const Subject> subjects();
+// The kinds of all subjects, sorted by prefix.
+std::span<const RowKind* const> row_kinds();
+// Null if the key belongs to no subject.
+const RowKind* find_row_kind(std::string_view key);
+bool is_archived(std::string_view key);
+// Whether the row can be decoded as what its key says.
+bool is_readable_row(std::string_view key, std::string_view value);
+
+}  // namespace dkron::state

@@ -1,0 +1,114 @@
+// Txn: what an apply rule works on. It holds the batch of one log entry, gives typed access to its
+// rows, and collects the changes to publish.
+//
+// It lives for one entry, on the Raft thread, and each command sees what the previous one wrote. A
+// rule that refuses its command returns an Outcome with an error code, and everything that it wrote
+// is rolled back. A rule that returns an Error stops the server, so only a failing or damaged store
+// may cause one. Rules assert only what no command and no restored row can break.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/changes.h"
+#include "core/state/command_table.h"
+#include "core/state/jobs/definition_cache.h"
+#include "core/state/runs/open_groups.h"
+#include "core/state/typed_rows.h"
+#include "lib/base/assert.h"
+#include "lib/base/try.h"
+
+// Calls a part of a rule, and returns from the caller if that part fails or refuses the command.
+#define DK_TRY_RULE(...)                                                                          \
+  do {                                                                                            \
+    if (auto dk_part = (__VA_ARGS__); !dk_part || dk_part->code != ErrorCode::Ok) return dk_part; \
+  } while (false)
+
+namespace dkron::state {
+
+using raft::Outcome;
+
+inline Outcome refuse(ErrorCode code, std::string message) {
+  return Outcome{code, std::move(message), {}};
+}
+// The response is stored for repeated requests, so its bytes must be the same on every server.
+inline Outcome accept(const google::protobuf::MessageLite& response) {
+  return Outcome{ErrorCode::Ok, {}, to_row_bytes(response)};
+}
+
+struct FoundJob {
+  store::JobDefinition definition;
+  store::JobState state;
+};
+// A job with a shared, cached definition, for commands that do not change the definition.
+struct RunnableJob {
+  std::shared_ptr<const DefinitionCache::Entry> parsed;
+  store::JobState state;
+};
+
+class Txn {
+ public:
+  // `definitions` may be null. It only saves time.
+  Txn(store::Batch& batch, std::uint64_t index, Changes& changes,
+      DefinitionCache* definitions = nullptr)
+      : batch_(batch),
+        index_(index),
+        changes_(changes),
+        definitions_(definitions),
+        open_groups_(batch) {}
+
+  // Completes the batch. Call it after the entry's last command.
+  void finish();
+
+  std::uint64_t index() const { return index_; }
+  store::Batch& batch() { return batch_; }
+  Changes& changes() { return changes_; }
+  void publish(Change&& change);
+
+  template <class Message>
+  Result<std::optional<Message>> find(std::string_view key) const {
+    return find_message<Message>(batch_, key);
+  }
+  // A missing row reads as an empty message.
+  template <class Message>
+  Result<Message> read(std::string_view key) const {
+    return read_message<Message>(batch_, key);
+  }
+  void put(std::string_view key, const google::protobuf::MessageLite& message);
+
+  Result<store::ClusterState> cluster() const;
+  // A rule whose behavior changes between releases branches on this, never on the build.
+  Result<ClusterVersion> cluster_version() const;
+
+  Result<std::optional<FoundJob>> find_job(const std::string& name) const;
+  Result<std::optional<FoundJob>> find_job(std::uint64_t uid) const;
+  Result<std::optional<RunnableJob>> find_runnable_job(std::uint64_t uid);
+  // Also publishes the job's new summary.
+  void put_state(const store::JobDefinition& definition, store::JobState* state,
+                 bool definition_changed = false);
+
+  OpenGroups& open_groups() { return open_groups_; }
+  // Set within a Transaction command: the new children of each parent, so that the parent's row is
+  // written only once.
+  using Dependents = std::map<std::string, std::vector<std::string>>;
+  std::optional<Dependents>& deferred_dependents() { return deferred_dependents_; }
+  // Jobs that have reached their failure limit. They are disabled when the command is otherwise
+  // complete, because its rules hold copies of their definitions.
+  std::vector<std::uint64_t>& failing_jobs() { return failing_jobs_; }
+
+ private:
+  store::Batch& batch_;
+  const std::uint64_t index_;
+  Changes& changes_;
+  DefinitionCache* const definitions_;
+  OpenGroups open_groups_;
+  std::optional<Dependents> deferred_dependents_;
+  std::vector<std::uint64_t> failing_jobs_;
+};
+
+}  // namespace dkron::state

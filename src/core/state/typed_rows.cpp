@@ -1,0 +1,40 @@
+#include "core/state/typed_rows.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
+namespace dkron::state {
+
+std::string to_row_bytes(const google::protobuf::MessageLite& message) {
+  std::string bytes(message.ByteSizeLong(), '\0');
+  google::protobuf::io::ArrayOutputStream stream(bytes.data(), static_cast<int>(bytes.size()));
+  google::protobuf::io::CodedOutputStream coded(&stream);
+  coded.SetSerializationDeterministic(true);
+  message.SerializeWithCachedSizes(&coded);
+  coded.Trim();
+  return bytes;
+}
+
+bool parse_into(std::string_view bytes, google::protobuf::MessageLite* message) {
+  return message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+}
+
+Result<bool> read_into(const store::Reader& reader, std::string_view key,
+                       google::protobuf::MessageLite* message) {
+  DK_ASSIGN(const auto& bytes, reader.get(key));
+  if (bytes && !message->ParseFromString(*bytes))
+    return fail(ErrorCode::Corrupt, "store: unreadable row " + std::string(key));
+  return bytes.has_value();
+}
+
+Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix) {
+  std::uint64_t count = 0;
+  DK_TRY(reader.scan(prefix, store::keys::end_of(prefix),
+                     [&count](std::string_view, std::string_view) {
+                       ++count;
+                       return true;
+                     }));
+  return count;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,60 @@
+// Reading and writing rows that hold protobuf messages.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "lib/base/try.h"
+#include "storage/store/keys.h"
+#include "storage/store/store.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+// The same bytes on every server. Otherwise protobuf writes maps in any order.
+std::string to_row_bytes(const google::protobuf::MessageLite& message);
+bool parse_into(std::string_view bytes, google::protobuf::MessageLite* message);
+// Returns false if there is no such row.
+Result<bool> read_into(const store::Reader& reader, std::string_view key,
+                       google::protobuf::MessageLite* message);
+Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix);
+
+template <class Message>
+Result<std::optional<Message>> find_message(const store::Reader& reader, std::string_view key) {
+  Message message;
+  DK_ASSIGN(const bool exists, read_into(reader, key, &message));
+  if (!exists) return std::nullopt;
+  return Result<std::optional<Message>>(tl::in_place, std::move(message));
+}
+
+// A missing row reads as an empty message.
+template <class Message>
+Result<Message> read_message(const store::Reader& reader, std::string_view key) {
+  Message message;
+  DK_TRY(read_into(reader, key, &message));
+  return message;
+}
+
+// Calls `visit(key, message)` until it returns false. A damaged row ends the scan with an error.
+template <class Message, class Visit>
+Result<void> scan_rows(const store::Reader& reader, const std::string& from, const std::string& to,
+                       Visit visit) {
+  bool is_readable = true;
+  auto scanned = reader.scan(from, to, [&](std::string_view key, std::string_view value) {
+    Message message;
+    is_readable = message.ParseFromArray(value.data(), static_cast<int>(value.size()));
+    return is_readable && visit(key, std::move(message));
+  });
+  if (scanned && !is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
+  return scanned;
+}
+
+template <class Message, class Visit>
+Result<void> scan_prefix(const store::Reader& reader, const std::string& prefix, Visit visit) {
+  return scan_rows<Message>(reader, prefix, store::keys::end_of(prefix), std::move(visit));
+}
+
+}  // namespace dkron::state
