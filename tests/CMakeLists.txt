@@ -12,11 +12,11 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # Static checks, and the tests of the tools. The labels are explained in docs/internals/testing.md.
 set(python Python3::Interpreter -B)
 add_test(NAME tidy COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/tidy/tidy.py)
-add_test(NAME lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py --build ${CMAKE_BINARY_DIR})
+add_test(NAME lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/lint.py --changed --build ${CMAKE_BINARY_DIR})
 add_test(NAME tools.lint COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/lint/test_lint.py)
 add_test(NAME tools.runner COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/runner/test_runner.py)
 set_tests_properties(tidy lint tools.lint tools.runner PROPERTIES TIMEOUT 1800 LABELS "static;batch")
-# At the lowest priority, a first run of lint lasts nearly as long as the whole suite.
+# At the lowest priority, linting many changed files lasts nearly as long as the whole suite.
 set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200 TIMEOUT 3000)
 
 set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>"

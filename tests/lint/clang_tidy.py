@@ -13,12 +13,11 @@ import re
 import shlex
 import subprocess
 
-# The directories below src/ that share a unit. Each has its own namespace, so their private names do not clash.
+# The groups of src/ that share a unit. Each folder has its own namespace, so their private names do not clash.
 SHARED_UNITS = {
-    "engine": "cluster leader node notify processor raft rpc runner scheduler server simulate state store",
-    "programs": "agent api archive cli jobfile migrate recover",
-    "executors": "executor plugin process",
-    "libraries": "auth base codec config cron discovery dkron4 gossip model net oidc secrets telemetry",
+    "engine": "core storage coordination",
+    "programs": "agent roles tools",
+    "libraries": "extensions domain lib",
 }
 # Two files with an entry point cannot share a unit.
 ENTRY_POINT = re.compile(r"^(int main|extern \"C\" int LLVMFuzzerTestOneInput)\(", re.MULTILINE)

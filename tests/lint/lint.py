@@ -11,6 +11,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 
+import baseline
 import clang_tidy
 import new_files
 
@@ -90,19 +91,23 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
     parser.add_argument("--format", action="store_true", help="format the new C++ files instead of checking")
+    parser.add_argument("--changed", action="store_true", help=f"only the files changed since {baseline.FILE}")
     parser.add_argument("paths", nargs="*", type=pathlib.Path, help="only the new files at or below these paths")
     arguments = parser.parse_args()
 
-    baseline = new_files.RELEASED_COMMIT
+    released = new_files.RELEASED_COMMIT
     if not new_files.has_commit(ROOT, "HEAD"):
         print("lint: skipped, because new files cannot be identified outside a git checkout")
         return SKIPPED
-    if not new_files.has_commit(ROOT, baseline):
-        print(f"lint: the history lacks commit {baseline}, so only uncommitted files count as new. "
+    if not new_files.has_commit(ROOT, released):
+        print(f"lint: the history lacks commit {released}, so only uncommitted files count as new. "
               "Run `git fetch --unshallow` to lint all new files.")
-        baseline = "HEAD"
-    files = [name for name in new_files.find_new_files(ROOT, baseline)
+        released = "HEAD"
+    files = [name for name in new_files.find_new_files(ROOT, released)
              if any((ROOT / name).is_relative_to(path.resolve()) for path in arguments.paths or [ROOT])]
+    if arguments.changed:
+        files = baseline.select_changed(ROOT, files)
+    head = new_files.git(ROOT, "rev-parse", "HEAD").strip()
 
     if arguments.format:
         sources = [str(ROOT / name) for name in files if language_of(ROOT / name) == "c++"]
@@ -110,6 +115,10 @@ def main() -> int:
     checks = plan_checks(files, arguments.build.resolve())
     failures = run_checks(checks)
     print(f"lint: {len(files)} new files, {failures} of {len(checks)} checks failed")
+    is_full = released != "HEAD" and not arguments.paths and not arguments.changed
+    if is_full and not failures:
+        print(f"lint: moved the baseline to {head[:8]}; commit {baseline.FILE}" if baseline.advance(ROOT, head)
+              else "lint: the baseline was not moved, because there are uncommitted changes")
     return 1 if failures else 0
 
 

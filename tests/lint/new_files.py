@@ -37,6 +37,12 @@ def find_new_files(root: pathlib.Path, baseline: str) -> list[str]:
     return sorted(name for name in set(present) - exempt if (root / name).is_file())
 
 
+def find_changed_files(root: pathlib.Path, commit: str) -> set[str]:
+    """Returns the files of the working tree, committed or not, that differ from those of `commit`."""
+    changed = git(root, "diff", "--name-only", "--no-renames", "-z", commit)
+    return set((changed + git(root, "ls-files", "-z", "--others", "--exclude-standard")).split("\0")) - {""}
+
+
 def uncommitted_changes(root: pathlib.Path) -> str:
     """Uses a copy of the index, so that git also recognises a file that was moved without `git mv`."""
     with tempfile.TemporaryDirectory() as directory:

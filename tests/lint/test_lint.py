@@ -6,6 +6,7 @@ import shutil
 import tempfile
 import unittest
 
+import baseline
 import clang_tidy
 import lint
 import new_files
@@ -65,6 +66,21 @@ class NewFiles(InDirectory):
         (self.root / "new.py").rename(self.root / "moved.py")
         self.commit()
         self.assertEqual(self.found(), ["moved.py"])
+
+    def test_only_files_that_changed_since_the_baseline_are_selected(self):
+        files = ["edited.py", "kept.py", "untracked.py"]
+        for name in (baseline.FILE, "edited.py", "kept.py"):
+            self.write(name, "unknown")
+        linted = self.commit()
+        self.assertEqual(baseline.select_changed(self.root, files), files)
+        self.assertTrue(baseline.advance(self.root, linted))
+        self.write("edited.py", "edited")
+        edited = self.commit()
+        self.write("untracked.py", "new")
+        self.assertFalse(baseline.advance(self.root, edited))
+        self.assertEqual(baseline.select_changed(self.root, files), ["edited.py", "untracked.py"])
+        self.write(".flake8", "stricter")
+        self.assertEqual(baseline.select_changed(self.root, files), files)
 
     def test_missing_history_is_recognised(self):
         self.assertTrue(new_files.has_commit(self.root, self.baseline))
