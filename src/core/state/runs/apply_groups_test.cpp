@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "core/state/applier.h"
 #include "core/state/jobs/definition_cache.h"
 #include "core/state/test_support.h"
+#include "core/state/txn.h"
 #include "lib/base/test_seed.h"
 
 namespace dkron::state {
@@ -60,10 +60,10 @@ TEST(SharedGroups, an_entry_stores_the_same_rows_as_commands_that_share_nothing)
     const auto outcomes = together.try_apply(commands).value();
     for (std::size_t i = 0; i < commands.size(); ++i) {
       Changes changes;
-      Applier applier(apart.store.batch(), together.machine->applied_index(), changes);
+      Txn txn(apart.store.batch(), together.machine->applied_index(), changes);
       const auto outcome =
-          applier.apply({commands[i].kind, commands[i].version, 0, commands[i].payload});
-      applier.write_deferred();
+          apply_command(txn, {commands[i].kind, commands[i].version, 0, commands[i].payload});
+      txn.finish();
       ASSERT_EQ(outcome.value().code, outcomes[i].code) << round << " " << i;
     }
     ASSERT_TRUE(apart.store.commit());

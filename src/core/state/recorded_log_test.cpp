@@ -1,0 +1,107 @@
+// Replays the logs in testdata/, each of which a release has applied, and compares this build with
+// that release after every entry. Servers of both builds must agree during a rolling upgrade.
+//
+// A log is a series of records in the format of store/row_bytes.h. A command has its kind and
+// request ID as the key. A record with an empty key ends an entry, and holds the checksums of its
+// outcomes, of the kinds of changes that it published, and of all rows.
+#include <fstream>
+#include <set>
+
+#include "core/state/test_commands.h"
+#include "core/state/test_support.h"
+#include "lib/base/checksum.h"
+#include "storage/store/generations.h"
+#include "storage/store/row_bytes.h"
+
+namespace dkron::state {
+namespace {
+
+class LogReplica {
+ public:
+  const store::Reader& reader() const { return store_->reader(); }
+
+  // Returns the checksums.
+  std::string apply(const std::vector<raft::Command>& entry) {
+    std::vector<raft::CommandView> views;
+    views.reserve(entry.size());
+    for (const raft::Command& c : entry)
+      views.push_back({c.kind, c.version, c.request_id, c.payload});
+    const auto outcomes = machine_->apply(machine_->applied_index() + 1, views).value();
+    changes_.clear();
+    machine_->publish();
+    Checksum64 results, rows;
+    for (std::size_t i = 0; i < outcomes.size(); ++i) {
+      if (outcomes[i].code == ErrorCode::Ok) accepted_kinds.insert(entry[i].kind);
+      results.add(std::string(to_string(outcomes[i].code)) + outcomes[i].message +
+                  outcomes[i].payload);
+    }
+    for (const auto& [key, value] : disk_->rows()) {
+      rows.add(key);
+      rows.add(value);
+    }
+    std::string sums;
+    for (const std::uint64_t sum : {results.value(), checksum64(changes_), rows.value()})
+      store::keys::append_u64(&sums, sum);
+    return sums;
+  }
+
+  std::set<std::uint16_t> accepted_kinds;
+
+ private:
+  std::string changes_;
+  store::MemoryStore* disk_ = new store::MemoryStore;  // Owned by store_.
+  std::unique_ptr<store::Store> store_ =
+      store::with_generations(std::unique_ptr<store::Store>(disk_)).value();
+  std::unique_ptr<Machine> machine_ =
+      Machine::open(*store_, [this](const Changes& changes, std::uint64_t) {
+        for (const Change& change : changes) changes_ += static_cast<char>(change.index());
+      }).value();
+};
+
+void record_log(const Path& file) {
+  LogReplica replica;
+  testing_support::RandomCommands commands(replica.reader(), 1, kFirstClusterVersion,
+                                           kMaxClusterVersion);
+  std::string log;
+  for (int count = 0; count < 3'000; ++count) {
+    const auto entry = commands.next_entry();
+    for (const raft::Command& command : entry) {
+      std::string key(1, static_cast<char>(command.kind));
+      if (command.request_id != 0) store::keys::append_u64(&key, command.request_id);
+      store::append_row(&log, key, command.payload);
+    }
+    store::append_row(&log, "", replica.apply(entry));
+  }
+  std::ofstream(file, std::ios::binary) << log;
+}
+
+void replay_log(const std::string& release, std::size_t command_kinds) {
+  const Path file = Path(DKRON_SOURCE_DIR) / "src/core/state/testdata" / (release + ".entries");
+  const char* to_record = std::getenv("DKRON_RECORD_LOG");
+  if (to_record != nullptr && to_record == release) record_log(file);
+  const std::string log = read_file(file, 1 << 24).value();
+  LogReplica replica;
+  std::vector<raft::Command> entry;
+  std::uint64_t index = 0;
+  for (std::string_view rest = log, key, value; !rest.empty();) {
+    ASSERT_TRUE(store::take_row(&rest, &key, &value));
+    if (!key.empty()) {
+      entry.push_back({static_cast<std::uint8_t>(key[0]), kCommandVersion,
+                       store::keys::read_u64(key.substr(1)), std::string(value)});
+      continue;
+    }
+    const std::string sums = replica.apply(std::exchange(entry, {}));
+    ++index;
+    ASSERT_EQ(sums.substr(0, 8), value.substr(0, 8)) << "the outcomes of entry " << index;
+    ASSERT_EQ(sums.substr(8, 8), value.substr(8, 8)) << "the changes of entry " << index;
+    ASSERT_EQ(sums.substr(16), value.substr(16)) << "the rows after entry " << index;
+  }
+  EXPECT_EQ(replica.accepted_kinds.size(), command_kinds);
+}
+
+TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_0_0) {
+  replay_log("1.0.0", 45);
+}
+
+}  // namespace
+}  // namespace dkron::state

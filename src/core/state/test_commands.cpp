@@ -1,0 +1,322 @@
+#include "core/state/test_commands.h"
+
+#include <fmt/format.h>
+#include <google/protobuf/text_format.h>
+
+#include <algorithm>
+
+#include "backfill.pb.h"
+#include "core/state/subject.h"
+#include "core/state/typed_rows.h"
+#include "lib/base/assert.h"
+#include "secrets.pb.h"
+#include "security.pb.h"
+#include "storage/store/row_bytes.h"
+
+namespace dkron::state::testing_support {
+namespace {
+
+constexpr std::size_t kRandomJobs = 6;
+
+// Makes a command from protobuf's text format, in which <> encloses a nested message.
+template <class... Values>
+raft::Command from_text(Kind kind, std::string_view text, const Values&... values) {
+  const std::unique_ptr<google::protobuf::Message> message(find_command(kind)->prototype->New());
+  DK_ASSERT(google::protobuf::TextFormat::ParseFromString(
+      fmt::vformat(text, fmt::make_format_args(values...)), message.get()));
+  return make_command(kind, *message);
+}
+
+}  // namespace
+
+RandomCommands::RandomCommands(const store::Reader& state, std::uint64_t seed,
+                               std::uint64_t version, std::uint64_t last_version)
+    : state_(state), random_(seed), version_(version), last_version_(last_version) {
+  planned_ = {from_text(Kind::InitCluster, "cluster_id: 7"),
+              from_text(Kind::SetClusterVersion, "version: {}", version)};
+}
+
+std::string RandomCommands::name(const std::string& prefix, std::size_t count) {
+  return "'" + prefix + std::to_string(below(count)) + "'";
+}
+
+std::string RandomCommands::time(std::int64_t ahead_s) const {
+  return fmt::format("<seconds: {}>", now_s_ + ahead_s);
+}
+
+std::string RandomCommands::new_run() {
+  std::string text = fmt::format("group: {}000000000", now_s_);
+  for (auto count = one_in(12) ? 0 : 1 + below(4) / 3; count > 0; --count)
+    text += " targets: " + name("n", 3);
+  return text;
+}
+
+template <class Message>
+std::vector<Message> RandomCommands::all(const std::string& prefix) const {
+  std::vector<Message> rows;
+  DK_ASSERT(scan_prefix<Message>(state_, prefix, [&rows](std::string_view, Message row) {
+    rows.push_back(std::move(row));
+    return true;
+  }));
+  return rows;
+}
+
+template <class Message>
+Message RandomCommands::any(const std::string& prefix) {
+  const auto rows = all<Message>(prefix);
+  return rows.empty() ? Message() : rows[below(rows.size())];
+}
+
+std::vector<raft::Command> RandomCommands::next_entry() {
+  std::vector<raft::Command> entry;
+  for (const std::size_t size = 1 + below(3); entry.size() < size;) {
+    raft::Command command = next();
+    if (requirement_of(command).version > version_) continue;
+    if (one_in(40)) command.request_id = random_.next();
+    entry.push_back(command);
+    if (command.request_id != 0) entry.push_back(command);
+  }
+  return entry;
+}
+
+raft::Command RandomCommands::next() {
+  ++now_s_;
+  if (!planned_.empty()) {
+    raft::Command command = std::move(planned_.front());
+    planned_.pop_front();
+    return command;
+  }
+  const std::uint32_t share = below(100);
+  if (share < 14) return job_command();
+  if (share < 44) return launch_command();
+  if (share < 80) return attempt_command();
+  if (share < 86) return backfill_command();
+  if (share < 88) return calendar_command();
+  if (share < 92) return cluster_command();
+  if (share < 95) return access_command();
+  return share < 97 ? secret_command() : restore_command();
+}
+
+raft::Command RandomCommands::save_job() {
+  std::string job = fmt::format("name: {} schedule: '@every 1s' keep_executions: {}",
+                                name("j", kRandomJobs), 2 + below(4));
+  const char* policies[] = {"allow", "replace", "forbid", "queue", "queue"};
+  const auto policy = below(std::size(policies));
+  job += fmt::format(" concurrency: '{}' retries: {}", policies[policy], below(3));
+  if (policy >= 2 && one_in(2)) job += " concurrency_key: " + name("key", 2);
+  if (policy >= 2 && one_in(3)) job += " concurrency_scope: 'node'";
+  for (const char* option :
+       {" ephemeral: true", " disabled: true", " on_parent: 'always'", " jitter_ns: 1"}) {
+    if (one_in(8)) job += option;
+  }
+  if (version_ >= 7 && one_in(5)) job += " disable_after_failures: 2";
+  if (version_ >= 7 && one_in(4)) job += " expect_success_within_ns: 9000000000";
+  if (one_in(12)) job += " expires_at " + time(60);
+  const bool has_calendar = one_in(8);
+  if (has_calendar) job += " not_on: 'days'";
+  const bool is_child = one_in(3);
+  if (is_child) job += one_in(3) ? " parents: ['j0', 'j1']" : " parent_job: " + name("j", 2);
+  return from_text(Kind::SetJob, "definition <{}> now {} {} calendars_revision: {}", job, time(),
+                   is_child ? "" : "next " + time(1),
+                   has_calendar ? any<store::Calendar>("c/").revision() : 0);
+}
+
+raft::Command RandomCommands::job_command() {
+  const auto job = any<store::JobDefinition>("j/");
+  switch (below(14)) {
+    case 0: return from_text(Kind::DeleteJob, "name: '{}'", job.name());
+    case 1:
+      return from_text(
+          Kind::ToggleJob,
+          "name: '{}' wish: {} now {} next_if_enabled {} overdue <schedule_revision: {}>",
+          job.name(), below(2), time(), time(1), job.schedule_revision());
+    case 2: return from_text(Kind::DeleteExecutions, "name: '{}'", job.name());
+    case 3: {
+      const std::int64_t step_s = one_in(3) ? -400 : 0;
+      return from_text(Kind::SetNext,
+                       "uid: {} schedule_revision: {} now {} next {} clock_went_back: {}",
+                       job.uid(), job.schedule_revision(), time(step_s), time(1), step_s < 0);
+    }
+    case 4:
+      return from_text(Kind::ImportHistory,
+                       "name: '{0}' now {1} adds_to_counters: true results <success_count: 3> "
+                       "executions <row <group: {2}000000000 node: 'old' attempt: 1 finished_at "
+                       "{1}> output: 'x'>",
+                       job.name(), time(), now_s_);
+    case 5:
+      return from_text(Kind::TrimLedger, "uid: {} now {}", job.uid(), time(30 * 86'400 - 200));
+    case 6:
+      return from_text(
+          Kind::SuccessOverdue, "uid: {} deadline <seconds: {}>", job.uid(),
+          any<store::JobState>(store::keys::state(job.uid())).success_deadline().seconds());
+    case 7: {
+      store::TransactionCommand transaction;
+      transaction.add_conditions()->set_job("j0");
+      for (int count = 0; count < 3; ++count) {
+        auto* step = transaction.add_steps();
+        step->set_kind(static_cast<std::uint32_t>(Kind::SetJob));
+        step->set_version(kCommandVersion);
+        step->set_payload(save_job().payload);
+      }
+      return make_command(Kind::Transaction, transaction);
+    }
+    default: return save_job();
+  }
+}
+
+raft::Command RandomCommands::launch_command() {
+  const std::string run = new_run() + " now " + time();
+  if (const auto due = any<store::FollowUp>("f/"); !due.children().empty() && one_in(2)) {
+    return from_text(Kind::DependentRun, "name: '{}' parent_uid: {} parent_group: {} {}",
+                     due.children(0), due.uid(), due.group(), run);
+  }
+  const auto job = any<store::JobDefinition>("j/");
+  const auto state = any<store::JobState>(store::keys::state(job.uid()));
+  if (!state.has_next() || one_in(8))
+    return from_text(Kind::ManualRun, "name: '{}' respect_concurrency: {} {}", job.name(),
+                     !one_in(4), run);
+  const std::string step = fmt::format("uid: {} schedule_revision: {} next {}", job.uid(),
+                                       job.schedule_revision(), time(1));
+  if (one_in(8)) {
+    return from_text(Kind::Miss,
+                     "{0} first <seconds: {1}> last {2} now {2} count: 3 reason: OVERLOAD", step,
+                     state.next().seconds(), time());
+  }
+  return from_text(Kind::Launch, "{} instant <seconds: {}> late: {} {}", step,
+                   state.next().seconds(), one_in(4), run);
+}
+
+raft::Command RandomCommands::attempt_command() {
+  const auto finish = [this](std::uint64_t uid, std::int64_t group, const auto& attempt) {
+    const auto end = below(5);
+    return from_text(Kind::Done,
+                     "uid: {0} group: {1} node: '{2}' attempt: {3} success: {4} lost: {5} "
+                     "output: 'x' finished_at {6} now {6}",
+                     uid, group, attempt.node(), attempt.attempt(), end < 3, end == 3, time());
+  };
+  const auto deleted = any<store::DeletedRuns>(std::string(store::keys::kDeletedRunsByUid));
+  if (!deleted.list().empty() && one_in(8))
+    return finish(deleted.list(0).uid(), deleted.list(0).group(), deleted.list(0));
+  const auto group = any<store::OpenGroup>("g/");
+  if (group.targets().empty() || one_in(10)) {
+    const std::uint64_t uid = any<store::JobState>("s/").uid();
+    const auto recorded = any<store::Execution>(store::keys::executions_of(uid));
+    return finish(uid, recorded.group(), recorded);
+  }
+  const store::Target& target = group.targets(static_cast<int>(below(6)) % group.targets_size());
+  const std::string run =
+      fmt::format("uid: {} group: {} node: '{}'", group.uid(), group.group(), target.node());
+  if (one_in(12)) return from_text(Kind::CancelRuns, "{} by: 'user'", run);
+  if (one_in(30)) return from_text(Kind::TooLong, run);
+  const bool is_open = target.phase() == store::Target::OPEN;
+  if (!is_open || one_in(30)) {
+    return from_text(Kind::Retry, "{} attempt: {} is_move: {} others: {} other_journals: 1", run,
+                     target.attempt() + (is_open ? 0 : 1), is_open, name("n", 3));
+  }
+  if (one_in(6))
+    return from_text(Kind::Started, "{} attempt: {} started_at {}", run, target.attempt(), time());
+  return finish(group.uid(), group.group(), target);
+}
+
+raft::Command RandomCommands::backfill_command() {
+  const auto job = any<store::JobDefinition>("j/");
+  const auto backfill = any<store::Backfill>(store::keys::backfill(job.uid()));
+  const bool has_ended = backfill.status() != store::Backfill::RUNNING &&
+                         backfill.launched() == backfill.succeeded() + backfill.failed();
+  if (backfill.id() == 0 || has_ended) {
+    return from_text(
+        Kind::StartBackfill,
+        "name: '{}' uid: {} previous_id: {} now {} request <parallel: 2> times <steps_ns: [1, 1]>",
+        job.name(), job.uid(), backfill.id(), time());
+  }
+  if (one_in(8))
+    return from_text(Kind::CancelBackfill, "name: '{}' by: 'user' now {}", job.name(), time());
+  return from_text(Kind::BackfillRun,
+                   "uid: {0} id: {1} position: {2} scheduled_at <seconds: 1{2}> {3}", job.uid(),
+                   backfill.id(), backfill.launched(), new_run());
+}
+
+raft::Command RandomCommands::calendar_command() {
+  if (one_in(4)) return from_text(Kind::DeleteCalendar, "name: 'days'");
+  std::string moves;
+  for (const auto& job : all<store::JobDefinition>("j/")) {
+    if (job.not_on().empty()) continue;
+    moves += fmt::format(" moves <uid: {} schedule_revision: {} next {}>", job.uid(),
+                         job.schedule_revision(), time(1));
+  }
+  return from_text(Kind::SetCalendar, "name: 'days' calendar <days <last: {}> changed_at {}> {}",
+                   below(9), time(), moves);
+}
+
+raft::Command RandomCommands::cluster_command() {
+  switch (below(12)) {
+    case 0:
+      planned_ = {save_job(), from_text(Kind::SetPause, "paused: false")};
+      return from_text(Kind::SetPause, "paused: true");
+    case 1: return from_text(Kind::PauseScheduler, "now {} by: 'user'", time());
+    case 2:
+    case 3: return from_text(Kind::SetNodeDrain, "node <name: 'n0'> drained: {}", one_in(3));
+    case 4:
+      return from_text(Kind::SetFencedServer, "server <name: {}> forget: {}", name("s", 2),
+                       one_in(2));
+    case 5: return from_text(Kind::RecordRecovery, "recovery <epoch: {} at {}>", now_s_, time());
+    case 6:
+      version_ = std::min(version_ + 1, last_version_);
+      return from_text(Kind::SetClusterVersion, "version: {}", version_);
+    default: return from_text(Kind::ResumeScheduler, "now {} skips_missed: {}", time(), one_in(4));
+  }
+}
+
+raft::Command RandomCommands::access_command() {
+  const std::string id = name("a", 3);
+  switch (below(6)) {
+    case 0: return from_text(Kind::SetPolicy, "policy <name: {} rules: '{{}}'>", id);
+    case 1: return from_text(Kind::DeletePolicy, "name: {}", id);
+    case 2: return from_text(Kind::DeleteToken, "accessor: {}", id);
+    case 3:
+      return from_text(Kind::AppendAudit, "records <kind: {} source: 1 sequence: {}>", below(6),
+                       now_s_);
+    default:
+      return from_text(Kind::SetToken,
+                       "token <accessor: {} secret_hash: {} created_at {} expires_at {}>", id,
+                       name("hash", 6), time(), time(300 - 86'400));
+  }
+}
+
+raft::Command RandomCommands::secret_command() {
+  const std::string id = name("secret", 2);
+  const std::string value = fmt::format(
+      "value <key_id: '{:012}' nonce: '{:024}' ciphertext: '{:020}'>", below(2), 0, now_s_);
+  switch (below(4)) {
+    case 0: return from_text(Kind::DeleteSecret, "name: {}", id);
+    case 1:
+      return from_text(Kind::ReencryptSecrets, "entries <name: {} replaced_nonce: '{:024}' {}>", id,
+                       0, value);
+    default: return from_text(Kind::SetSecret, "name: {} now {} {}", id, time(), value);
+  }
+}
+
+raft::Command RandomCommands::restore_command() {
+  if (archive_.empty() || !one_in(10)) {
+    archive_.clear();
+    DK_ASSERT(state_.scan("", "\xff", [this](std::string_view key, std::string_view value) {
+      if (is_archived(key)) store::append_row(&archive_, key, value);
+      return true;
+    }));
+    const auto restore = any<store::RestoreState>(std::string(store::keys::kRestore));
+    return from_text(Kind::EraseRows, "generation: {}",
+                     restore.doomed().empty() ? 0 : restore.doomed(0));
+  }
+  store::RestoreRowsCommand page;
+  page.set_id(static_cast<std::uint64_t>(now_s_));
+  page.set_page(1);
+  page.set_rows(archive_);
+  planned_ = {make_command(Kind::RestoreRows, page),
+              from_text(Kind::SettleRestore, "id: {} now {}", now_s_, time()),
+              one_in(4) ? from_text(Kind::GiveUpRestore, "id: {}", now_s_)
+                        : from_text(Kind::FinishRestore, "id: {} pages: 1 decided_until {}", now_s_,
+                                    time())};
+  return from_text(Kind::BeginRestore, "id: {}", now_s_);
+}
+
+}  // namespace dkron::state::testing_support
