@@ -8,17 +8,7 @@
 //   2. A job field is accepted only from the version listed for it in features.cpp.
 //   3. An apply rule that changes branches on the committed version, never on the build.
 //
-//   version  adds
-//   1        everything in release 0.1.0, which advertises no version
-//   2        the cluster version itself, and the Submit RPC
-//   3        the scheduler pause, drained nodes and fenced servers
-//   4        recurring calendars, extended schedule syntax, and runs that outlive an edit or a
-//            deletion of their job
-//   5        tokens, policies, secrets and the audit log
-//   6        plugins, the executors beyond shell and http, and imported history
-//   7        backfills, failure limits, expect_success_within and wait_for_node
-//   8        the dispatch stream, less frequent ledger trimming, and canceled retries that do not
-//            count as failures
+// docs/internals/formats.md lists what each version adds.
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -40,7 +30,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 8;
+inline constexpr ClusterVersion kMaxClusterVersion = 9;
 // A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
 inline constexpr ClusterVersion kDispatchStreamVersion = 8;
 

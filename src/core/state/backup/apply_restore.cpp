@@ -50,11 +50,11 @@ store::ProgressAnswer progress(bool is_done, std::string next = {}) {
   return answer;
 }
 
-bool restore_row(Txn& txn, std::string_view key, std::string_view value,
+bool restore_row(Txn& txn, ClusterVersion version, std::string_view key, std::string_view value,
                  store::RestoreState* restore, store::Batch* beside) {
   if (!is_archived(key) || !is_readable_row(key, value)) return false;
   const RowKind& kind = *find_row_kind(key);
-  RestoredRow row{key, std::string(value), txn.index()};
+  RestoredRow row{key, std::string(value), txn.index(), version};
   if (kind.adapt != nullptr && !kind.adapt(&row)) return false;
   restore->set_last_uid(std::max(restore->last_uid(), row.used_uid));
   if (kind.restore != Restore::Dropped) beside->put(key, row.value);
@@ -134,10 +134,12 @@ Result<Outcome> apply_restore_rows(Txn& txn, const store::RestoreRowsCommand& co
     return refuse(ErrorCode::Conflict, "an earlier part of the snapshot is missing");
   }
   store::GenerationBatch beside(txn.batch(), restore.generation());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   std::string_view rest = command.rows();
   while (!rest.empty()) {
     std::string_view key, value;
-    if (!store::take_row(&rest, &key, &value) || !restore_row(txn, key, value, &restore, &beside)) {
+    if (!store::take_row(&rest, &key, &value) ||
+        !restore_row(txn, version, key, value, &restore, &beside)) {
       return refuse(ErrorCode::InvalidArgument, "a row of the snapshot cannot be restored");
     }
   }

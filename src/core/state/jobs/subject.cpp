@@ -3,6 +3,7 @@
 
 #include "core/state/jobs/job_versions.h"
 #include "core/state/jobs/rules.h"
+#include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
 #include "domain/model/rows.h"
 
@@ -36,6 +37,7 @@ bool adapt_job_state(RestoredRow* row) {
   auto state = parse_as<store::JobState>(row->value);
   state.set_version(row->index);
   state.clear_open_groups();  // The restore records every open run as lost.
+  if (row->version >= 9) stop_waiting(&state);
   row->value = to_row_bytes(state);
   return row->key == store::keys::state(state.uid());
 }

@@ -23,6 +23,17 @@ bool has_key_of_group(RestoredRow* row) {
          store::keys::group(uid_in(row->key), parse_as<store::OpenGroup>(row->value).group());
 }
 
+// A run that was queued in the snapshot may have started since, so it never starts after a restore.
+bool settle_restored_queue(RestoredRow* row) {
+  auto time = parse_as<store::LedgerRow>(row->value);
+  if (row->version >= 9 && time.outcome() == store::LedgerRow::SKIPPED &&
+      time.reason() == store::LedgerRow::QUEUED) {
+    time.set_reason(store::LedgerRow::RESTORED);
+    row->value = to_row_bytes(time);
+  }
+  return true;
+}
+
 }  // namespace
 
 Subject runs_subject() {
@@ -100,7 +111,8 @@ Subject runs_subject() {
        .is_readable = is_timed_row_of<store::LedgerRow>,
        .owner = Owner::Job,
        .noun = "ledger row",
-       .json_name = "outcomes of the ledger"},
+       .json_name = "outcomes of the ledger",
+       .adapt = settle_restored_queue},
       // After a restore, it is unknown whether these runs have started since the snapshot.
       {.prefix = "f/",
        .is_readable = is_row_of<store::FollowUp, kUidKeyBytes + 8>,
