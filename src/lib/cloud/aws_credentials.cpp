@@ -1,5 +1,7 @@
 #include "lib/cloud/aws_credentials.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <array>
 #include <functional>
@@ -140,8 +142,10 @@ Found from_instance(CloudSession* session) {
 bool is_this_machine(const std::string& host) {
   static constexpr std::array<std::string_view, 5> kHosts = {"localhost", "::1", "169.254.170.2",
                                                              "169.254.170.23", "fd00:ec2::23"};
+  in_addr address{};
   return std::find(kHosts.begin(), kHosts.end(), host) != kHosts.end() ||
-         (host.starts_with("127.") && to_address(host, 1));
+         (host.starts_with("127.") && host.find('\0') == host.npos &&
+          ::inet_pton(AF_INET, host.c_str(), &address) == 1);
 }
 
 }  // namespace
