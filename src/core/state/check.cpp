@@ -2,6 +2,7 @@
 
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 #include "store.pb.h"
 
@@ -16,12 +17,11 @@ class Check {
   Check(const store::Reader& reader, const TimeZone& zone) : reader_(reader), zone_(zone) {}
 
   Result<CheckReport> run() {
-    auto scanned = reader_.scan("", "\xff", [this](std::string_view key, std::string_view value) {
+    DK_TRY(reader_.scan("", "\xff", [this](std::string_view key, std::string_view value) {
       auto looked = look(key, value);
       if (!looked) failure_ = looked.error();
       return looked.has_value() && report_.problems.size() < CheckReport::kProblemsLimit;
-    });
-    if (!scanned) return fail(scanned.error());
+    }));
     if (failure_) return fail(*failure_);
     return std::move(report_);
   }
@@ -51,9 +51,8 @@ class Check {
     if (!state || !by_uid) return fail(!state ? state.error() : by_uid.error());
     if (!*state || by_uid->value_or("") != name) complain(job + " has no state");
     for (const std::string& parent : model::parents_of(definition)) {
-      const auto row = reader_.get(keys::definition(parent));
-      if (!row) return fail(row.error());
-      if (!*row) complain(job + " has the parent " + parent + ", which does not exist");
+      DK_ASSIGN(const auto row, reader_.get(keys::definition(parent)));
+      if (!row) complain(job + " has the parent " + parent + ", which does not exist");
     }
     model::Job decoded;
     model::read_definition(definition, &decoded);
@@ -69,11 +68,10 @@ class Check {
   Result<void> look_at_state(std::uint64_t uid, std::string_view value) {
     store::JobState state;
     state.ParseFromArray(value.data(), static_cast<int>(value.size()));
-    const auto row = reader_.get(keys::definition(state.name()));
-    if (!row) return fail(row.error());
+    DK_ASSIGN(const auto row, reader_.get(keys::definition(state.name())));
     store::JobDefinition definition;
     const bool fits =
-        *row && definition.ParseFromString(**row) && definition.uid() == uid && state.uid() == uid;
+        row && definition.ParseFromString(*row) && definition.uid() == uid && state.uid() == uid;
     if (!fits) complain("the state of job " + state.name() + " belongs to no job");
     return {};
   }
@@ -82,9 +80,8 @@ class Check {
   Result<void> look_at_owner(std::string_view key) {
     const std::uint64_t uid = keys::read_u64(key.substr(2));
     if (uid == known_owner_) return {};
-    const auto state = reader_.get(keys::state(uid));
-    if (!state) return fail(state.error());
-    if (*state) {
+    DK_ASSIGN(const auto state, reader_.get(keys::state(uid)));
+    if (state) {
       known_owner_ = uid;
     } else {
       static constexpr const char* kWhat = "executions, outputs, runs, outcomes or versions";

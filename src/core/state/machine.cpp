@@ -46,20 +46,19 @@ Machine::~Machine() = default;
 
 Result<std::unique_ptr<Machine>> Machine::open(store::Store& store, OnChanges on_changes) {
   std::unique_ptr<Machine> machine(new Machine(store, std::move(on_changes)));
-  if (auto read = machine->load(); !read) return fail(read.error());
+  DK_TRY(machine->load());
   return machine;
 }
 
 Result<void> Machine::load() {
-  auto row = store_.reader().get(keys::kApplied);
-  if (!row) return fail(row.error());
-  const std::string_view numbers = *row ? std::string_view(**row) : std::string_view();
+  DK_ASSIGN(auto row, store_.reader().get(keys::kApplied));
+  const std::string_view numbers = row ? std::string_view(*row) : std::string_view();
   applied_index_ = keys::read_u64(numbers);
   history_ = numbers.size() > 8 ? keys::read_u64(numbers.substr(8)) : 0;
   // A row that cannot be read is reported as damage by the code that needs the rest of it.
   if (const auto cluster = read_cluster(store_.reader())) {
     cluster_version_ = cluster_version_of(*cluster);
-    if (auto known = check_stored_versions(*cluster, "the store"); !known) return known;
+    DK_TRY(check_stored_versions(*cluster, "the store"));
   }
   return requests_.load(store_.reader());
 }
@@ -90,7 +89,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   const std::uint64_t history = has_history ? history_after(history_, index, commands) : 0;
   keys::append_u64(&applied, history);
   store_.batch().put(keys::kApplied, applied);
-  if (auto committed = store_.commit(); !committed) return fail(committed.error());
+  DK_TRY(store_.commit());
   applied_index_ = index;
   history_ = history;
   for (const Change& change : changes_) {
@@ -104,9 +103,8 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
 Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Txn& txn) {
   if (command.request_id == 0) return apply_command(txn, command);
   const std::uint64_t fingerprint = fingerprint_of(command);
-  const auto before = requests_.find(store_.batch(), command.request_id);
-  if (!before) return fail(before.error());
-  if (const std::optional<store::RememberedOutcome>& first = *before) {
+  DK_ASSIGN(const auto before, requests_.find(store_.batch(), command.request_id));
+  if (const std::optional<store::RememberedOutcome>& first = before) {
     if (first->fingerprint() != fingerprint) {
       return refuse(ErrorCode::Conflict,
                     "the idempotency key has already been used for a different request");
@@ -131,13 +129,12 @@ void Machine::publish() {
 
 Result<std::string> Machine::take_snapshot() {
   const std::string name = std::to_string(applied_index_);
-  auto checkpoint = store_.make_checkpoint(name);
-  if (!checkpoint) return fail(checkpoint.error());
+  DK_ASSIGN(auto checkpoint, store_.make_checkpoint(name));
   store::SnapshotManifest manifest;
   manifest.set_format(kManifestFormat);
   manifest.set_applied_index(applied_index_);
   manifest.set_checkpoint(name);
-  for (const auto& file : checkpoint->files) {
+  for (const auto& file : checkpoint.files) {
     auto* entry = manifest.add_files();
     entry->set_name(file.name);
     entry->set_size_bytes(file.size_bytes);
@@ -171,16 +168,15 @@ bool Machine::is_held(const std::string& checkpoint) const {
 }
 
 Result<void> Machine::restore(std::string_view bytes) {
-  auto manifest = parse_manifest(bytes);
-  if (!manifest) return fail(manifest.error());
-  set_newest_checkpoint(manifest->checkpoint());
-  if (manifest->applied_index() <= applied_index_) return {};
-  if (auto restored = store_.restore_checkpoint(checkpoint_of(*manifest)); !restored) {
+  DK_ASSIGN(auto manifest, parse_manifest(bytes));
+  set_newest_checkpoint(manifest.checkpoint());
+  if (manifest.applied_index() <= applied_index_) return {};
+  if (auto restored = store_.restore_checkpoint(checkpoint_of(manifest)); !restored) {
     return restored;
   }
-  if (auto read = load(); !read) return read;
-  if (applied_index_ != manifest->applied_index()) {
-    return fail(ErrorCode::Corrupt, "checkpoint " + manifest->checkpoint() +
+  DK_TRY(load());
+  if (applied_index_ != manifest.applied_index()) {
+    return fail(ErrorCode::Corrupt, "checkpoint " + manifest.checkpoint() +
                                         " is at the unexpected index " +
                                         std::to_string(applied_index_));
   }
@@ -192,27 +188,25 @@ Result<void> Machine::restore(std::string_view bytes) {
 // ---- Snapshots of others
 
 Result<bool> Machine::holds(std::string_view bytes) {
-  auto manifest = parse_manifest(bytes);
-  if (!manifest) return fail(manifest.error());
-  if (manifest->applied_index() > applied_index_) {
-    return store_.has_checkpoint(checkpoint_of(*manifest));
+  DK_ASSIGN(auto manifest, parse_manifest(bytes));
+  if (manifest.applied_index() > applied_index_) {
+    return store_.has_checkpoint(checkpoint_of(manifest));
   }
   // restore() will keep the present state, so that must survive a crash: behind a snapshot there is
   // no log to apply again.
-  if (auto flushed = store_.flush(); !flushed) return fail(flushed.error());
+  DK_TRY(store_.flush());
   return true;
 }
 
 Result<raft::SnapshotSource> Machine::snapshot_source(std::string_view bytes) {
-  auto manifest = parse_manifest(bytes);
-  if (!manifest) return fail(manifest.error());
-  if (!store_.has_checkpoint(checkpoint_of(*manifest))) {
+  DK_ASSIGN(auto manifest, parse_manifest(bytes));
+  if (!store_.has_checkpoint(checkpoint_of(manifest))) {
     return fail(ErrorCode::NotFound,
-                "the checkpoint " + manifest->checkpoint() + " no longer exists");
+                "the checkpoint " + manifest.checkpoint() + " no longer exists");
   }
-  raft::SnapshotSource source{store_.checkpoint_path(manifest->checkpoint()), files_of(*manifest),
+  raft::SnapshotSource source{store_.checkpoint_path(manifest.checkpoint()), files_of(manifest),
                               nullptr};
-  auto& sent = sent_[manifest->checkpoint()];
+  auto& sent = sent_[manifest.checkpoint()];
   source.hold = sent.lock();
   if (source.hold == nullptr) {
     source.hold = std::make_shared<int>();
@@ -222,18 +216,15 @@ Result<raft::SnapshotSource> Machine::snapshot_source(std::string_view bytes) {
 }
 
 Result<raft::SnapshotTarget> Machine::snapshot_target(std::string_view bytes) {
-  auto manifest = parse_manifest(bytes);
-  if (!manifest) return fail(manifest.error());
-  auto incoming = store_.begin_incoming(manifest->checkpoint());
-  if (!incoming) return fail(incoming.error());
-  return raft::SnapshotTarget{std::move(incoming->directory), files_of(*manifest),
-                              std::move(incoming->donors)};
+  DK_ASSIGN(auto manifest, parse_manifest(bytes));
+  DK_ASSIGN(auto incoming, store_.begin_incoming(manifest.checkpoint()));
+  return raft::SnapshotTarget{std::move(incoming.directory), files_of(manifest),
+                              std::move(incoming.donors)};
 }
 
 Result<void> Machine::snapshot_received(std::string_view bytes) {
-  auto manifest = parse_manifest(bytes);
-  if (!manifest) return fail(manifest.error());
-  return store_.finish_incoming(manifest->checkpoint());
+  DK_ASSIGN(auto manifest, parse_manifest(bytes));
+  return store_.finish_incoming(manifest.checkpoint());
 }
 
 }  // namespace dkron::state

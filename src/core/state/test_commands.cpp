@@ -52,18 +52,8 @@ std::string RandomCommands::new_run() {
 }
 
 template <class Message>
-std::vector<Message> RandomCommands::all(const std::string& prefix) const {
-  std::vector<Message> rows;
-  DK_ASSERT(scan_prefix<Message>(state_, prefix, [&rows](std::string_view, Message row) {
-    rows.push_back(std::move(row));
-    return true;
-  }));
-  return rows;
-}
-
-template <class Message>
 Message RandomCommands::any(const std::string& prefix) {
-  const auto rows = all<Message>(prefix);
+  const auto rows = list_messages<Message>(state_, prefix).value();
   return rows.empty() ? Message() : rows[below(rows.size())];
 }
 
@@ -239,7 +229,8 @@ raft::Command RandomCommands::backfill_command() {
 raft::Command RandomCommands::calendar_command() {
   if (one_in(4)) return from_text(Kind::DeleteCalendar, "name: 'days'");
   std::string moves;
-  for (const auto& job : all<store::JobDefinition>("j/")) {
+  const auto jobs = list_messages<store::JobDefinition>(state_, "j/").value();
+  for (const auto& job : jobs) {
     if (job.not_on().empty()) continue;
     moves += fmt::format(" moves <uid: {} schedule_revision: {} next {}>", job.uid(),
                          job.schedule_revision(), time(1));

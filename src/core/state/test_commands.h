@@ -44,8 +44,6 @@ class RandomCommands {
   // A time from now, in protobuf's text format.
   std::string time(std::int64_t ahead_s = 0) const;
   std::string new_run();
-  template <class Message>
-  std::vector<Message> all(const std::string& prefix) const;
   // An empty message if there is no such row.
   template <class Message>
   Message any(const std::string& prefix);

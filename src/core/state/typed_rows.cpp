@@ -27,6 +27,15 @@ Result<bool> read_into(const store::Reader& reader, std::string_view key,
   return bytes.has_value();
 }
 
+Result<bool> has_rows(const store::Reader& reader, std::string_view from, std::string_view to) {
+  bool is_found = false;
+  DK_TRY(reader.scan(from, to, [&is_found](std::string_view, std::string_view) {
+    is_found = true;
+    return false;
+  }));
+  return is_found;
+}
+
 Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix) {
   std::uint64_t count = 0;
   DK_TRY(reader.scan(prefix, store::keys::end_of(prefix),

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -20,6 +21,7 @@ bool parse_into(std::string_view bytes, google::protobuf::MessageLite* message);
 // Returns false if there is no such row.
 Result<bool> read_into(const store::Reader& reader, std::string_view key,
                        google::protobuf::MessageLite* message);
+Result<bool> has_rows(const store::Reader& reader, std::string_view from, std::string_view to);
 Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix);
 
 template <class Message>
@@ -55,6 +57,16 @@ Result<void> scan_rows(const store::Reader& reader, const std::string& from, con
 template <class Message, class Visit>
 Result<void> scan_prefix(const store::Reader& reader, const std::string& prefix, Visit visit) {
   return scan_rows<Message>(reader, prefix, store::keys::end_of(prefix), std::move(visit));
+}
+
+template <class Message>
+Result<std::vector<Message>> list_messages(const store::Reader& reader, std::string_view prefix) {
+  std::vector<Message> rows;
+  DK_TRY(scan_prefix<Message>(reader, std::string(prefix), [&rows](std::string_view, Message row) {
+    rows.push_back(std::move(row));
+    return true;
+  }));
+  return rows;
 }
 
 }  // namespace dkron::state

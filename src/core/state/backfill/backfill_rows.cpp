@@ -29,50 +29,36 @@ store::BackfillTimes encode_times(const std::vector<Instant>& times) {
 
 Result<std::optional<store::Backfill>> find_backfill(const store::Reader& reader,
                                                      std::uint64_t uid) {
-  std::optional<store::Backfill> found;
-  const auto visited = scan_prefix<store::Backfill>(
-      reader, store::keys::backfill(uid), [&found](std::string_view, store::Backfill row) {
-        found = std::move(row);
-        return true;
-      });
-  if (!visited) return fail(visited.error());
-  return found;
+  return find_message<store::Backfill>(reader, store::keys::backfill(uid));
 }
 
 Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader& reader) {
   std::vector<store::Backfill> running;
-  const auto visited =
+  DK_TRY(
       scan_prefix<store::Backfill>(reader, "b/", [&running](std::string_view, store::Backfill row) {
         if (row.status() == store::Backfill::RUNNING) running.push_back(std::move(row));
         return true;
-      });
-  if (!visited) return fail(visited.error());
+      }));
   return running;
 }
 
 Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, std::uint64_t uid) {
+  DK_ASSIGN(const auto row,
+            read_message<store::BackfillTimes>(reader, store::keys::backfill_times(uid)));
   std::vector<Instant> times;
-  const auto visited = scan_prefix<store::BackfillTimes>(
-      reader, store::keys::backfill_times(uid),
-      [&times](std::string_view, const store::BackfillTimes& row) {
-        Instant time = Instant::from_unix(0);
-        for (const std::int64_t step : row.steps_ns())
-          times.push_back(time = time + Duration(step));
-        return true;
-      });
-  if (!visited) return fail(visited.error());
+  Instant time = Instant::from_unix(0);
+  for (const std::int64_t step : row.steps_ns()) times.push_back(time = time + Duration(step));
   return times;
 }
 
 Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid) {
   BackfilledRuns runs;
-  const auto visited = scan_prefix<store::BackfilledRun>(
-      reader, store::keys::backfilled_of(uid),
-      [&runs](std::string_view key, store::BackfilledRun row) {
-        runs.emplace(store::keys::ledger_instant(key), std::move(row));
-        return true;
-      });
-  if (!visited) return fail(visited.error());
+  DK_TRY(scan_prefix<store::BackfilledRun>(reader, store::keys::backfilled_of(uid),
+                                           [&runs](std::string_view key, store::BackfilledRun row) {
+                                             runs.emplace(store::keys::ledger_instant(key),
+                                                          std::move(row));
+                                             return true;
+                                           }));
   return runs;
 }
 

@@ -53,17 +53,10 @@ Result<void> give_turns_after(Txn& txn, const store::DeletedRun& run) {
 }  // namespace
 
 Result<std::vector<store::OpenGroup>> groups_to_outlive(Txn& txn, const store::JobState& state) {
-  std::vector<store::OpenGroup> groups;
-  if (state.open_groups() == 0) return groups;
+  if (state.open_groups() == 0) return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < 4) return groups;
-  const std::string rows = keys::groups_of(state.uid());
-  DK_TRY(scan_prefix<store::OpenGroup>(txn.batch(), rows,
-                                       [&](std::string_view, store::OpenGroup&& group) {
-                                         groups.push_back(std::move(group));
-                                         return true;
-                                       }));
-  return groups;
+  if (version < 4) return {};
+  return list_messages<store::OpenGroup>(txn.batch(), keys::groups_of(state.uid()));
 }
 
 Result<void> mark_runs_outdated(Txn& txn, const store::JobState& state) {

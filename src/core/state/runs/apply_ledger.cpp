@@ -40,14 +40,8 @@ bool is_missed(LedgerRow::Reason reason) {
 
 // One seek, where cut_ledger() visits every row that it keeps.
 Result<bool> has_expired_ledger_row(Txn& txn, std::uint64_t uid, Instant now) {
-  bool is_found = false;
-  DK_TRY(txn.batch().scan(keys::ledger(uid, now - kLedgerAgeLimit - nanoseconds(1)),
-                          keys::end_of(keys::ledger_of(uid)),
-                          [&is_found](std::string_view, std::string_view) {
-                            is_found = true;
-                            return false;
-                          }));
-  return is_found;
+  return has_rows(txn.batch(), keys::ledger(uid, now - kLedgerAgeLimit - nanoseconds(1)),
+                  keys::end_of(keys::ledger_of(uid)));
 }
 
 // Leaves the newest rows, as many as the limits of number and age allow.
@@ -99,11 +93,8 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
   std::string replaced;
   if (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) {
     const std::string rows = keys::ledger_of(state->uid());
-    bool readable = true;
-    DK_TRY(txn.batch().scan(
-        rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
-          LedgerRow newest;
-          readable = newest.ParseFromArray(value.data(), static_cast<int>(value.size()));
+    DK_TRY(scan_prefix<LedgerRow>(
+        txn.batch(), rows, [&](std::string_view key, const LedgerRow& newest) {
           if (extends(newest, row)) {
             *merged.mutable_first() = newest.first();
             const std::uint64_t total = std::uint64_t{newest.count()} + row.count();
@@ -115,7 +106,6 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
           }
           return false;
         }));
-    if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable ledger row");
   }
   if (!replaced.empty()) {
     txn.batch().erase(replaced);
