@@ -5,9 +5,11 @@
 
 #include <fstream>
 
+#include "core/archive/compare.h"
 #include "core/archive/new_cluster.h"
 #include "core/archive/verify.h"
 #include "core/state/stored_versions.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/random.h"
 #include "lib/base/test_directory.h"
@@ -191,6 +193,48 @@ TEST_F(ArchiveTest, verification_finds_rows_that_do_not_fit_together) {
           "job b has no state", "job child has the parent nobody, which does not exist",
           "there are executions, outputs, runs, outcomes or versions of a job that does not exist "
           "(uid 9)"}));
+}
+
+TEST_F(ArchiveTest, a_broken_invariant_is_reported_but_does_not_prevent_a_restore) {
+  save();
+  const Verified verified = verify(path_, {}, Depth::Invariants).value();
+  EXPECT_TRUE(verified.report.problems.empty());
+  EXPECT_EQ(std::ranges::count(verified.violations,
+                               "job a: the number of executions is 1, but is recorded as 0"),
+            1);
+}
+
+TEST_F(ArchiveTest, a_comparison_covers_every_kind_of_object) {
+  const TemporaryDirectory other;
+  put(keys::calendar("holidays"), "");
+  save();
+  std::filesystem::rename(path_, other.path() / "before");
+  store_.batch().erase(keys::calendar("holidays"));
+  add_job("b", 2, "a");
+  add_job("c", 3);
+  save();
+  const Differences found = compare(other.path() / "before", path_).value();
+  EXPECT_EQ(found.size(), 2U);
+  EXPECT_EQ(found.at("c/").removed.names, std::vector<std::string>{"holidays"});
+  EXPECT_EQ(found.at("j/").changed.names, std::vector<std::string>{"b"});
+  EXPECT_EQ(found.at("j/").added.names, std::vector<std::string>{"c"});
+  EXPECT_EQ(found.at("j/").same, 1U);
+}
+
+TEST_F(ArchiveTest, a_new_cluster_restores_by_the_rules_of_the_archives_version) {
+  store::ClusterState cluster;
+  cluster.set_cluster_version(9);
+  put(std::string(keys::kCluster), cluster.SerializeAsString());
+  auto job = state::read_message<store::JobState>(store_.reader(), keys::state(1)).value();
+  job.set_is_queued(true);
+  put(keys::state(1), job.SerializeAsString());
+  save();
+  const TemporaryDirectory data;
+  ASSERT_TRUE(make_cluster(path_, data.path(), "s1", system_clock(), Jobs{}));
+  const auto restored = store::Store::open(data.path() / "store").value();
+  job = state::read_message<store::JobState>(restored->reader(), keys::state(1)).value();
+  EXPECT_EQ(job.name(), "a");
+  EXPECT_FALSE(job.is_queued());
 }
 
 }  // namespace

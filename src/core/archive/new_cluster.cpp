@@ -9,9 +9,11 @@
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/raft/identity.h"
 #include "storage/raft/log/offline_log.h"
 #include "storage/store/generations.h"
+#include "storage/store/keys.h"
 
 namespace dkron::archive {
 namespace {
@@ -143,6 +145,20 @@ class Replay {
   std::uint64_t begin_ = 0;
 };
 
+// The restored rows may use every feature of this version, so the new cluster starts at it.
+Result<store::SetClusterVersionCommand> read_archived_version(const Path& archive) {
+  DK_ASSIGN(const auto reader, Reader::open(archive));
+  Row row;
+  for (bool has_row = true; has_row && row.key < store::keys::kCluster;) {
+    DK_ASSIGN(has_row, reader->next(&row));
+  }
+  store::ClusterState cluster;
+  if (row.key == store::keys::kCluster) cluster.ParseFromString(row.value);
+  store::SetClusterVersionCommand command;
+  command.set_version(cluster.cluster_version());
+  return command;
+}
+
 Result<void> fill(const Path& archive, const Path& directory, const raft::Identity& identity,
                   Instant now, Jobs jobs) {
   auto replay = Replay::open(directory / "store");
@@ -153,6 +169,8 @@ Result<void> fill(const Path& archive, const Path& directory, const raft::Identi
   store::InitClusterCommand init;
   init.set_cluster_id(identity.cluster_id);
   if (auto begun = (*replay)->apply(Kind::InitCluster, init); !begun) return fail(begun.error());
+  DK_ASSIGN(const auto version, read_archived_version(archive));
+  DK_TRY((*replay)->apply(Kind::SetClusterVersion, version));
   if (auto restored = (*replay)->restore(archive, now); !restored) return restored;
   auto disabled = jobs == Jobs::Disabled ? (*replay)->disable_jobs(now) : Result<void>();
   if (!disabled) return disabled;
