@@ -36,9 +36,7 @@ Result<std::unique_ptr<Daemon>> open_server(net::Loop& loop, DaemonOptions optio
     log::error("recovery: The change failed; continuing with the existing data",
                {{"error", done.error()}});
     options.transition_error = done.error().message;
-    // As a normal server it would be told to reset again at once.
-    if (const auto* reset = std::get_if<recover::Reset>(&options.transition))
-      options.transition = recover::Fence(reset->fence);
+    options.transition = recover::after_failure(options.transition);
   }
   // Known without the mark, which a full disk may have prevented.
   if (const auto* fence = std::get_if<recover::Fence>(&options.transition))

@@ -101,9 +101,10 @@ class ServerDaemon final : public Daemon {
     version_gate_.emplace(raft, core_.peers(), [this] { return replica_->cluster_version(); });
     const auto close_api = [this](Task closed) { http_->stop(std::move(closed)); };
     recovery_.emplace(ServerRecovery::Services{
-        core_, *replica_,
+        core_,
+        *replica_,
         [this](auto write, auto done) { writes_->for_clients().submit(write, std::move(done)); },
-        [this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api});
+        {[this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api}});
     parts_.emplace(
         LeaderParts::Services{core_, *replica_, instruments_, *version_gate_, deliver_result(),
                               [this] { return locator_->is_stalled(); }, recovery_->guard});

@@ -1,33 +1,41 @@
-// FencedProcess: a fenced server in the fencing simulation. It follows agent::FencedDaemon, and
-// runs the product's EpochWatch without Raft or gossip. One thread.
+// FencedProcess: a fenced server in the fencing simulation, which runs the product's FencedRole.
 #pragma once
 
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
-
-#include "coordination/recover/online/epoch_watch.h"
+#include "coordination/recover/online/fenced_role.h"
 #include "fencing_process.h"
+#include "sim_raft.h"
 
 namespace dkron::sim {
 
 class FencedProcess final : public FencingProcess {
  public:
-  FencedProcess(FencingWorld& world, FencingHost& host);
+  FencedProcess(FencingWorld& world, FencingHost& host, const recover::Fence& fence)
+      : FencingProcess(world, host),
+        role_(recovery_process(store_), fence, standing_of(inspect_disk(host.disk)),
+              inspect_disk(host.disk).configuration) {
+    role_.start();
+  }
 
-  rpc::Standing standing() const override;
+  rpc::Standing standing() const override { return role_.standing(); }
 
  private:
-  rpc::Standing on_standing(const rpc::Standing& asker) override;
-  recover::SurveyTargets survey_targets() const override;
-  std::optional<recover::Reset> way_to_rejoin() const override;
-  void on_later_epoch(const rpc::Standing& later);
+  static rpc::Standing standing_of(const recover::Inspection& log) {
+    rpc::Standing own;
+    own.node_name = log.node_name;
+    own.last_term = log.last_term;
+    own.last_index = log.last_index;
+    own.cluster_id = log.cluster_id;
+    own.recovery_epoch = log.recovery_epoch;
+    own.address = SimRaft::address_of(log.node_name);
+    return own;
+  }
+  rpc::Standing on_standing(const rpc::Standing& asker) override {
+    return role_.on_standing(asker);
+  }
+  recover::OnlineRecovery& online() override { return role_.online(); }
 
-  const recover::Inspection log_;
-  std::set<std::string> callers_;
-  std::optional<Duration> leader_seen_at_;
-  recover::EpochWatch watch_;
+  store::MemoryStore store_;
+  recover::FencedRole role_;
 };
 
 }  // namespace dkron::sim

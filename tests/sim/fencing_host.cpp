@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordination/recover/recovery.h"
+#include "coordination/recover/new_epoch.h"
 #include "core/state/commands.h"
 #include "fencing_fenced_process.h"
 #include "fencing_raft_process.h"
+#include "lib/base/try.h"
 #include "report.h"
 
 namespace dkron::sim {
@@ -30,10 +31,11 @@ std::optional<std::uint64_t> FencingHost::epoch() const {
   return disk.identity->identity.recovery_epoch;
 }
 
-void FencingHost::start() {
+void FencingHost::start(const recover::Transition& transition) {
   is_down_ = false;
-  if (fence) {
-    process_ = std::make_unique<FencedProcess>(world_, *this);
+  const auto* known = std::get_if<recover::Fence>(&transition);
+  if (known != nullptr || fence) {
+    process_ = std::make_unique<FencedProcess>(world_, *this, known != nullptr ? *known : *fence);
   } else {
     find_informed_server();
     process_ = std::make_unique<RaftProcess>(world_, *this);
@@ -52,6 +54,7 @@ void FencingHost::find_informed_server() {
 void FencingHost::crash() {
   is_down_ = true;
   ++crashes_;
+  transition_error.clear();
   end_process();
   disk.crash();
 }
@@ -70,59 +73,53 @@ void FencingHost::later(Task task) {
 }
 
 void FencingHost::replace_process(recover::Transition transition) {
-  world_.on_transition(*this);
   later([this, transition = std::move(transition)] {
     end_process();
-    carry_out(transition);
-    later([this] { start(); });
+    const auto done = carry_out(transition);
+    transition_error = done ? "" : done.error().message;
+    if (!done) world_.witness.note(name_ + " keeps its data: " + transition_error);
+    later([this, next = done ? transition : recover::after_failure(transition)] { start(next); });
   });
 }
 
-void FencingHost::carry_out(const recover::Transition& transition) {
-  if (const auto* order = std::get_if<rpc::RecoveryOrder>(&transition)) return recover(*order);
-  if (!std::holds_alternative<recover::Reset>(transition)) return;
+Result<void> FencingHost::carry_out(const recover::Transition& transition) {
+  if (std::holds_alternative<recover::Fence>(transition)) return {};
+  if (world_.random.below(10) == 0) return fail(ErrorCode::Unavailable, "the disk is full");
+  if (const auto* order = std::get_if<rpc::RecoveryOrder>(&transition))
+    return recover(recover::order_for(*order, directory(), SimRaft::address_of(name_)));
+  join_target = {"", SimRaft::kClusterId, std::get<recover::Reset>(transition).fence.epoch};
   disk.wipe();
   fence.reset();
   recover::forget_left_behind(directory() / "raft");
   world_.witness.on_emptied(name_);
+  return {};
 }
 
-// Follows recover::prepare().
-void FencingHost::recover(rpc::RecoveryOrder order) {
+Result<void> FencingHost::recover(recover::Order order) {
   const recover::Inspection old = inspect_disk(disk);
-  if (old.last_index != order.last_index) return;
-  if (fence && fence->epoch > order.overruled_epoch) {
-    order.overruled_epoch = fence->epoch;
-    order.overruled_servers = fence->servers;
-  }
-  const std::uint64_t epoch = recover::epoch_after(
-      std::max(old.recovery_epoch, order.overruled_epoch), old.last_index, world_.random.next());
+  DK_TRY(recover::check_log_unchanged(order, old.last_index));
+  if (fence) recover::overrule(*fence, &order);
+  recover::Report report;
+  report.old_identity = disk.identity->identity;
+  report.old_configuration = old.configuration;
+  report.kept_index = old.last_index;
+  report.epoch = recover::epoch_after(std::max(old.recovery_epoch, order.overruled_epoch),
+                                      old.last_index, world_.random.next());
   store::RecordRecoveryCommand command;
-  store::Recovery& record = *command.mutable_recovery();
-  record.set_epoch(epoch);
-  record.set_old_epoch(old.recovery_epoch);
-  for (const auto& [name, last_index] : order.followers) {
-    auto& follower = *record.add_followers();
-    follower.set_name(name);
-    follower.set_last_index(last_index);
-  }
-  FreshLog log{{name_, old.cluster_id, epoch},
-               old.term + recover::kTermStep,
-               old.last_index + recover::kIndexStep,
+  *command.mutable_recovery() = recover::record_of(order, report, world_.clock.wall());
+  FreshLog log{{name_, old.cluster_id, report.epoch},
+               recover::term_after(old.term),
+               recover::first_index_of(report),
                {name_},
                read_commands(disk, old.last_index)};
   log.commands.push_back(state::make_command(state::Kind::RecordRecovery, command));
   write_fresh_log(log, &disk);
   fence.reset();
-  // It is final at once, because the checks of live_group.h are not simulated.
-  recover::LeftBehind left{.servers = order.overruled_servers, .is_final = true};
-  for (const raft::Server& server : old.configuration) {
-    if (server.node_name != name_ &&
-        (server.is_voter || order.followers.contains(server.node_name)))
-      left.servers.push_back(server);
-  }
+  recover::LeftBehind left = recover::left_behind_by(order, report);
+  left.is_final = true;  // The checks of live_group.h are not simulated.
   must(recover::note_left_behind(directory() / "raft", left));
   world_.witness.on_recovered(log);
+  return {};
 }
 
 }  // namespace dkron::sim

@@ -1,7 +1,7 @@
 // The world of the fencing simulation, and FencingHost: what outlives the process of a server.
 //
-// A host stands in for agent::open_server() and recover::carry_out(). It changes its disk in one
-// atomic step, and then starts the kind of process that the disk calls for.
+// A host stands in for the data directory. It changes its disk in one atomic step, which may fail,
+// and then starts the kind of process that the disk calls for.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ class FencingHost {
   FencingHost(FencingWorld& world, std::string name);
   ~FencingHost();
 
-  void start();
+  void start(const recover::Transition& transition = {});
   // Also cancels a transition that has not reached the disk.
   void crash();
   // After a delay, ends the process, carries out the transition and starts the next process.
@@ -42,13 +42,15 @@ class FencingHost {
 
   SimDisk disk;
   std::optional<recover::Fence> fence;
+  recover::JoinTarget join_target;
+  std::string transition_error;
   Duration failure_noticed_at{0};  // By the gossip of the others.
 
  private:
   void end_process();
   void later(Task task);
-  void carry_out(const recover::Transition& transition);
-  void recover(rpc::RecoveryOrder order);
+  Result<void> carry_out(const recover::Transition& transition);
+  Result<void> recover(recover::Order order);
   void find_informed_server();
 
   FencingWorld& world_;

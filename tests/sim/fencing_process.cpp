@@ -1,8 +1,5 @@
 #include "fencing_process.h"
 
-#include "coordination/recover/online/online_plan.h"
-#include "coordination/recover/online/recovery_service.h"
-
 namespace dkron::sim {
 namespace {
 
@@ -11,71 +8,82 @@ constexpr Duration kRecoveryCallTimeout = seconds(5);
 }  // namespace
 
 FencingProcess::FencingProcess(FencingWorld& world, FencingHost& host)
-    : world_(world), host_(host), loop_(world.time) {}
+    : world_(world), host_(host), loop_(world.time), workers_(loop_, world.random, world.faults) {}
+
+recover::OnlineRecovery::Process FencingProcess::recovery_process(const store::Store& store) {
+  const auto write_fence = [this](const recover::Fence& fence) {
+    host_.fence = fence;
+    world_.witness.on_fenced(host_.name(), fence.epoch);
+    return Result<void>();
+  };
+  const auto on_halt = [this] {
+    is_ending_ = true;
+    halt();
+    world_.on_transition(host_);
+  };
+  return {.loop = loop_,
+          .clock = world_.clock,
+          .workers = [this]() -> Workers& { return workers_; },
+          .client = client_,
+          .store = store,
+          .node_name = host_.name(),
+          .last_error = host_.transition_error,
+          .inspect = [this](Instant) { return inspect_self(); },
+          .write_fence = write_fence,
+          .is_stopping = [] { return false; },
+          .halt = on_halt,
+          .close_api =
+              [this](Task closed) {
+                loop_.post_after(world_.any(milliseconds(700)), std::move(closed));
+              },
+          .replace_daemon = std::bind_front(&FencingProcess::on_replaced, this)};
+}
 
 void FencingProcess::recover_cluster() {
-  recover::take_survey(*this, standing(), survey_targets(), [this](const recover::Survey& found) {
-    const auto survivors = recover::find_survivors(found);
-    if (!survivors) return;
-    const auto inspected = std::make_shared<InspectedSurvivors>();
-    for (const rpc::Standing& server : *survivors) {
-      const auto on_report = [this, found, inspected, name = server.node_name,
-                              count = survivors->size()](const Result<InspectedSurvivor>& report) {
-        if (!report) return;
-        inspected->emplace(name, *report);
-        if (inspected->size() == count) plan(found, *inspected);
-      };
-      call<InspectedSurvivor>(
-          server.address, kRecoveryCallTimeout, on_report,
-          [](FencingProcess& other, const auto& respond) { respond(other.inspect_self()); });
-    }
+  online().coordinator().plan([this](const Result<recover::OnlinePlan>& made) {
+    if (!made) return;
+    world_.witness.on_planned(made->plan);
+    online().coordinator().apply({made->plan.id, false, "operator"}, [](const auto&) {});
   });
 }
 
-InspectedSurvivor FencingProcess::inspect_self() const {
-  recover::Inspection report = inspect_disk(host_.disk);
-  report.has_leader = standing().has_leader;
-  report.fenced_by = host_.fence ? host_.fence->epoch : 0;
-  return {report, client_writes_of(read_commands(host_.disk, report.certain_index))};
-}
-
-void FencingProcess::plan(const recover::Survey& survey, const InspectedSurvivors& survivors) {
-  std::vector<recover::Inspection> reports;
-  for (const auto& [name, survivor] : survivors) reports.push_back(survivor.report);
-  const auto made = recover::make_online_plan(survey, reports, world_.clock.wall());
-  if (!made || made->chosen_address.empty()) return;
-  const auto accept = [order = made->order, survivors](FencingProcess& chosen, const auto&) {
-    if (chosen.is_ending_ || !recover::check_order(order, chosen.standing())) return;
-    chosen.world_.witness.on_order_accepted(order, survivors);
-    chosen.begin_transition(order);
-  };
-  call<void>(
-      made->chosen_address, kRecoveryCallTimeout, [](const Result<void>&) {}, accept);
-}
-
 void FencingProcess::rejoin_cluster() {
-  const std::optional<recover::Reset> way = way_to_rejoin();
-  if (!way || is_ending_) return;
-  world_.witness.note(host_.name() + " is told to rejoin");
-  begin_transition(*way);
+  online().coordinator().rejoin("", [this](const Result<std::string>& accepted) {
+    if (!accepted) return;
+    is_told_to_rejoin_ = true;
+    world_.witness.note(host_.name() + " is told to rejoin");
+  });
 }
 
-void FencingProcess::give_way(const recover::Transition& transition) {
-  if (is_ending_) return;
-  begin_transition(transition);
-  if (const auto* fence = std::get_if<recover::Fence>(&transition)) return record_fence(*fence);
-  world_.witness.on_automatic_reset(inspect_disk(host_.disk), resetting_epoch_);
+recover::Inspection FencingProcess::inspect_self() {
+  recover::Inspection report = inspect_disk(host_.disk);
+  report.fenced_by = host_.fence ? host_.fence->epoch : 0;
+  world_.witness.on_inspected(
+      {report, client_writes_of(read_commands(host_.disk, report.certain_index))});
+  return report;
 }
 
-void FencingProcess::record_fence(const recover::Fence& fence) {
-  host_.fence = fence;
-  world_.witness.on_fenced(host_.name(), fence.epoch);
-}
-
-void FencingProcess::begin_transition(const recover::Transition& transition) {
-  is_ending_ = true;
-  halt();
+void FencingProcess::on_replaced(const recover::Transition& transition) {
+  if (const auto* order = std::get_if<rpc::RecoveryOrder>(&transition))
+    world_.witness.on_order_accepted(*order);
+  if (std::holds_alternative<recover::Reset>(transition) && !is_told_to_rejoin_)
+    world_.witness.on_automatic_reset(inspect_disk(host_.disk), resetting_epoch_);
   host_.replace_process(transition);
+}
+
+void FencingProcess::inspect(const std::string& address, rpc::OnReport done) {
+  call<std::string>(address, kRecoveryCallTimeout, std::move(done),
+                    [](FencingProcess& other, const auto& respond) {
+                      other.online().service().inspect(respond);
+                    });
+}
+
+void FencingProcess::recover(const std::string& address, const rpc::RecoveryOrder& order,
+                             rpc::OnDone done) {
+  call<void>(address, kRecoveryCallTimeout, std::move(done),
+             [order](FencingProcess& other, const auto& respond) {
+               other.online().service().recover(order, respond);
+             });
 }
 
 void FencingProcess::probe(const std::string& address, const rpc::Standing& own, Duration timeout,
@@ -83,7 +91,8 @@ void FencingProcess::probe(const std::string& address, const rpc::Standing& own,
   call<rpc::Standing>(
       address, timeout,
       [this, done = std::move(done)](const Result<rpc::Standing>& response) {
-        if (response && response->resets_asker) resetting_epoch_ = response->recovery_epoch;
+        if (response && response->resets_asker && !is_ending_)
+          resetting_epoch_ = response->recovery_epoch;
         done(response);
       },
       [own](FencingProcess& other, const auto& respond) { respond(other.on_standing(own)); });

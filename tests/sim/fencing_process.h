@@ -1,18 +1,17 @@
 // FencingProcess: what every process of the fencing simulation does, whether it is fenced or not.
 //
-// It sends and receives the requests of a recovery, and stands in for recover::Coordinator and
-// agent::OnlineRecovery. All decisions are made by the product's functions. One thread.
+// It is the process and the network of the product's recover::OnlineRecovery. One thread.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "coordination/recover/online/survey.h"
+#include "coordination/recover/online/online_recovery.h"
+#include "coordination/rpc/client/fake_client.h"
 #include "fencing_host.h"
 
 namespace dkron::sim {
@@ -30,13 +29,11 @@ class FencingProcess : protected rpc::RecoveryClient {
 
  protected:
   virtual rpc::Standing on_standing(const rpc::Standing& asker) = 0;
-  virtual recover::SurveyTargets survey_targets() const = 0;
-  virtual std::optional<recover::Reset> way_to_rejoin() const { return std::nullopt; }
+  virtual recover::OnlineRecovery& online() = 0;
+  virtual recover::SurveyTargets survey_targets() const { return {}; }
   virtual void halt() {}
 
-  // For what transition_for() has decided about a server with a later epoch.
-  void give_way(const recover::Transition& transition);
-  void record_fence(const recover::Fence& fence);
+  recover::OnlineRecovery::Process recovery_process(const store::Store& store);
 
   // Runs `handle(process, respond)` at that address. A cut link drops the request or the response.
   template <class T, class Handler>
@@ -46,22 +43,38 @@ class FencingProcess : protected rpc::RecoveryClient {
   FencingWorld& world_;
   FencingHost& host_;
   SimLoop loop_;
+  SimWorkers workers_;
 
  private:
-  void plan(const recover::Survey& survey, const InspectedSurvivors& survivors);
-  InspectedSurvivor inspect_self() const;
-  void begin_transition(const recover::Transition& transition);
+  class Client final : public rpc::test::FakeClient {
+   public:
+    explicit Client(rpc::RecoveryClient& calls) : calls_(calls) {}
+    rpc::RecoveryClient& recovery() override { return calls_; }
+
+   private:
+    rpc::RecoveryClient& calls_;
+  };
+
+  recover::Inspection inspect_self();
+  void on_replaced(const recover::Transition& transition);
 
   void probe(const std::string& address, const rpc::Standing& own, Duration timeout,
              std::function<void(Result<rpc::Standing>)> done) override;
   void survey(const std::string& address, Duration timeout,
               std::function<void(Result<std::vector<rpc::Standing>>)> done) override;
-  // Only recover::Coordinator sends these.
-  void inspect(const std::string&, rpc::OnReport) override {}
-  void recover(const std::string&, const rpc::RecoveryOrder&, rpc::OnDone) override {}
-  void list_jobs(const std::string&, std::string, rpc::OnJobPage) override {}
-  void rejoin(const std::string&, std::string, rpc::OnDone) override {}
+  void inspect(const std::string& address, rpc::OnReport done) override;
+  void recover(const std::string& address, const rpc::RecoveryOrder& order,
+               rpc::OnDone done) override;
+  // The simulated operator compares no jobs, and sends a rejoin to the fenced server itself.
+  void list_jobs(const std::string&, std::string, rpc::OnJobPage) override {
+    world_.witness.fail("unexpected ListJobs call");
+  }
+  void rejoin(const std::string&, std::string, rpc::OnDone) override {
+    world_.witness.fail("unexpected Rejoin call");
+  }
 
+  Client client_{*this};
+  bool is_told_to_rejoin_ = false;
   bool is_ending_ = false;
   std::uint64_t resetting_epoch_ = 0;  // Of the last response that asked this server to reset.
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordination/cluster/membership.h"
+#include "coordination/cluster/survey_targets.h"
 #include "coordination/rpc/client/fake_client.h"
 #include "report.h"
 #include "roles/leader/leader.h"
@@ -19,6 +20,9 @@ class RaftProcess::KeeperClient final : public rpc::test::FakeClient {
                     [adoption](FencingProcess& process, const auto& respond) {
                       auto* other = dynamic_cast<RaftProcess*>(&process);
                       if (other == nullptr) return respond(fail(ErrorCode::Unavailable, "fenced"));
+                      const auto allowed = other->host_.join_target.check_leader(
+                          adoption.cluster_id, adoption.recovery_epoch);
+                      if (!allowed) return respond(allowed);
                       other->raft_.adopt(adoption.cluster_id, adoption.recovery_epoch, respond);
                     });
   }
@@ -33,13 +37,15 @@ class RaftProcess::KeeperClient final : public rpc::test::FakeClient {
 
 RaftProcess::RaftProcess(FencingWorld& world, FencingHost& host)
     : FencingProcess(world, host),
-      workers_(loop_, world.random, world.faults),
       peers_(world.clock, "global"),
       machine_([this] { loop_.post([this] { guard_.on_change({}); }); }),
       raft_(raft_surroundings(), machine_),
       keeper_client_(std::make_unique<KeeperClient>(*this)),
       keeper_({loop_, world.clock, raft_, peers_, *keeper_client_, host.name(), hours(24)}),
-      guard_(guard_services()) {
+      guard_(guard_services()),
+      online_(recovery_process(machine_.store()),
+              {[this] { return guard_.standing(); }, [this] { return survey_targets(); },
+               [this] { return guard_.fenced_servers(); }}) {
   raft_.start();
   peers_.apply(member());
   must(guard_.open());
@@ -93,7 +99,10 @@ recover::EpochGuard::Services RaftProcess::guard_services() {
           .is_alive = [this](const std::string& name) { return peers_.is_alive_server(name); },
           .rejected_members = [this] { return rejected_members(); },
           .submit = submit,
-          .on_transition = [this](const recover::Transition& transition) { give_way(transition); },
+          .on_transition =
+              [this](const recover::Transition& transition) {
+                static_cast<void>(online_.begin_transition(transition));
+              },
           .on_fatal = [](const Error& error) { fail_simulation(error.message); }};
 }
 
@@ -128,19 +137,7 @@ rpc::Standing RaftProcess::on_standing(const rpc::Standing& asker) {
 }
 
 recover::SurveyTargets RaftProcess::survey_targets() const {
-  recover::SurveyTargets targets;
-  for (const auto& [name, peer] : peers_.all()) {
-    if (name == host_.name()) continue;
-    (peer.is_alive() ? targets.live_servers : targets.other_servers).push_back(peer.rpc_address);
-    if (peer.is_alive()) targets.members.push_back(peer.rpc_address);
-  }
-  for (const raft::Server& server : standing().servers)
-    targets.other_servers.push_back(server.address);
-  for (const store::FencedServer& server : guard_.fenced_servers())
-    targets.live_servers.push_back(server.address());
-  for (const raft::Server& server : rejected_members())
-    targets.other_servers.push_back(server.address);
-  return targets;
+  return cluster::survey_targets(peers_, guard_, rejected_members());
 }
 
 void RaftProcess::halt() {

@@ -35,6 +35,7 @@ class RaftProcess final : public FencingProcess {
 
   rpc::Standing on_standing(const rpc::Standing& asker) override;
   recover::SurveyTargets survey_targets() const override;
+  recover::OnlineRecovery& online() override { return online_; }
   void halt() override;
 
   SimRaft::Surroundings raft_surroundings();
@@ -48,7 +49,6 @@ class RaftProcess final : public FencingProcess {
   gossip::Member member() const;
   std::vector<raft::Server> rejected_members() const;
 
-  SimWorkers workers_;
   cluster::PeerTable peers_;
   std::map<std::string, gossip::Member> members_;
   std::map<std::string, Duration> rejected_at_;
@@ -57,6 +57,7 @@ class RaftProcess final : public FencingProcess {
   const std::unique_ptr<KeeperClient> keeper_client_;
   cluster::GroupKeeper keeper_;
   recover::EpochGuard guard_;
+  recover::OnlineRecovery online_;
   bool has_checked_ = false;
   bool is_leader_ = false;
 };

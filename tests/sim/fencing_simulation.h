@@ -2,8 +2,9 @@
 // recovered online, sometimes on two sides of a partition.
 //
 // Servers then crash and return, links are cut, and an operator recovers again, undoes a recovery
-// or lets fenced servers rejoin, all at random. Raft is the real one, and so are the decisions in
-// recover/online. Gossip, the daemons' wiring and the rewriting of a data directory are models.
+// or lets fenced servers rejoin, all at random. Raft is the real one, and so is recover/online: the
+// coordinator, the epoch guard, the fenced role and the transitions between them. Gossip and the
+// files of a data directory are models.
 //
 //   1. No write that the latest epoch acknowledged is lost. A recovery keeps every write that one
 //      of its survivors knew to be committed.

@@ -55,14 +55,27 @@ void FencingWitness::on_fenced(const std::string& name, std::uint64_t by_epoch) 
   if (fenced_by_.insert_or_assign(name, by_epoch).second) ++counts_["fenced"];
 }
 
-void FencingWitness::on_order_accepted(const rpc::RecoveryOrder& order,
-                                       const InspectedSurvivors& survivors) {
+void FencingWitness::on_inspected(const InspectedSurvivor& server) {
+  inspected_[{server.report.node_name, server.report.recovery_epoch, server.report.digest}] =
+      server;
+}
+
+void FencingWitness::on_planned(const recover::Plan& plan) {
+  const auto add = [&](const auto& server) {
+    planned_[plan.id][server.node] =
+        inspected_.at({server.node, plan.recovery_epoch, server.digest});
+  };
+  add(plan.chosen);
+  std::ranges::for_each(plan.others, add);
+}
+
+void FencingWitness::on_order_accepted(const rpc::RecoveryOrder& order) {
   std::string followers;
   for (const auto& [name, index] : order.followers)
     followers += ", " + name + " at index " + std::to_string(index);
   note(order.node_name + " accepts a plan at index " + std::to_string(order.last_index) +
        followers);
-  accepted_[order.node_name] = {order, survivors};
+  accepted_[order.node_name] = {order, planned_.at(order.plan_id)};
 }
 
 void FencingWitness::on_recovered(const FreshLog& log) {

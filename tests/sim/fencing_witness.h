@@ -8,7 +8,9 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 
+#include "coordination/recover/plan.h"
 #include "coordination/rpc/recovery_calls.h"
 #include "fencing_data.h"
 
@@ -37,7 +39,9 @@ class FencingWitness {
   void on_leading(const std::string& name);
   void on_acknowledged(const std::string& name, std::uint64_t epoch, const std::string& write);
   void on_fenced(const std::string& name, std::uint64_t by_epoch);
-  void on_order_accepted(const rpc::RecoveryOrder& order, const InspectedSurvivors& survivors);
+  void on_inspected(const InspectedSurvivor& server);
+  void on_planned(const recover::Plan& plan);
+  void on_order_accepted(const rpc::RecoveryOrder& order);
   void on_recovered(const FreshLog& log);
   void on_automatic_reset(const recover::Inspection& log, std::uint64_t by_epoch);
   void on_emptied(const std::string& name);
@@ -63,6 +67,9 @@ class FencingWitness {
   std::map<std::string, Plan> accepted_;  // By server, like the next two.
   std::map<std::string, StaleStart> stale_starts_;
   std::map<std::string, std::uint64_t> fenced_by_;
+  // By server, epoch and the digest of its log.
+  std::map<std::tuple<std::string, std::uint64_t, std::string>, InspectedSurvivor> inspected_;
+  std::map<std::string, InspectedSurvivors> planned_;  // By plan ID.
   std::map<std::string, int> counts_;
 };
 

@@ -14,7 +14,7 @@ FencedDaemon::FencedDaemon(net::Loop& loop, DaemonOptions options, Addresses add
                            recover::Fence fence)
     : core_(loop, std::move(options), std::move(addresses)),
       metrics_(core_.metrics()),
-      fence_(std::move(fence)),
+      first_fence_(std::move(fence)),
       timer_(loop.make_timer()) {
   has_leader_gauge(metrics_).set(0);
   failure_tolerance_gauge(metrics_).set(0);
@@ -36,7 +36,7 @@ Result<void> FencedDaemon::open() {
   if (opened) opened = open_calls();
   if (opened) opened = open_api();
   if (!opened) return opened;
-  watch_->start({});
+  role_->start();
   warn();
   return {};
 }
@@ -69,21 +69,15 @@ Result<void> FencedDaemon::open_state() {
 }
 
 Result<void> FencedDaemon::open_calls() {
-  const auto own = [this] { return standing(); };
-  watch_.emplace(recover::EpochWatch::Services{
-      core_.loop(), core_.client().recovery(), own, [this] { return known_addresses(); },
-      std::bind_front(&FencedDaemon::on_later_epoch, this)});
-  recovery_.emplace(OnlineRecovery::Services{
-      core_, *state_.store, own,
-      [this] { return recover::SurveyTargets{.other_servers = known_addresses()}; },
-      [] { return std::vector<store::FencedServer>(); }, [this] { return way_to_rejoin(); },
-      [this] { return is_stopping_; }, [] {},
-      [this](Task closed) { http_->stop(std::move(closed)); }});
+  role_.emplace(recovery_process(core_, *state_.store,
+                                 {[this] { return is_stopping_; }, [] {},
+                                  [this](Task closed) { http_->stop(std::move(closed)); }}),
+                first_fence_, own_, configuration_);
   calls_.emplace(recover::WaitingCalls::Services{
-      own_.node_name, [this] { return describe(fence_); },
-      std::bind_front(&FencedDaemon::on_standing, this), configuration_, configuration_});
+      own_.node_name, [this] { return describe(role_->fence()); },
+      std::bind_front(&recover::FencedRole::on_standing, &*role_), configuration_, configuration_});
   Core::NetworkHooks hooks{&*calls_, &*calls_, nullptr, nullptr, nullptr};
-  hooks.recovery = &recovery_->service();
+  hooks.recovery = &role_->online().service();
   return core_.open_calls(std::move(hooks));
 }
 
@@ -103,64 +97,13 @@ Result<void> FencedDaemon::open_api() {
   services.version = version();
   services.ui_enabled = config.ui;
   services.data_directory = config.data_dir;
-  services.recovery = &recovery_->coordinator();
+  services.recovery = &role_->online().coordinator();
   api_.emplace(std::move(services), core_.security().api_access(core_.peers()));
   return listen_for_api(core_, *api_).map([this](auto http) { http_ = std::move(http); });
 }
 
-rpc::Standing FencedDaemon::standing() const {
-  rpc::Standing standing = own_;
-  standing.fenced_by = fence_.epoch;
-  standing.servers = fence_.servers;
-  return standing;
-}
-
-// Without gossip, this is how a server that has moved is found.
-rpc::Standing FencedDaemon::on_standing(const rpc::Standing& asker) {
-  const bool is_of_cluster = asker.cluster_id == own_.cluster_id && !asker.address.empty();
-  if (is_of_cluster && callers_.size() < recover::kSurveyLimit) callers_.insert(asker.address);
-  watch_->on_request(asker);
-  return standing();
-}
-
-std::vector<std::string> FencedDaemon::known_addresses() const {
-  std::vector<std::string> addresses;
-  addresses.reserve(fence_.servers.size() + configuration_.size() + callers_.size());
-  for (const raft::Server& server : fence_.servers) addresses.push_back(server.address);
-  for (const raft::Server& server : configuration_) addresses.push_back(server.address);
-  addresses.insert(addresses.end(), callers_.begin(), callers_.end());
-  return addresses;
-}
-
-void FencedDaemon::on_later_epoch(rpc::Standing later) {
-  // After a failed reset, the next attempt is left to the operator.
-  later.resets_asker = later.resets_asker && core_.options().transition_error.empty();
-  recover::Transition transition = recover::transition_for(own_, later, fence_.since);
-  auto* fence = std::get_if<recover::Fence>(&transition);
-  if (fence == nullptr) return static_cast<void>(recovery_->begin_transition(transition));
-  const bool is_led = later.has_leader && fence->epoch >= fence_.epoch;
-  if (is_led) {
-    leader_seen_at_ = system_clock().steady();
-    leader_gossip_address_ = later.gossip_address;
-  }
-  const bool has_moved =
-      is_led && !std::ranges::equal(fence->servers, fence_.servers, {}, &raft::Server::address,
-                                    &raft::Server::address);
-  if (fence->epoch <= fence_.epoch && !has_moved) return;
-  fence->own_address = fence_.own_address;
-  fence_ = std::move(*fence);
-  if (auto written = recover::write_fence(core_.config().data_dir, fence_); !written)
-    log::warning("recovery: Could not update raft/fenced", {{"error", written.error()}});
-}
-
-std::optional<recover::Reset> FencedDaemon::way_to_rejoin() const {
-  if (!leader_seen_at_ || system_clock().steady() - *leader_seen_at_ > kLeaderMemory)
-    return std::nullopt;
-  return recover::Reset{leader_gossip_address_, fence_};
-}
-
 void FencedDaemon::warn() {
-  log::error("recovery: " + describe(fence_), {{"recovery_epoch", fence_.epoch}});
+  log::error("recovery: " + describe(role_->fence()), {{"recovery_epoch", role_->fence().epoch}});
   timer_->start(kWarnEvery, [this] { warn(); });
 }
 
@@ -174,7 +117,7 @@ void FencedDaemon::stop(Stop, std::function<void(std::size_t)> stopped) {
     core_.stop_network();
     stopped(core_.own_runs().runs().active());
   };
-  timer_->start(OnlineRecovery::kApiCloseTimeout, finish);
+  timer_->start(recover::OnlineRecovery::kApiCloseTimeout, finish);
   http_->stop(finish);
 }
 

@@ -8,14 +8,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "agent/recovery/online_recovery.h"
+#include "agent/recovery/server_recovery.h"
 #include "agent/recovery/survivor_backend.h"
 #include "coordination/recover/committed_state.h"
-#include "coordination/recover/online/epoch_watch.h"
+#include "coordination/recover/online/fenced_role.h"
 #include "lib/net/http/http_server.h"
 #include "roles/api/api.h"
 
@@ -24,8 +23,6 @@ namespace dkron::agent {
 class FencedDaemon final : public Daemon, private api::MetricsBackend {
  public:
   static constexpr Duration kWarnEvery = seconds(30);
-  // A leader of the recovered cluster counts as reachable for this long after it was reported.
-  static constexpr Duration kLeaderMemory = seconds(5);
 
   FencedDaemon(net::Loop& loop, DaemonOptions options, Addresses addresses, recover::Fence fence);
   ~FencedDaemon() override;
@@ -42,26 +39,17 @@ class FencedDaemon final : public Daemon, private api::MetricsBackend {
   Result<void> open_state();
   Result<void> open_calls();
   Result<void> open_api();
-  rpc::Standing standing() const;
-  rpc::Standing on_standing(const rpc::Standing& asker);
-  std::vector<std::string> known_addresses() const;
-  void on_later_epoch(rpc::Standing later);
-  std::optional<recover::Reset> way_to_rejoin() const;
   void warn();
 
   Core core_;
   telemetry::Metrics& metrics_;
-  recover::Fence fence_;
+  const recover::Fence first_fence_;
   rpc::Standing own_;                        // What does not change while the server is fenced.
   std::vector<raft::Server> configuration_;  // From before it was fenced.
-  std::set<std::string> callers_;            // Addresses of the servers that have contacted it.
   recover::StateCopy state_;
   state::JobIndex index_;
-  std::optional<Duration> leader_seen_at_;  // Steady time.
-  std::string leader_gossip_address_;       // Of the server that reported the leader.
   bool is_stopping_ = false;
-  std::optional<recover::EpochWatch> watch_;
-  std::optional<OnlineRecovery> recovery_;
+  std::optional<recover::FencedRole> role_;
   std::optional<recover::WaitingCalls> calls_;
   std::optional<SurvivorBackend> backend_;
   std::optional<api::Api> api_;

@@ -2,25 +2,11 @@
 
 #include <utility>
 
+#include "coordination/cluster/survey_targets.h"
+#include "coordination/recover/full_report.h"
+
 namespace dkron::agent {
 namespace {
-
-recover::SurveyTargets survey_targets(Core& core, const recover::EpochGuard& guard) {
-  recover::SurveyTargets targets;
-  for (const auto& [name, peer] : core.peers().all()) {
-    if (name == core.config().node_name || !peer.has_journal()) continue;
-    if (peer.is_server)
-      (peer.is_alive() ? targets.live_servers : targets.other_servers).push_back(peer.rpc_address);
-    if (peer.is_alive()) targets.members.push_back(peer.rpc_address);
-  }
-  for (const raft::Server& server : guard.standing().servers)
-    targets.other_servers.push_back(server.address);
-  for (const store::FencedServer& server : guard.fenced_servers())
-    targets.live_servers.push_back(server.address());
-  for (const raft::Server& server : core.membership().refused_servers())
-    targets.other_servers.push_back(server.address);
-  return targets;
-}
 
 recover::EpochGuard::Services guard_services(const ServerRecovery::Services& services,
                                              ServerRecovery& parts) {
@@ -54,13 +40,43 @@ recover::EpochGuard::Services guard_services(const ServerRecovery::Services& ser
 
 }  // namespace
 
+recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store& store,
+                                                  const DaemonControls& daemon) {
+  const Path data = core.config().data_dir;
+  const auto halt = [&core, daemon] {
+    daemon.halt();
+    core.own_runs().refuse_new();
+  };
+  const auto replace = [&core](const recover::Transition& transition) {
+    core.stop_network();
+    core.options().on_replaced(transition);
+  };
+  return {.loop = core.loop(),
+          .clock = system_clock(),
+          .workers = [&core]() -> Workers& { return core.request_workers(); },
+          .client = core.client(),
+          .store = store,
+          .node_name = core.config().node_name,
+          .last_error = core.options().transition_error,
+          .inspect = [&store,
+                      data](Instant now) { return recover::report_on_server(store, data, now); },
+          .write_fence = std::bind_front(recover::write_fence, data),
+          .is_stopping = daemon.is_stopping,
+          .halt = halt,
+          .close_api = daemon.close_api,
+          .replace_daemon = replace};
+}
+
 ServerRecovery::ServerRecovery(const Services& services)
     : join_target(recover::read_join_target(services.core.config().data_dir)),
       guard(guard_services(services, *this)),
-      online({services.core, services.replica.store(), [this] { return guard.standing(); },
-              [this, &core = services.core] { return survey_targets(core, guard); },
-              [this] { return guard.fenced_servers(); }, [] { return std::nullopt; },
-              services.is_stopping, services.halt, services.close_api}) {}
+      online(recovery_process(services.core, services.replica.store(), services.daemon),
+             {[this] { return guard.standing(); },
+              [this, &core = services.core] {
+                return cluster::survey_targets(core.peers(), guard,
+                                               core.membership().refused_servers());
+              },
+              [this] { return guard.fenced_servers(); }}) {}
 
 std::set<std::string> ServerRecovery::lost_servers(const Core& core) const {
   const bool is_online = std::holds_alternative<rpc::RecoveryOrder>(core.options().transition);

@@ -6,22 +6,29 @@
 #include <set>
 #include <string>
 
-#include "agent/recovery/online_recovery.h"
+#include "agent/core.h"
 #include "coordination/recover/join_mark.h"
 #include "coordination/recover/online/epoch_guard.h"
+#include "coordination/recover/online/online_recovery.h"
 #include "roles/server/replica.h"
 
 namespace dkron::agent {
+
+// See recover::OnlineRecovery::Process.
+struct DaemonControls {
+  std::function<bool()> is_stopping;
+  Task halt;
+  std::function<void(Task closed)> close_api;
+};
+recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store& store,
+                                                  const DaemonControls& daemon);
 
 struct ServerRecovery {
   struct Services {
     Core& core;
     server::Replica& replica;
     std::function<void(state::Write, state::OnWritten)> submit;
-    // See OnlineRecovery::Services.
-    std::function<bool()> is_stopping;
-    Task halt;
-    std::function<void(Task closed)> close_api;
+    DaemonControls daemon;
   };
   explicit ServerRecovery(const Services& services);
 
@@ -30,7 +37,7 @@ struct ServerRecovery {
 
   const recover::JoinTarget join_target;
   recover::EpochGuard guard;
-  OnlineRecovery online;
+  recover::OnlineRecovery online;
 };
 
 }  // namespace dkron::agent

@@ -8,6 +8,7 @@
 
 #include "coordination/recover/fence.h"
 #include "coordination/recover/left_behind.h"
+#include "coordination/recover/new_epoch.h"
 #include "coordination/recover/replay.h"
 #include "coordination/recover/state_source.h"
 #include "core/state/cluster/scheduler_pause.h"
@@ -16,6 +17,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
 #include "lib/base/random.h"
+#include "lib/base/try.h"
 #include "storage/raft/identity.h"
 #include "storage/raft/log/log_files.h"
 #include "storage/store/offline.h"
@@ -60,17 +62,6 @@ std::uint64_t rank_of(std::uint64_t index) {
   return (static_cast<std::uint64_t>(shift) << (kExactBits - 1)) + (index >> shift);
 }
 
-// An overruled recovery has used the indexes of its own step, and the fences of runs must grow.
-std::uint64_t first_index_of(const Report& report) {
-  const std::uint64_t steps =
-      raft::recovery_count(report.epoch) - raft::recovery_count(report.old_identity.recovery_epoch);
-  return report.kept_index + steps * kIndexStep;
-}
-
-std::uint64_t term_after(std::uint64_t term) {
-  return (term / kTermStep + 2) * kTermStep;
-}
-
 // Copies the state that was found, applies the entries up to `kept_index` and the
 // record; gives the snapshot's manifest.
 Result<std::string> make_state(const StateSource& found, const raft::LogContents& log,
@@ -108,33 +99,6 @@ Result<std::uint64_t> kept_index(const Order& order, const raft::LogContents& lo
   return fail(ErrorCode::InvalidArgument,
               "cannot discard entries at or before index " + std::to_string(found_index) +
                   ": they are committed and already applied to the state on disk");
-}
-
-store::Recovery record_of(const Order& order, const Report& report, Instant now) {
-  store::Recovery record;
-  record.set_epoch(report.epoch);
-  model::set_time(record.mutable_at(), now);
-  record.set_node(order.node_name);
-  record.set_way(order.way);
-  record.set_by(order.by);
-  record.set_digest(report.digest);
-  record.set_last_index(report.last_index);
-  record.set_last_term(report.last_term);
-  record.set_certain_index(report.certain_index);
-  record.set_kept_index(report.kept_index);
-  record.set_old_epoch(report.old_identity.recovery_epoch);
-  for (const auto& [name, last_index] : order.followers) {
-    auto& follower = *record.add_followers();
-    follower.set_name(name);
-    follower.set_last_index(last_index);
-  }
-  for (const raft::Server& server : report.old_configuration) {
-    if (server.is_voter) record.add_old_voters(server.node_name);
-  }
-  for (const raft::Server& server : order.peers) {
-    if (server.is_voter) record.add_new_voters(server.node_name);
-  }
-  return record;
 }
 
 // The switch renames them, which no mount allows.
@@ -175,11 +139,7 @@ Result<std::string> carry_over(const Order& order, const raft::LogContents& log,
   if (!found) return fail(found.error());
   const std::uint64_t held = std::max(log.last_index(), found->applied_index);
   if (auto checked = check_losses(order, log, held); !checked) return fail(checked.error());
-  if (order.expected_last_index && *order.expected_last_index != held) {
-    return fail(ErrorCode::Conflict,
-                "the log of this server changed after the plan was made, so the cluster may have a "
-                "leader again");
-  }
+  DK_TRY(check_log_unchanged(order, held));
   const auto kept = kept_index(order, log, found->applied_index);
   if (!kept) return fail(kept.error());
   report->kept_index = *kept;
@@ -239,18 +199,6 @@ Error with_advice(Error error, const Path& data) {
   return error;
 }
 
-LeftBehind left_behind_by(const Order& order, const Report& report) {
-  LeftBehind left{order.overruled_servers, report.kept_index, {}, order.overruled_epoch};
-  for (const raft::Server& server : report.old_configuration) {
-    if (server.node_name == report.old_identity.node_name) {
-      left.previous_address = server.address;
-    } else if (server.is_voter || order.followers.contains(server.node_name)) {
-      left.servers.push_back(server);
-    }
-  }
-  return left;
-}
-
 Result<Report> make_all(Order order, const Clock& clock) {
   const Path& data = order.data_directory;
   auto stored = raft::read_identity(data / "raft");
@@ -264,10 +212,7 @@ Result<Report> make_all(Order order, const Clock& clock) {
   }
   const auto fence = read_fence(data);
   if (!fence) return fail(fence.error());
-  if (*fence && (*fence)->epoch > order.overruled_epoch) {
-    order.overruled_epoch = (*fence)->epoch;
-    order.overruled_servers = (*fence)->servers;
-  }
+  if (*fence) overrule(**fence, &order);
   if (auto begun = begin(data); !begun) return fail(begun.error());
   Report report;
   report.old_identity = (*stored)->identity;

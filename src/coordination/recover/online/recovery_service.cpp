@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "coordination/recover/full_report.h"
 #include "coordination/recover/online/on_worker.h"
 #include "coordination/recover/report.h"
 #include "core/state/views.h"
@@ -51,7 +50,7 @@ void LocalRecovery::inspect(rpc::OnReport done) {
       services_.workers(), services_.loop,
       [this, has_leader = services_.standing().has_leader,
        now = services_.clock.wall()]() -> Result<std::string> {
-        auto found = report_on_server(services_.store, services_.data_directory, now);
+        auto found = services_.inspect(now);
         if (!found) return fail(found.error());
         found->has_leader = has_leader;
         return to_json(*found);

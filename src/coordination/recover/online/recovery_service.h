@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/recover/inspect.h"
 #include "coordination/recover/online/transition.h"
 #include "coordination/rpc/recovery_calls.h"
 #include "lib/base/clock.h"
@@ -31,7 +32,7 @@ class LocalRecovery final : public rpc::RecoveryService {
     const Clock& clock;
     std::function<Workers&()> workers;
     const store::Store& store;
-    Path data_directory;
+    std::function<Result<Inspection>(Instant now)> inspect;  // Called on a worker.
     std::function<rpc::Standing()> standing;
     // How to join the cluster that fenced this server; nullopt unless it has a reachable leader.
     std::function<std::optional<Reset>()> way_to_rejoin;

@@ -1,6 +1,5 @@
 #include "coordination/recover/online/transition.h"
 
-#include "coordination/recover/recovery.h"
 #include "lib/base/log.h"
 
 namespace dkron::recover {
@@ -8,19 +7,7 @@ namespace {
 
 Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path& data,
                                    const std::string& rpc_address) {
-  Order order;
-  order.data_directory = data;
-  order.node_name = request.node_name;
-  order.address = rpc_address;
-  order.way = "online plan " + request.plan_id;
-  order.by = request.by;
-  order.peers = {{raft::server_id(request.node_name), request.node_name, rpc_address, true}};
-  order.is_paused = request.is_paused;
-  order.expected_last_index = request.last_index;
-  order.followers = request.followers;
-  order.overruled_epoch = request.overruled_epoch;
-  order.overruled_servers = request.overruled_servers;
-  const auto report = prepare(order, system_clock());
+  const auto report = prepare(order_for(request, data, rpc_address), system_clock());
   if (!report) return fail(report.error());
   if (auto decided = decide(data); !decided) return decided;
   const auto backup = finish(data);
@@ -55,6 +42,29 @@ Result<void> carry_out(const Transition& transition, const Path& data_directory,
   log::warning("recovery: Reset this server; it will resync from the recovered cluster",
                {{"backup", backup->string()}});
   return {};
+}
+
+Transition after_failure(Transition transition) {
+  // As a normal server it would be told to reset again at once.
+  if (const auto* wanted = std::get_if<Reset>(&transition)) return wanted->fence;
+  return transition;
+}
+
+Order order_for(const rpc::RecoveryOrder& request, const Path& data,
+                const std::string& rpc_address) {
+  Order order;
+  order.data_directory = data;
+  order.node_name = request.node_name;
+  order.address = rpc_address;
+  order.way = "online plan " + request.plan_id;
+  order.by = request.by;
+  order.peers = {{raft::server_id(request.node_name), request.node_name, rpc_address, true}};
+  order.is_paused = request.is_paused;
+  order.expected_last_index = request.last_index;
+  order.followers = request.followers;
+  order.overruled_epoch = request.overruled_epoch;
+  order.overruled_servers = request.overruled_servers;
+  return order;
 }
 
 }  // namespace dkron::recover

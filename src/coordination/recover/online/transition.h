@@ -9,6 +9,7 @@
 #include <variant>
 
 #include "coordination/recover/fence.h"
+#include "coordination/recover/recovery.h"
 #include "coordination/rpc/recovery_calls.h"
 
 namespace dkron::recover {
@@ -29,5 +30,12 @@ Transition transition_for(const rpc::Standing& own, const rpc::Standing& later, 
 // continues with its old data, or its next start completes the transition.
 Result<void> carry_out(const Transition& transition, const Path& data_directory,
                        const std::string& rpc_address);
+
+// What the next daemon starts from when carry_out() has failed.
+Transition after_failure(Transition transition);
+
+// The recovery that carry_out() makes for this request.
+Order order_for(const rpc::RecoveryOrder& request, const Path& data,
+                const std::string& rpc_address);
 
 }  // namespace dkron::recover
