@@ -19,7 +19,7 @@ Result<Check> Check::parse(std::string_view text) {
        [](const JobReport& job) { return job.counts.overlaps > 0; }},
       {"missed", "scheduled times are missed",
        [](const JobReport& job) { return job.counts.missed > 0; }},
-      {"cancelled", "runs are cancelled",
+      {"cancelled", "runs are canceled",
        [](const JobReport& job) { return job.counts.cancelled > 0; }},
       {"dst", "a clock change skips or repeats a run",
        [](const JobReport& job) {

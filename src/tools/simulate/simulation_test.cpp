@@ -125,7 +125,7 @@ TEST_F(Simulation, children_follow_the_result_of_their_parents) {
   EXPECT_EQ(report.jobs[4].counts, (Counts{.runs = 6, .cancelled = 6}));
   EXPECT_EQ(report.jobs[5].first_run, scenario.from + minutes(15));
   EXPECT_EQ(failure("idle"), "idle: jobs have no run in the range: after");
-  EXPECT_EQ(failure("cancelled"), "cancelled: runs are cancelled: slow");
+  EXPECT_EQ(failure("cancelled"), "cancelled: runs are canceled: slow");
 }
 
 TEST_F(Simulation, a_failure_limit_disables_a_job_that_exceeds_its_run_time) {

@@ -132,7 +132,7 @@ class LiveRuns(ServerTest):
         self.assertEqual((follower.stdout.read(), follower.wait(DEADLINE_S)), ("two\n", 1))
         self.assertEqual(run_dkron("job", "logs", "cli1", address).stdout, "exit status 3\none\ntwo\n")
         self.start_long("cli2")
-        self.assertEqual(run_dkron("job", "cancel", "cli2", address).stdout, "cancelling 1 run of job cli2\n")
+        self.assertEqual(run_dkron("job", "cancel", "cli2", address).stdout, "canceling 1 run of job cli2\n")
         self.shared.wait_finished("cli2")
         self.assertIn("cancelled", run_dkron("job", "executions", "cli2", address).stdout)
 
@@ -166,7 +166,7 @@ class LiveRuns(ServerTest):
         self.assertFalse(s.executions("bulk3")[0].get("cancelled_by"))
         address = f"--api-addr={s.address}"
         self.assertEqual(run_dkron("job", "cancel", "--where=metadata[team]=data", "--node=node1", address).stdout,
-                         "cancelling 1 run of 1 job\n")
+                         "canceling 1 run of 1 job\n")
         s.wait_finished("bulk3")
         s.set_job("bulk4", command="false", retries=1, retry={"delay": "1h"}, metadata={"team": "ops"})
         s.run("bulk4", wait=False)

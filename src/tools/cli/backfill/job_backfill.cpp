@@ -128,11 +128,11 @@ Result<int> backfill_job(const Flags& flags) {
 std::string backfill_summary(const json::object& backfill) {
   const std::string status = text_of(backfill, "status");
   std::string text =
-      status == "cancelled" ? "cancelled by " + text_of(backfill, "cancelled_by") : status;
+      status == "cancelled" ? "canceled by " + text_of(backfill, "cancelled_by") : status;
   text += ", " + count_text(backfill_count(backfill, "total"), "time") + " from " +
           time_of(backfill, "from") + " to " + time_of(backfill, "to") + ": " +
           text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") +
-          (status == "cancelled" ? " failed or cancelled" : " failed");
+          (status == "cancelled" ? " failed or canceled" : " failed");
   if (backfill_count(backfill, "running") > 0)
     text += ", " + text_of(backfill, "running") + " running";
   if (backfill_count(backfill, "pending") > 0)

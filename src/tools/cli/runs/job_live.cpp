@@ -48,7 +48,7 @@ Result<int> cancel_selected(const Flags& flags) {
   if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
   const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
   if (!answer) return fail(answer.error());
-  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of " +
+  print_line("canceling " + count_in(*answer, "cancelled", "run") + " of " +
              count_in(*answer, "jobs", "job"));
   return 0;
 }
@@ -72,7 +72,7 @@ Result<int> cancel_runs(const Flags& flags) {
     path += "/executions/" + net::encode_segment(flags.positional[1]);
   const auto answer = post_cancel(flags, path + "/cancel", "");
   if (!answer) return fail(answer.error());
-  print_line("cancelling " + count_in(*answer, "cancelled", "run") + " of job " +
+  print_line("canceling " + count_in(*answer, "cancelled", "run") + " of job " +
              flags.positional[0]);
   return 0;
 }
