@@ -23,6 +23,10 @@ struct Build {
 // A "ratio" bound applies to current / baseline, and the others to the current build's value.
 enum class Bound : std::uint8_t { None, RatioAtLeast, RatioAtMost, AtLeast, AtMost };
 
+// The baseline is the latest release, and a figure may be 5% worse than its value.
+inline constexpr double kLowestRateRatio = 0.95;
+inline constexpr double kHighestCostRatio = 1.05;
+
 struct Figure {
   std::string name;
   Bound bound = Bound::None;

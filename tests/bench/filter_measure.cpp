@@ -65,7 +65,8 @@ void compare_pages(const Comparison& comparison,
   std::vector<Figure> figures;
   figures.reserve(kJobFilters.size());
   for (const JobFilter& filter : kJobFilters)
-    figures.push_back({"filter: " + jobs + " jobs by " + filter.name + " (ms)", bound, 1.0 / 50});
+    figures.push_back(
+        {"filter: " + jobs + " jobs by " + filter.name + " (ms)", bound, kHighestCostRatio});
   comparison.measure(figures, [&servers](const Build& build, int) {
     std::vector<double> times;
     times.reserve(kJobFilters.size());

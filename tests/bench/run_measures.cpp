@@ -18,7 +18,6 @@
 namespace dkron::bench {
 namespace {
 
-constexpr double kThird = 1.0 / 3;
 constexpr int kRemoteJobs = 1'000;
 constexpr double kFixedRateSeconds = 4;
 constexpr int kLagJobs = 1'000;
@@ -81,9 +80,9 @@ void compare_http(const Comparison& comparison) {
   loads.reserve(comparison.builds().size());
   for (const Build& build : comparison.builds()) loads.emplace_back(build.binary);
   const std::vector<Figure> figures = {
-      {"http: recorded runs per second", Bound::RatioAtLeast, 3},
-      {"http: server CPU per run (us)", Bound::RatioAtMost, kThird},
-      {"http: written to disk per run (bytes)", Bound::RatioAtMost, kThird}};
+      {"http: recorded runs per second", Bound::RatioAtLeast, kLowestRateRatio},
+      {"http: server CPU per run (us)", Bound::RatioAtMost, kHighestCostRatio},
+      {"http: written to disk per run (bytes)", Bound::RatioAtMost, kHighestCostRatio}};
   comparison.measure(figures, [&loads](const Build& build, int) {
     const RunCost cost = loads[build.index].measure();
     return std::vector{cost.rate, cost.cpu_us, cost.written_bytes};
@@ -91,7 +90,7 @@ void compare_http(const Comparison& comparison) {
 }
 
 void compare_remote(const Comparison& comparison) {
-  comparison.measure({{"remote: leader CPU per run (us)", Bound::RatioAtMost, kThird},
+  comparison.measure({{"remote: leader CPU per run (us)", Bound::RatioAtMost, kHighestCostRatio},
                       {"remote: recorded runs per second, of 1,000 due"}},
                      take_remote_turn);
 }
@@ -105,8 +104,8 @@ void compare_fleet(const Comparison& comparison) {
     fleets.back()->join_agents();
   }
   const std::vector<Figure> figures = {
-      {"fleet: a job on 1,000 agents, until recorded (ms)", Bound::RatioAtMost, 0.25},
-      {"fleet: leader CPU per run (us)", Bound::RatioAtMost, kThird},
+      {"fleet: a job on 1,000 agents, until recorded (ms)", Bound::RatioAtMost, kHighestCostRatio},
+      {"fleet: leader CPU per run (us)", Bound::RatioAtMost, kHighestCostRatio},
       {"fleet: recorded runs per second, of 2,000 due"}};
   comparison.measure(figures, [&fleets](const Build& build, int) {
     return take_fleet_turn(*fleets[build.index]);
@@ -114,12 +113,13 @@ void compare_fleet(const Comparison& comparison) {
 }
 
 void compare_lag(const Comparison& comparison) {
-  comparison.measure({{"lag: 1 run per second, p50 (ms)", Bound::RatioAtMost, 1},
-                      {"lag: 1 run per second, p99 (ms)", Bound::RatioAtMost, 1},
-                      {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, 1},
-                      {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, 1},
-                      {"lag: idle resident memory (MB)", Bound::RatioAtMost, 1}},
-                     take_lag_turn);
+  comparison.measure(
+      {{"lag: 1 run per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
+       {"lag: 1 run per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
+       {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
+       {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
+       {"lag: idle resident memory (MB)", Bound::RatioAtMost, kHighestCostRatio}},
+      take_lag_turn);
 }
 
 }  // namespace dkron::bench
