@@ -1,4 +1,4 @@
-# Compatibility with the released build: its stored data and its public interface.
+# Compatibility with each release: its stored data and its public interface.
 function(dkron_upgrade_test name)
   add_test(NAME upgrade.${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
   set_tests_properties(upgrade.${name} PROPERTIES TIMEOUT 180 LABELS integration ENVIRONMENT

@@ -12,7 +12,9 @@ import tempfile
 import golden_grpc
 from harness import Server, eventually, run_dkron
 
-PROTO_FILES = ("types/v1/dkron.proto", "types/dkron.proto", "cluster.proto", "store.proto", "journal.proto")
+PROTO_FILES = ("*.proto", "types/**/*.proto")
+# Settings that cannot be empty.
+SETTING_VALUES = {"executors-allow": "none"}
 # Keys of the configuration file that have no flag.
 FILE_ONLY_SETTINGS = ("acl", "bootstrap", "devmode", "reconcileinterval", "tags")
 PROTO_TOKEN = re.compile(r"(?P<block>message|enum|service|oneof) (?P<name>\w+) \{|(?P<end>\})|(?P<statement>[^;{}]+);")
@@ -36,7 +38,7 @@ def setting_facts(keys):
     """Those of `keys` that the program knows in a configuration file."""
     with tempfile.TemporaryDirectory(prefix="dkron-settings-") as directory:
         path = pathlib.Path(directory) / "dkron.yaml"
-        path.write_text("".join(f"{key}:\n" for key in keys))
+        path.write_text("".join(f"{key}: {SETTING_VALUES.get(key, '')}\n" for key in keys))
         result = run_dkron("agent", "--check-config", f"--config={path}", "--bind-addr=127.0.0.1",
                            "--advertise-addr=127.0.0.1")
     assert result.returncode == 0, result.stderr
@@ -46,8 +48,8 @@ def setting_facts(keys):
 
 def proto_facts(source_tree):
     """Every method, field and enum value of the messages that are sent to other nodes or stored."""
-    for file in PROTO_FILES:
-        text = " ".join(re.sub(r"//.*", "", (source_tree / "proto" / file).read_text()).split())
+    for file in (file for pattern in PROTO_FILES for file in (source_tree / "proto").glob(pattern)):
+        text = " ".join(re.sub(r"//.*", "", file.read_text()).split())
         scope = [re.search(r"package ([\w.]+);", text)[1]]
         position = 0
         while match := PROTO_TOKEN.match(text, position):

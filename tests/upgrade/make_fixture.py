@@ -12,8 +12,9 @@ import tarfile
 import tempfile
 
 from harness import Server, eventually, remove_with_jobs, run_dkron
+from secured_server import LOGIN, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
 from stored_state import (EXITED_JOB, LOST_JOB, NODE_NAME, differences, read_restored_state, read_settled_state,
-                          read_state, unpack)
+                          read_state, read_subjects, unpack)
 
 EVERY_FIELD = {
     "displayname": "Résumé ✓", "schedule": "0 30 2 * * *", "timezone": "Europe/Berlin",
@@ -25,6 +26,7 @@ EVERY_FIELD = {
     "keep_executions": 7, "max_run_time": "1h", "jitter": "30s", "notify_on": ["late", "too_long"],
     "late_after": "1m", "too_long_after": "30m", "not_on": ["holidays"], "ephemeral": True,
     "inputs": {"MODE": {"default": "full", "options": ["full", "quick"]}},
+    "secrets": {"env": {"PASSWORD": "db/password"}}, "disable_after_failures": 3, "wait_for_node": "30m",
 }
 
 
@@ -32,13 +34,14 @@ def shell(command):
     return {"command": command, "shell": "true"}
 
 
-def request(server, method, path, body=None):
+def request(server, method, path, body=None, status=200):
     answer = server.call(method, path, body)
-    assert answer.status == 200, f"{method} {path}: {answer.status} {answer.text}"
+    assert answer.status == status, f"{method} {path}: {answer.status} {answer.text}"
+    return answer
 
 
 def start(directory):
-    return Server(directory, NODE_NAME).start()
+    return SecuredServer(directory, NODE_NAME).start().wait_version()
 
 
 def wait_idle(server):
@@ -51,6 +54,38 @@ def tick(server, name, outcomes, **fields):
     eventually(lambda: len(rows := server.ledger(name)) > 2 and outcomes <= {r["outcome"] for r in rows},
                f"ledger rows of {name}")
     request(server, "POST", f"/v1/jobs/{name}/toggle")
+
+
+def backfill(server, name, **fields):
+    server.set_job(name, "printenv DKRON_SCHEDULED_AT", schedule="@daily", timezone="UTC", disabled=True, **fields)
+    request(server, "POST", f"/v1/jobs/{name}/backfill", THREE_DAYS, 202)
+
+
+def write_subjects_before_recovery(server):
+    """Returns the tokens by name."""
+    tokens = {"management": request(server, "POST", "/v1/acl/bootstrap").json}
+    for name in ("reports", "obsolete"):
+        request(server, "POST", "/v1/acl/policies", {"Name": name, "Rules": REPORT_RULES})
+    tokens["revoked"] = request(server, "POST", "/v1/acl/tokens", {"name": "revoked", "policies": ["reports"]}).json
+    for name in ("db/password", "obsolete"):
+        request(server, "PUT", f"/v1/secrets/{name}", "correct horse")
+    backfill(server, "backfill-completed")
+    server.wait_backfill("backfill-completed")
+    return tokens
+
+
+def write_subjects_after_recovery(server, tokens):
+    reader = {"name": "reader", "policies": ["reports"], "expire_time": "2100-01-01T00:00:00Z"}
+    tokens["reader"] = request(server, "POST", "/v1/acl/tokens", reader).json
+    for path in (f"acl/tokens/{tokens['revoked']['accessor']}", "acl/policies/obsolete", "secrets/obsolete"):
+        request(server, "DELETE", f"/v1/{path}")
+    request(server, "PUT", "/v1/secrets/api-key", "battery staple")
+    server.set_job("report", executor_config=shell('test "$PASSWORD $KEY" = "correct horse battery staple"'),
+                   secrets={"env": {"PASSWORD": "db/password", "KEY": "api-key"}})
+    assert server.call("DELETE", "/v1/jobs/report", headers=bearer(tokens["reader"]["secret"])).status == 403
+    for name in ("backfill-canceled", "backfill-waiting"):
+        backfill(server, name, tags={"kind": "backfill"})
+    request(server, "DELETE", "/v1/jobs/backfill-canceled/backfill")
 
 
 def write_before_recovery(server):
@@ -120,15 +155,19 @@ def pack(data, path):
 
 
 def dkron(*arguments):
-    result = run_dkron(*arguments)
+    result = run_dkron(*arguments, environment=LOGIN)
     assert result.returncode == 0, result.stderr
+
+
+def save(path, value):
+    path.write_text(json.dumps(value, indent=1, ensure_ascii=False) + "\n")
 
 
 def record(directory, read, path):
     server = start(directory)
     state = read(server)
     server.close()
-    path.write_text(json.dumps(state, indent=1, ensure_ascii=False) + "\n")
+    save(path, state)
     return state
 
 
@@ -136,10 +175,15 @@ def make(fixture, scratch):
     written, reopened, restored = (scratch / name for name in ("written", "reopened", "restored"))
     written.mkdir()
     server = start(written)
+    tokens = write_subjects_before_recovery(server)
     write_before_recovery(server)
     recover(server)
+    write_subjects_after_recovery(server, tokens)
     write_after_recovery(server)
     dkron("snapshot", "save", fixture / "archive.snapshot", "--api-addr", server.address)
+    save(fixture / "tokens.json", {name: token["secret"] for name, token in tokens.items()})
+    save(fixture / "subjects.json", read_subjects(server))
+    save(fixture / "audit.json", server.get("/v1/audit?limit=1000"))
     before_crash = read_state(server)
     crash(server)
     pack(written / "data", fixture / "data.tar.gz")

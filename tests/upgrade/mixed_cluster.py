@@ -8,7 +8,8 @@ import threading
 from cluster import Cluster, Node
 from harness import BINARY, DEADLINE_S, eventually, mark_once
 
-RELEASED = os.environ["DKRON_RELEASED_BINARY"]
+RELEASE = os.environ["UPGRADE_FROM"]
+RELEASED = os.environ["UPGRADE_FROM_BINARY"]
 CURRENT = BINARY
 DATES = ["2200-01-01"]
 

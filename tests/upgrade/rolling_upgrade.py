@@ -1,15 +1,19 @@
-"""Rolling upgrades of three servers and an agent from the released build, under load. Run it with tests/upgrade/run."""
+"""Rolling upgrades of three servers and an agent from a release, under load. Run it with tests/upgrade/run."""
 
 import re
 import shutil
+import unittest
 
 import cases
 from cluster import ClusterTest
 from harness import eventually
-from mixed_cluster import CURRENT, DATES, RELEASED, LongRun, MixedCluster, Writer, manual_job
+from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, LongRun, MixedCluster, Writer, manual_job
+from mixed_writes import MixedWrites  # noqa: F401 (its cases run with those of this file)
+from releases import CLUSTER_VERSIONS, FIRST_RELEASE
 from ticking import Ticking
+from versions import highest_cluster_version
 
-RELEASED_VERSION, CURRENT_VERSION = 1, 8
+RELEASED_VERSION, CURRENT_VERSION = CLUSTER_VERSIONS[RELEASE], highest_cluster_version()
 HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 # Runs of an every-second job that take longer than the leader needs to raise the cluster version.
 TICKS_TO_RAISE = 4
@@ -76,7 +80,7 @@ class RollingUpgrade(ClusterTest):
                    f"paused is {paused} on all servers")
 
     def check_requests(self):
-        """Each server accepts every kind of write, and the leader can run a job on each node."""
+        """Each server accepts writes, and the leader can run a job on each node."""
         leader = self.mixed.wait_leader()
         for server in self.mixed.servers:
             self.set_paused(server, True)
@@ -188,6 +192,7 @@ class RollingUpgrade(ClusterTest):
         self.wait_version_rises()
         self.assert_nothing_is_lost()
 
+    @unittest.skipIf(RELEASED_VERSION == CURRENT_VERSION, "the release supports the current cluster version")
     def test_released_servers_are_refused_after_the_version_has_risen(self):
         self.finish_long_runs()
         returning = self.followers[0]
@@ -200,8 +205,13 @@ class RollingUpgrade(ClusterTest):
         self.wait_version_rises()
 
         self.assertEqual(returning.stop(), 0)
-        self.assert_refused(returning.start_program(RELEASED))
-        self.assertEqual(returning.stop(), 0)
+        if RELEASE == FIRST_RELEASE:  # It does not check the version of its data.
+            self.assert_refused(returning.start_program(RELEASED))
+            self.assertEqual(returning.stop(), 0)
+        else:
+            returning.program = RELEASED
+            self.assertEqual(returning.launch().wait_exit(), 1)
+            self.assertIn(f"cluster version {CURRENT_VERSION}", returning.log())
         self.rejoin(returning, CURRENT)
 
         self.assertEqual(returning.stop(), 0)

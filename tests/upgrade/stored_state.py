@@ -34,6 +34,13 @@ def read_state(server):
     return {"jobs": jobs, "calendars": server.get("/v1/calendars"), "recoveries": server.get("/v1/recoveries")}
 
 
+def read_subjects(server):
+    """What releases since 1.0.0 also store, and keep in a snapshot archive."""
+    return {"tokens": server.get("/v1/acl/tokens"), "secrets": server.get("/v1/secrets"),
+            "policies": [policy for policy in server.get("/v1/acl/policies") if not policy.get("Builtin")],
+            "backfills": [server.get(f"/v1/jobs/backfill-{name}/backfill") for name in ("completed", "canceled")]}
+
+
 def read_settled_state(server):
     """The state once the open runs have ended. A lost run ends when the data is opened, so that time is masked."""
     for name in (EXITED_JOB, LOST_JOB):

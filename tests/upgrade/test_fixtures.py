@@ -5,9 +5,11 @@ import json
 import shutil
 import unittest
 
-from harness import ServerTest, run_dkron
+from harness import Server, ServerTest, run_dkron
+from releases import CLUSTER_VERSIONS
+from secured_server import LOGIN, SecuredServer, bearer
 from stored_state import (EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, differences, load, read_restored_state,
-                          read_settled_state, unpack)
+                          read_settled_state, read_subjects, unpack)
 
 # A restore writes this output for each run that was open, so its wording is that of the program that restores.
 RESTORED_OUTPUTS = {
@@ -16,18 +18,21 @@ RESTORED_OUTPUTS = {
 }
 
 
-class Version1(ServerTest):
-    """The tests of a later format version derive from this class and set `fixture`."""
+class Release010(ServerTest):
+    """The tests of a later release derive from this class and set `fixture`."""
 
-    fixture = FIXTURES / "v1"
+    fixture = FIXTURES / "0.1.0"
+    server_class = Server
+    environment = None
     maxDiff = None
 
     def setUp(self):
-        self.node = self.server(name=NODE_NAME)
+        self.node = self.server_class(name=NODE_NAME)
+        self.addCleanup(self.node.close)
         self.data = self.node.directory / "data"
 
     def dkron(self, *arguments):
-        result = run_dkron(*arguments)
+        result = run_dkron(*arguments, environment=self.environment)
         self.assertEqual(result.returncode, 0, result.stderr)
         return result.stdout
 
@@ -100,6 +105,53 @@ class Version1(ServerTest):
         self.dkron("snapshot", "restore", archive, "--as-new-cluster", "--data-dir", self.data,
                    "--node-name", NODE_NAME)
         self.assert_state(load(self.fixture / "archive.json"), read_restored_state(self.node.start()))
+
+
+class ReadyServer(SecuredServer):
+    """Restoring an archive needs the cluster version at which it was saved."""
+
+    def start(self):
+        return super().start().wait_version()
+
+
+class Release100(Release010):
+    fixture = FIXTURES / "1.0.0"
+    server_class = ReadyServer
+    environment = LOGIN
+
+    def assert_state(self, expected, actual):
+        super().assert_state(expected, actual)
+        self.assertEqual(list(differences(load(self.fixture / "subjects.json"), read_subjects(self.node))), [])
+        statuses = {name: [self.node.call("GET", path, headers=bearer(secret)).status
+                           for path in ("/v1/jobs/report", "/v1/acl/tokens")]
+                    for name, secret in load(self.fixture / "tokens.json").items()}
+        self.assertEqual(statuses, {"management": [200, 200], "reader": [200, 403], "revoked": [401, 401]})
+
+    def test_the_audit_log_is_kept(self):
+        expected = load(self.fixture / "audit.json")
+        self.assertLessEqual({"ok", "denied"}, {record["result"] for record in expected})
+        unpack(self.fixture, self.node.directory)
+        oldest = self.node.start().get("/v1/audit?limit=1000")[-len(expected):]
+        self.assertEqual(list(differences(expected, oldest)), [])
+
+    def test_a_job_receives_the_stored_secrets(self):
+        unpack(self.fixture, self.node.directory)
+        self.node.start().run("report")
+        self.assertEqual([execution["success"] for execution in self.node.executions("report")], [True])
+
+    def test_a_backfill_in_progress_continues(self):
+        unpack(self.fixture, self.node.directory)
+        self.node.arguments.append("--tag=kind=backfill")
+        self.node.start().wait_backfill("backfill-waiting")
+        self.assertEqual(sorted(execution["output"] for execution in self.node.executions("backfill-waiting")),
+                         [f"2024-03-0{day}T00:00:00Z\n" for day in (1, 2, 3)])
+
+
+class Releases(unittest.TestCase):
+    def test_each_release_has_a_tested_fixture(self):
+        tested = {case.fixture.name for case in globals().values()
+                  if isinstance(case, type) and issubclass(case, Release010)}
+        self.assertEqual(tested, set(CLUSTER_VERSIONS))
 
 
 if __name__ == "__main__":

@@ -9,10 +9,11 @@ import time
 import cases
 from cluster import ClusterTest
 from harness import eventually, run_dkron
+from versions import highest_cluster_version
 
 HOLD = "--max-cluster-version=1"
 
-HIGHEST = 8
+HIGHEST = highest_cluster_version()
 
 
 def version_at(server):
