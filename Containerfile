@@ -1,4 +1,4 @@
-# The dkron image: ./dev image, or docker build -f Containerfile. See docs/operations/containers.md.
+# The dkron image: ./dev image, or docker build -f Containerfile. See docs/operations/container-image.md.
 ARG BASE=debian:12-slim
 # Must be Debian 12 or 13. The final image can have any base that has a shell.
 ARG BUILD_BASE=debian:12-slim

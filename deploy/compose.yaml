@@ -1,4 +1,4 @@
-# Three servers and an agent on one machine. Build the image first; see docs/operations/containers.md.
+# Three servers and an agent on one machine. Build the image first; see docs/operations/container-image.md.
 # Authentication is off, so the API is published only to this machine.
 name: dkron
 
