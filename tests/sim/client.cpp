@@ -10,20 +10,22 @@ void Client::act(state::Control& control) {
     set_job(control, random_.below(jobs_));
   } else if (kind < 58) {
     const auto wish = static_cast<state::ToggleWish>(random_.below(3));
-    control.toggle_job(any_name(), wish, {}, [](const Result<model::Job>&) {});
+    control.submit(state::ToggleJob{any_name(), wish}, [](const Result<model::Job>&) {});
   } else if (kind < 65) {
-    control.delete_job(any_name(), {}, [](const Result<void>&) {});
+    control.submit(state::DeleteJob{any_name()}, [](const Result<void>&) {});
   } else if (kind < 68) {
-    control.delete_executions(any_name(), {}, [](const Result<void>&) {});
+    control.submit(state::DeleteExecutions{any_name()}, [](const Result<void>&) {});
   } else if (kind < 72) {
     store::SetPauseCommand pause;
     pause.set_paused(random_.below(4) == 0);
     control.submit(state::make_write(state::Kind::SetPause, pause), [](const auto&) {});
   } else if (kind < 76) {
-    control.cancel_runs({any_name(), 0, "", "a client"}, [](const Result<std::uint32_t>&) {});
+    control.submit(state::CancelRuns{any_name(), 0, "", {.by = "a client"}},
+                   [](const Result<std::uint32_t>&) {});
   } else {
-    const state::RunOptions options{random_.below(2) == 0, random_.below(4) == 0, {}};
-    control.run_job(any_name(), options, [this](const Result<state::StartedRun>& run) {
+    state::RunJob request{"", random_.below(2) == 0, random_.below(4) == 0};
+    request.name = any_name();
+    control.submit(request, [this](const Result<state::StartedRun>& run) {
       if (run) runs_.push_back({run->group});
     });
   }
@@ -33,14 +35,14 @@ void Client::set_job(state::Control& control, std::size_t number) {
   model::Job job = any_job(number);
   const std::size_t i = writes_.size();
   writes_.push_back({job.displayname, Told::Nothing});
-  state::SetJobOptions options;
+  state::WriteOptions options;
   using Kind = state::Condition::Kind;
   if (random_.below(4) == 0)
-    options.write.only_if.kind = random_.below(3) == 0 ? Kind::Absent : Kind::Exists;
-  if (random_.below(8) == 0) options.write.repeatable = {random_.next() | 1, 1};
-  control.set_job(std::move(job), std::move(options), [this, i](const Result<model::Job>& answer) {
-    writes_[i].told = told_by(answer);
-  });
+    options.only_if.kind = random_.below(3) == 0 ? Kind::Absent : Kind::Exists;
+  if (random_.below(8) == 0) options.repeatable = {random_.next() | 1, 1};
+  control.submit(
+      state::SaveJob{std::move(job), std::move(options)},
+      [this, i](const Result<model::Job>& answer) { writes_[i].told = told_by(answer); });
 }
 
 Client::Told Client::told_by(const Result<model::Job>& answer) {

@@ -162,8 +162,9 @@ void Simulation::summarise() {
 
 void Simulation::disable_jobs() {
   for (const std::string& name : witness_.job_names()) {
-    find_office()->control().toggle_job(
-        name, state::ToggleWish::Disable, {}, [name](const Result<model::Job>& answer) {
+    find_office()->control().submit(
+        state::ToggleJob{name, state::ToggleWish::Disable},
+        [name](const Result<model::Job>& answer) {
           // An ephemeral job may have ended meanwhile.
           if (!answer && answer.error().code != ErrorCode::NotFound) {
             fail_simulation("a write fails although all is well: " + answer.error().message);

@@ -126,7 +126,7 @@ TEST_F(RpcFailure, a_connection_that_breaks_leaves_the_outcome_unknown) {
   Answer<Result<state::StartedRun>> answer;
   Answer<Result<void>> end;
   near_.run([&] {
-    client_->run_job(address_, "j", {}, answer.callback());
+    client_->submit(address_, state::RunJob{"j"}, answer.callback());
     runs_.push_back(client_->run(
         address_, {}, {[&](const model::Execution&) { there.set_value(); }, end.callback()}));
   });
@@ -170,7 +170,7 @@ TEST_F(RpcFailure, a_client_that_goes_does_not_wait_for_its_calls) {
   bool was_called = false;
   near_.run([&] {
     for (int i = 0; i < 10; ++i)
-      client_->run_job(address_, "j", {true}, [&](auto) { was_called = true; });
+      client_->submit(address_, state::RunJob{"j", true}, [&](auto) { was_called = true; });
     runs_.push_back(client_->run(address_, {},
                                  {[&](const model::Execution&) { there.set_value(); },
                                   [&](const Result<void>&) { was_called = true; }}));
@@ -198,7 +198,7 @@ TEST_F(RpcFailure, a_server_that_goes_ends_what_is_open) {
   Answer<Result<void>> end;
   std::promise<void> there;
   near_.run([&] {
-    client_->run_job(address_, "j", {true}, answer.callback());
+    client_->submit(address_, state::RunJob{"j", true}, answer.callback());
     runs_.push_back(client_->run(
         address_, {}, {[&](const model::Execution&) { there.set_value(); }, end.callback()}));
   });
@@ -239,9 +239,10 @@ TEST_F(RpcFailure, too_many_open_calls_are_refused) {
   std::size_t answered = 0;
   near_.run([&] {
     for (std::size_t i = 0; i <= Server::kOpenCalls; ++i) {
-      client_->run_job(address_, "j", {true}, [&, callback = refused.callback()](auto result) {
-        if (++answered == 1) callback(std::move(result));
-      });
+      client_->submit(address_, state::RunJob{"j", true},
+                      [&, callback = refused.callback()](auto result) {
+                        if (++answered == 1) callback(std::move(result));
+                      });
     }
   });
   const auto result = refused.wait();
@@ -438,7 +439,8 @@ TEST_F(RpcAgent, does_what_an_agent_does_and_no_more) {
   });
   EXPECT_TRUE(end.wait());
   EXPECT_TRUE(ask([&](Client& c, OnDone d) { c.leave(address_, false, d); }));
-  const auto deleted = ask([&](Client& c, OnDone d) { c.delete_job(address_, "j", {}, d); });
+  const auto deleted =
+      ask([&](Client& c, OnDone d) { c.submit(address_, state::DeleteJob{"j"}, d); });
   ASSERT_FALSE(deleted);
   EXPECT_EQ(deleted.error().code, ErrorCode::Unsupported);
   v1::GetJobRequest get;
@@ -492,8 +494,9 @@ TEST_F(RpcFailure, falls_back_to_the_older_services_and_remembers_them) {
   const auto server = builder.BuildAndStart();
   const std::string address = "127.0.0.1:" + std::to_string(port);
   for (int round = 0; round < 2; ++round) {
-    EXPECT_TRUE(ask([&](Client& c, OnDone d) { c.delete_job(address, "j", {}, d); }));
-    const auto missing = ask([&](Client& c, OnDone d) { c.delete_job(address, "x", {}, d); });
+    EXPECT_TRUE(ask([&](Client& c, OnDone d) { c.submit(address, state::DeleteJob{"j"}, d); }));
+    const auto missing =
+        ask([&](Client& c, OnDone d) { c.submit(address, state::DeleteJob{"x"}, d); });
     ASSERT_FALSE(missing);
     EXPECT_EQ(missing.error().code, ErrorCode::Internal);
     EXPECT_EQ(missing.error().message, "not found");
@@ -512,7 +515,8 @@ TEST_F(RpcFailure, falls_back_to_the_older_services_and_remembers_them) {
     EXPECT_TRUE(end.wait());
     EXPECT_EQ(messages, 1U);
   }
-  const auto deleted = ask([&](Client& c, OnDone d) { c.delete_executions(address, "j", {}, d); });
+  const auto deleted =
+      ask([&](Client& c, OnDone d) { c.submit(address, state::DeleteExecutions{"j"}, d); });
   ASSERT_FALSE(deleted);
   EXPECT_EQ(deleted.error().code, ErrorCode::Unsupported);
   EXPECT_EQ(deleted.error().message, "the leader does not support deleting executions");

@@ -23,8 +23,10 @@ model::Job make_job(const std::string& name) {
 
 TEST_F(Rpc, sets_a_job_with_all_options) {
   const auto stored = ask<model::Job>([&](Client& client, auto done) {
-    client.set_job(address_, make_job("a"),
-                   {true, {{state::Condition::Kind::Revision, {41, 42}}, {7, 9}}}, done);
+    client.submit(
+        address_,
+        state::SaveJob{make_job("a"), {{state::Condition::Kind::Revision, {41, 42}}, {7, 9}}, true},
+        done);
   });
   ASSERT_TRUE(stored) << stored.error().message;
   EXPECT_EQ(stored->name, "a");
@@ -46,7 +48,7 @@ TEST_F(Rpc, takes_jobs_that_come_together_in_few_calls) {
     const auto all = std::make_shared<Outcomes>();
     for (std::size_t i = 0; i < kJobs; ++i) {
       const std::string name = "job" + std::to_string(i);
-      client.set_job(address_, make_job(name), {}, [=](Result<model::Job> job) {
+      client.submit(address_, state::SaveJob{make_job(name)}, [=](Result<model::Job> job) {
         all->emplace(name, std::move(job));
         if (all->size() == kJobs) done(std::move(*all));
       });
@@ -65,7 +67,7 @@ TEST_F(Rpc, says_that_a_call_was_passed_on) {
   EXPECT_TRUE(services_.was_forwarded);
   services_.was_forwarded = false;
   const auto canceled = ask<std::uint32_t>([&](Client& c, auto d) {
-    c.cancel_runs(address_, {"a", 7, "n1", "me"}, d);
+    c.submit(address_, state::CancelRuns{"a", 7, "n1", {.by = "me"}}, d);
   });
   EXPECT_EQ(canceled.value_or(0), 3U);
   EXPECT_EQ(services_.local.last, "cancel a 7 n1 me");
@@ -120,16 +122,17 @@ TEST_F(Rpc, says_that_a_call_was_passed_on) {
 TEST_F(Rpc, makes_every_call_without_an_answer) {
   using Call = std::function<void(Client&, OnDone)>;
   const std::pair<Call, std::string> calls[] = {
-      {[&](Client& c, OnDone d) { c.delete_job(address_, "j", {}, d); }, "delete j"},
-      {[&](Client& c, OnDone d) { c.delete_executions(address_, "j", {}, d); },
+      {[&](Client& c, OnDone d) { c.submit(address_, state::DeleteJob{"j"}, d); }, "delete j"},
+      {[&](Client& c, OnDone d) { c.submit(address_, state::DeleteExecutions{"j"}, d); },
        "delete executions j"},
       {[&](Client& c, OnDone d) {
-         c.restore_jobs(address_, {make_job("a"), make_job("b")}, {{}, {5, 6}}, d);
+         c.submit(address_, state::RestoreJobs{{make_job("a"), make_job("b")}, {{}, {5, 6}}}, d);
        },
        "restore 2 jobs 5"},
       {[&](Client& c, OnDone d) { test::set_paused(c, address_, false, d); }, "resume"},
       {[&](Client& c, OnDone d) {
-         c.restore(address_, {state::RestoreStep::Kind::Rows, 7, 3, "rows"}, d);
+         c.submit(address_, state::RestoreSnapshot{{state::RestoreStep::Kind::Rows, 7, 3, "rows"}},
+                  d);
        },
        "restore 1 7 3 rows"},
       {[&](Client& c, OnDone d) { c.remove_peer(address_, "s3", false, d); }, "remove s3"},
@@ -167,8 +170,9 @@ TEST_F(Rpc, keeps_every_error_code) {
         ErrorCode::Timeout, ErrorCode::Canceled, ErrorCode::Io, ErrorCode::Corrupt,
         ErrorCode::Internal, ErrorCode::Unsupported}) {
     services_.local.error = Error{code, "text of it"};
-    const auto result = ask<model::Job>(
-        [&](Client& c, auto d) { c.toggle_job(address_, "j", state::ToggleWish::Disable, {}, d); });
+    const auto result = ask<model::Job>([&](Client& c, auto d) {
+      c.submit(address_, state::ToggleJob{"j", state::ToggleWish::Disable}, d);
+    });
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, code);
     EXPECT_EQ(result.error().message, "text of it");
@@ -178,7 +182,7 @@ TEST_F(Rpc, keeps_every_error_code) {
 
 TEST_F(Rpc, runs_a_job) {
   const auto run = ask<state::StartedRun>([&](Client& c, auto d) {
-    c.run_job(address_, "j", {true, true}, d);
+    c.submit(address_, state::RunJob{"j", true, true}, d);
   });
   ASSERT_TRUE(run) << run.error().message;
   EXPECT_EQ(run->group, 1'700'000'000'000'000'009);
@@ -186,7 +190,7 @@ TEST_F(Rpc, runs_a_job) {
   EXPECT_EQ(services_.local.last, "run j wait respect");
   services_.local.error = Error{ErrorCode::NotFound, "job j not found"};
   const auto missing =
-      ask<state::StartedRun>([&](Client& c, auto d) { c.run_job(address_, "j", {}, d); });
+      ask<state::StartedRun>([&](Client& c, auto d) { c.submit(address_, state::RunJob{"j"}, d); });
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, ErrorCode::NotFound);
   EXPECT_EQ(missing.error().message, "job j not found");

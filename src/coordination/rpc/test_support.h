@@ -16,6 +16,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "coordination/rpc/client/client.h"
@@ -66,63 +67,56 @@ inline void set_paused(Client& client, const std::string& address, bool paused, 
 // Answers what the tests tell it to. Everything but the promises is used on the loop.
 class FakeControl final : public state::Control {
  public:
-  void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override {
-    last = "set " + job.name + (options.is_restore ? " restore" : "") + " " +
-           std::to_string(options.write.only_if.revisions.size());
-    write = options.write;
+  void handle(state::Request request, state::OnResponse done) override {
+    write = state::options_of(request);
+    state::Response response = std::visit([this](const auto& one) { return record(one); }, request);
+    if (hold && std::holds_alternative<state::RunJob>(request))
+      return held.push_back(state::provide_response<state::StartedRun>(std::move(done)));
     if (error) return done(fail(*error));
-    job.revision = 77;
-    done(std::move(job));
+    done(std::move(response));
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
-                    state::OnDone done) override {
-    answer("restore " + std::to_string(jobs.size()) + " jobs " +
-               std::to_string(options.repeatable.request_id),
-           done);
+  state::Response record(state::SaveJob save) {
+    last = "set " + save.job.name + (save.is_restore ? " restore" : "") + " " +
+           std::to_string(write.only_if.revisions.size());
+    save.job.revision = 77;
+    return save.job;
   }
-  void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override {
-    write = std::move(options);
-    answer("delete " + name, done);
+  state::Response record(const state::RestoreJobs& restore) {
+    last = "restore " + std::to_string(restore.jobs.size()) + " jobs " +
+           std::to_string(write.repeatable.request_id);
+    return {};
   }
-  void toggle_job(std::string name, state::ToggleWish wish, state::WriteOptions options,
-                  state::OnJob done) override {
-    write = std::move(options);
-    last = "toggle " + name + " " + std::to_string(static_cast<int>(wish));
-    if (error) return done(fail(*error));
+  state::Response record(const state::DeleteJob& request) {
+    last = "delete " + request.name;
+    return {};
+  }
+  state::Response record(const state::ToggleJob& toggle) {
+    last = "toggle " + toggle.name + " " + std::to_string(static_cast<int>(toggle.wish));
     model::Job job;
-    job.name = name;
+    job.name = toggle.name;
     job.disabled = true;
-    done(std::move(job));
+    return job;
   }
-  void delete_executions(std::string name, state::WriteOptions options,
-                         state::OnDone done) override {
-    write = std::move(options);
-    answer("delete executions " + name, done);
+  state::Response record(const state::DeleteExecutions& request) {
+    last = "delete executions " + request.name;
+    return {};
   }
-  void run_job(std::string name, state::RunOptions options, OnRun done) override {
-    last = "run " + name + (options.wait ? " wait" : "") +
-           (options.respect_concurrency ? " respect" : "");
-    if (hold) {
-      held.push_back(std::move(done));
-      return;
-    }
-    if (error) return done(fail(*error));
+  state::Response record(const state::RunJob& request) {
+    last = "run " + request.name + (request.wait ? " wait" : "") +
+           (request.respect_concurrency ? " respect" : "");
     state::StartedRun run;
     run.group = 1'700'000'000'000'000'009;
-    run.job.name = name;
-    done(std::move(run));
+    run.job.name = request.name;
+    return run;
   }
-  void cancel_runs(state::CancelWish wish, OnCount done) override {
-    last = "cancel " + wish.job_name + " " + std::to_string(wish.group) + " " + wish.node + " " +
-           wish.by;
-    if (error) return done(fail(*error));
-    done(3U);
+  state::Response record(const state::CancelRuns& cancel) {
+    last = "cancel " + cancel.name + " " + std::to_string(cancel.group) + " " + cancel.node + " " +
+           write.by;
+    return 3U;
   }
-  void submit(state::Write submitted, state::OnWritten done) override {
-    write = submitted.options;
+  state::Response record(const state::Write& submitted) {
     last = describe(submitted);
-    if (error) return done(fail(*error));
-    done("outcome");
+    return std::string("outcome");
   }
   static std::string describe(const state::Write& submitted) {
     if (submitted.kind == state::Kind::SetPause) {
@@ -137,10 +131,11 @@ class FakeControl final : public state::Control {
            (is_set ? std::to_string(calendar.calendar().days_size()) : "deleted") + " " +
            submitted.options.by;
   }
-  void restore(state::RestoreStep step, state::OnDone done) override {
-    answer("restore " + std::to_string(static_cast<int>(step.kind)) + " " +
-               std::to_string(step.id) + " " + std::to_string(step.page) + " " + step.rows,
-           done);
+  state::Response record(const state::RestoreSnapshot& restore) {
+    const state::RestoreStep& step = restore.step;
+    last = "restore " + std::to_string(static_cast<int>(step.kind)) + " " +
+           std::to_string(step.id) + " " + std::to_string(step.page) + " " + step.rows;
+    return {};
   }
   bool is_leader() const override { return leads; }
   std::string leader_name() const override { return "s1"; }
@@ -156,7 +151,7 @@ class FakeControl final : public state::Control {
   state::WriteOptions write;  // Of the last write.
   std::optional<Error> error;
   bool hold = false;
-  std::vector<OnRun> held;
+  std::vector<state::OnRun> held;
 };
 
 class FakeServices final : public NodeService, public ServerService {

@@ -17,6 +17,7 @@
 namespace dkron::state {
 
 struct Write {
+  using Response = std::string;
   Kind kind{};
   std::string payload{};  // The serialized command message.
   WriteOptions options{};

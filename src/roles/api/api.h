@@ -111,7 +111,7 @@ class Api {
   class OutputSender;
   using OnRun = std::function<void(const ExchangePtr&, model::Job, model::Execution)>;
   void find_run(const ExchangePtr& exchange, OnRun found);
-  void cancel_runs(const ExchangePtr& exchange, state::CancelWish wish);
+  void cancel_runs(const ExchangePtr& exchange, std::int64_t group, const std::string& node);
   void cancel_all(const ExchangePtr& exchange, const std::set<std::string>& jobs);
   void follow(const ExchangePtr& exchange, model::Job job, const model::Execution& run);
 
@@ -119,8 +119,7 @@ class Api {
   void save_job(const ExchangePtr& exchange, model::Job job, std::vector<std::string> warnings);
   void run_job(const ExchangePtr& exchange);
   void repeat_run(const ExchangePtr& exchange);
-  void start_run(const ExchangePtr& exchange, const std::string& name,
-                 const state::RunOptions& options);
+  void start_run(const ExchangePtr& exchange, const state::RunJob& request);
   void answer_created(const ExchangePtr& exchange, const model::Job& job,
                       std::vector<std::string> warnings);
   void delete_job(const ExchangePtr& exchange);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -22,71 +23,61 @@ namespace dkron::api::testing_support {
 // Applies at once what is asked.
 class FakeControl final : public state::Control {
  public:
-  using OnDone = state::OnDone;
-  using OnJob = state::OnJob;
   explicit FakeControl(state::testing_support::Bench* bench) : bench_(bench) {}
-  void set_job(model::Job job, state::SetJobOptions, OnJob done) override {
-    if (refusal) return done(fail(*refusal));
-    store::SetJobCommand command;
-    *command.mutable_definition() = model::to_definition(job);
-    finish(bench_->apply(state::Kind::SetJob, command), [job, done](const Result<void>& applied) {
-      if (applied) {
-        done(job);
-      } else {
-        done(fail(applied.error()));
-      }
-    });
+  void handle(state::Request request, state::OnResponse done) override {
+    done(std::visit([this](const auto& one) { return execute(one); }, request));
   }
-  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions, OnDone done) override {
-    for (model::Job& job : jobs) {
-      restored.push_back(job.name);
-      set_job(std::move(job), {}, [](const auto&) {});
-    }
-    done({});
-  }
-  void delete_job(std::string name, state::WriteOptions, OnDone done) override {
-    store::DeleteJobCommand command;
-    command.set_name(name);
-    finish(bench_->apply(state::Kind::DeleteJob, command), done);
-  }
-  void toggle_job(std::string, state::ToggleWish, state::WriteOptions, OnJob done) override {
-    done(model::Job{});
-  }
-  void delete_executions(std::string, state::WriteOptions, OnDone done) override { done({}); }
-  void run_job(std::string, state::RunOptions options, OnRun done) override {
-    runs.push_back(std::move(options));
-    done(fail(ErrorCode::Unavailable, "no leader"));
-  }
-  void cancel_runs(state::CancelWish, OnCount done) override { done(0U); }
-  void submit(state::Write write, state::OnWritten done) override {
-    const TimeZone zone = TimeZone::utc();
-    const auto payload =
-        state::find_command(write.kind)
-            ->prepare({bench_->store.reader(), system_clock().wall(), zone, "test"}, write.payload);
-    if (!payload) return done(fail(payload.error()));
-    const raft::Outcome outcome = bench_->apply(
-        {static_cast<std::uint16_t>(write.kind), state::kCommandVersion, 0, *payload});
-    on_applied();
-    if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
-    done(outcome.payload);
-  }
-  void restore(state::RestoreStep, OnDone done) override { done({}); }
   bool is_leader() const override { return true; }
   std::string leader_name() const override { return "node1"; }
 
   std::optional<Error> refusal;
   std::vector<std::string> restored;
-  std::vector<state::RunOptions> runs;
+  std::vector<state::RunJob> runs;
   std::function<void()> on_applied;
 
  private:
-  void finish(const raft::Outcome& outcome, const OnDone& done) {
-    on_applied();
-    if (outcome.code == ErrorCode::Ok) {
-      done({});
-    } else {
-      done(fail(outcome.code, outcome.message));
+  Result<state::Response> execute(const state::SaveJob& save) {
+    if (refusal) return fail(*refusal);
+    store::SetJobCommand command;
+    *command.mutable_definition() = model::to_definition(save.job);
+    return finish(bench_->apply(state::Kind::SetJob, command), save.job);
+  }
+  Result<state::Response> execute(const state::RestoreJobs& restore) {
+    for (const model::Job& job : restore.jobs) {
+      restored.push_back(job.name);
+      submit(state::SaveJob{job}, [](const auto&) {});
     }
+    return {};
+  }
+  Result<state::Response> execute(const state::DeleteJob& request) {
+    store::DeleteJobCommand command;
+    command.set_name(request.name);
+    return finish(bench_->apply(state::Kind::DeleteJob, command), {});
+  }
+  Result<state::Response> execute(const state::RunJob& request) {
+    runs.push_back(request);
+    return fail(ErrorCode::Unavailable, "no leader");
+  }
+  Result<state::Response> execute(const state::Write& write) {
+    const TimeZone zone = TimeZone::utc();
+    const auto payload =
+        state::find_command(write.kind)
+            ->prepare({bench_->store.reader(), system_clock().wall(), zone, "test"}, write.payload);
+    if (!payload) return fail(payload.error());
+    const raft::Outcome outcome = bench_->apply(
+        {static_cast<std::uint16_t>(write.kind), state::kCommandVersion, 0, *payload});
+    return finish(outcome, outcome.payload);
+  }
+  // The other requests succeed without changing anything.
+  template <class R>
+  Result<state::Response> execute(const R&) {
+    using T = typename R::Response;
+    return std::conditional_t<std::is_void_v<T>, std::monostate, T>();
+  }
+  Result<state::Response> finish(const raft::Outcome& outcome, state::Response response) const {
+    on_applied();
+    if (outcome.code != ErrorCode::Ok) return fail(outcome.code, outcome.message);
+    return response;
   }
   state::testing_support::Bench* bench_;
 };

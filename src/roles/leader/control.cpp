@@ -7,6 +7,7 @@
 #include "domain/model/rows.h"
 #include "domain/model/secrets.h"
 #include "domain/model/twin_messages.h"
+#include "lib/base/try.h"
 #include "roles/leader/run_requirement.h"
 #include "storage/store/keys.h"
 
@@ -15,6 +16,13 @@ namespace dkron::leader {
 using model::set_time;
 using state::OnDone;
 using state::OnJob;
+using state::OnRun;
+
+void LeaderControl::handle(state::Request request, state::OnResponse done) {
+  state::visit_request(std::move(request), std::move(done), [this](auto one, auto respond) {
+    execute(std::move(one), std::move(respond));
+  });
+}
 
 // ---- Reading and proposing
 
@@ -24,12 +32,14 @@ Result<void> LeaderControl::admit() const {
   return {};
 }
 
-void LeaderControl::read_job(const std::string& name, OnFound callback) {
-  read_jobs({name}, [name, callback = std::move(callback)](Result<StoredJobs> jobs) {
-    if (!jobs) return callback(fail(jobs.error()));
-    const auto found = jobs->find(name);
-    callback(found == jobs->end() ? std::nullopt : std::optional(std::move(found->second)));
-  });
+void LeaderControl::read_job(const std::string& name, OnJob done) {
+  look_up<model::Job>(
+      [name](const store::Reader& reader) -> Result<model::Job> {
+        DK_ASSIGN(auto job, state::find_job(reader, name));
+        if (!job) return fail(ErrorCode::NotFound, "job " + name + " not found");
+        return std::move(*job);
+      },
+      std::move(done));
 }
 
 Result<LeaderControl::StoredJobs> LeaderControl::find_jobs(const store::Reader& reader,
@@ -43,21 +53,15 @@ Result<LeaderControl::StoredJobs> LeaderControl::find_jobs(const store::Reader& 
   return jobs;
 }
 
-void LeaderControl::read_jobs(std::vector<std::string> names, OnStored callback) {
-  look_up<StoredJobs>(
-      [names = std::move(names)](const store::Reader& reader) { return find_jobs(reader, names); },
-      std::move(callback));
-}
-
 struct LeaderControl::Pending {
   raft::Command command;
-  OnOutcome callback;      // Null once it is answered.
+  state::OnWritten callback;  // Null once it is answered.
   Duration give_up_at{0};  // Monotonic.
   bool is_outcome_unknown = false;
   std::unique_ptr<Timer> timer;
 };
 
-void LeaderControl::propose(raft::Command command, OnOutcome callback) {
+void LeaderControl::propose(raft::Command command, state::OnWritten callback) {
   if (auto admitted = admit(); !admitted) {
     callback(fail(admitted.error()));
     return;
@@ -72,7 +76,7 @@ void LeaderControl::propose(raft::Command command, OnOutcome callback) {
   propose_pending(pending);
 }
 
-void LeaderControl::answer(Pending& pending, Result<raft::Outcome> outcome) {
+void LeaderControl::answer(Pending& pending, Result<std::string> outcome) {
   // A command that is given up must not be proposed again, least of all when it is empty.
   pending.timer.reset();
   pending.command = {};
@@ -103,8 +107,9 @@ void LeaderControl::propose_pending(const std::shared_ptr<Pending>& pending) {
       std::vector(1, pending->command),
       [this, pending](Result<std::vector<raft::Outcome>> outcomes) {
         if (outcomes) {
-          answer(*pending, std::move(outcomes->front()));
-          return;
+          raft::Outcome& outcome = outcomes->front();
+          if (outcome.code == ErrorCode::Ok) return answer(*pending, std::move(outcome.payload));
+          return answer(*pending, fail(outcome.code, outcome.message));
         }
         // Once an attempt may have been committed, a refusal of the next one says nothing about it.
         pending->is_outcome_unknown |= outcomes.error().code == ErrorCode::OutcomeUnknown;
@@ -126,14 +131,8 @@ void LeaderControl::propose_pending(const std::shared_ptr<Pending>& pending) {
 }
 
 void LeaderControl::propose_void(raft::Command command, OnDone done) {
-  propose(std::move(command), [done = std::move(done)](const Result<raft::Outcome>& outcome) {
-    if (!outcome) {
-      done(fail(outcome.error()));
-    } else if (outcome->code != ErrorCode::Ok) {
-      done(fail(outcome->code, outcome->message));
-    } else {
-      done({});
-    }
+  propose(std::move(command), [done = std::move(done)](const Result<std::string>& payload) {
+    done(payload ? Result<void>() : fail(payload.error()));
   });
 }
 
@@ -141,35 +140,17 @@ void LeaderControl::propose_void(raft::Command command, OnDone done) {
 // none, since only short answers are kept: then the job is read.
 void LeaderControl::propose_for_job(raft::Command command, const std::string& name, OnJob done) {
   propose(std::move(command),
-          [this, name, done = std::move(done)](const Result<raft::Outcome>& outcome) {
-            if (!outcome) {
-              done(fail(outcome.error()));
-              return;
-            }
-            if (outcome->code != ErrorCode::Ok) {
-              done(fail(outcome->code, outcome->message));
-              return;
-            }
+          [this, name, done = std::move(done)](const Result<std::string>& payload) {
+            if (!payload) return done(fail(payload.error()));
             store::JobAnswer answer;
-            if (!outcome->payload.empty() && answer.ParseFromString(outcome->payload)) {
-              done(model::to_job(answer.definition(), answer.state()));
-              return;
-            }
-            read_job(name, [name, done](Result<std::optional<model::Job>> job) {
-              if (!job) {
-                done(fail(job.error()));
-              } else if (!*job) {
-                done(fail(ErrorCode::NotFound, "job " + name + " not found"));
-              } else {
-                done(std::move(**job));
-              }
-            });
+            if (payload->empty() || !answer.ParseFromString(*payload)) return read_job(name, done);
+            done(model::to_job(answer.definition(), answer.state()));
           });
 }
 
 // ---- The cluster
 
-void LeaderControl::submit(state::Write write, state::OnWritten done) {
+void LeaderControl::execute(state::Write write, state::OnWritten done) {
   if (auto admitted = admit(); !admitted) return done(fail(admitted.error()));
   const state::CommandInfo* info = state::find_command(write.kind);
   if (info == nullptr || !info->is_client_write()) {
@@ -178,10 +159,10 @@ void LeaderControl::submit(state::Write write, state::OnWritten done) {
   }
   if (write.options.only_if.kind != state::Condition::Kind::None)
     return done(invalid("only writes to jobs can be conditional"));
-  submit(*info, {std::move(write), std::move(done)});
+  prepare_submission(*info, {std::move(write), std::move(done)});
 }
 
-void LeaderControl::submit(const state::CommandInfo& info, Submission submission) {
+void LeaderControl::prepare_submission(const state::CommandInfo& info, Submission submission) {
   look_up<std::string>(
       [&info, write = submission.write, zone = services_.runner.server_zone,
        now = services_.runner.clock.wall()](const store::Reader& reader) {
@@ -202,56 +183,50 @@ void LeaderControl::propose_submission(const state::CommandInfo& info, Submissio
   raft::Command command = state::with_options(
       {static_cast<std::uint16_t>(info.kind), state::kCommandVersion, 0, submission.prepared}, "",
       submission.write.options);
-  propose(std::move(command), [this, &info, submission = std::move(submission)](
-                                  const Result<raft::Outcome>& outcome) mutable {
-    if (!outcome) return submission.done(fail(outcome.error()));
-    if (outcome->code == ErrorCode::Ok) return submission.done(outcome->payload);
-    if (outcome->code != ErrorCode::Conflict || --submission.tries == 0)
-      return submission.done(fail(outcome->code, outcome->message));
-    submission.conflict = Error{outcome->code, outcome->message};
-    submit(info, std::move(submission));
-  });
+  propose(std::move(command),
+          [this, &info, submission = std::move(submission)](Result<std::string> payload) mutable {
+            if (payload || payload.error().code != ErrorCode::Conflict || --submission.tries == 0)
+              return submission.done(std::move(payload));
+            submission.conflict = payload.error();
+            prepare_submission(info, std::move(submission));
+          });
 }
 
-void LeaderControl::restore(state::RestoreStep step, OnDone done) {
+void LeaderControl::execute(const state::RestoreSnapshot& request, OnDone done) {
   if (auto admitted = admit(); !admitted) return done(std::move(admitted));
-  restorer_.take(step, std::move(done));
+  restorer_.take(request.step, std::move(done));
 }
 
 // ---- Runs
 
-void LeaderControl::cancel_runs(state::CancelWish wish, OnCount done) {
+void LeaderControl::execute(state::CancelRuns request,
+                            state::OnResponseTo<state::CancelRuns> done) {
   state::JobRef job;
-  if (!services_.runner.index.find(wish.job_name, &job)) {
-    return done(fail(ErrorCode::NotFound, "job " + wish.job_name + " not found"));
+  if (!services_.runner.index.find(request.name, &job)) {
+    return done(fail(ErrorCode::NotFound, "job " + request.name + " not found"));
   }
   store::CancelRunsCommand command;
   command.set_uid(job.uid);
-  command.set_group(wish.group);
-  command.set_node(std::move(wish.node));
-  command.set_by(wish.by.empty() ? "unknown" : state::caller_text(wish.by));
+  command.set_group(request.group);
+  command.set_node(std::move(request.node));
+  command.set_by(request.options.by.empty() ? "unknown" : state::caller_text(request.options.by));
   propose(state::make_command(state::Kind::CancelRuns, command),
-          [done = std::move(done)](const Result<raft::Outcome>& outcome) {
+          [done = std::move(done)](const Result<std::string>& outcome) {
             if (!outcome) return done(fail(outcome.error()));
-            if (outcome->code != ErrorCode::Ok) return done(fail(outcome->code, outcome->message));
             store::CancelRunsAnswer answer;
-            answer.ParseFromString(outcome->payload);
+            answer.ParseFromString(*outcome);
             done(answer.count());
           });
 }
 
-void LeaderControl::run_job(std::string name, state::RunOptions options, OnRun done) {
-  read_job(name, [this, name, options,
-                  done = std::move(done)](Result<std::optional<model::Job>> job) mutable {
-    if (!job || !*job) {
-      done(job ? fail(ErrorCode::NotFound, "job " + name + " not found") : fail(job.error()));
-    } else if (auto may_wait = check_may_wait(); options.wait && !may_wait) {
-      done(fail(may_wait.error()));
-    } else if (auto checked = check_inputs(**job, options.inputs); !checked) {
-      done(fail(checked.error()));
-    } else {
-      run_job(std::move(**job), options, std::move(done));
-    }
+void LeaderControl::execute(const state::RunJob& request, OnRun done) {
+  read_job(request.name, [this, request, done = std::move(done)](Result<model::Job> job) mutable {
+    if (!job) return done(fail(job.error()));
+    if (auto may_wait = check_may_wait(); request.wait && !may_wait)
+      return done(fail(may_wait.error()));
+    if (auto checked = check_inputs(*job, request.inputs); !checked)
+      return done(fail(checked.error()));
+    run_job(std::move(*job), request, std::move(done));
   });
 }
 
@@ -271,7 +246,7 @@ Result<void> LeaderControl::check_inputs(const model::Job& job,
   return executor->check_inputs(*inputs);
 }
 
-void LeaderControl::run_job(model::Job job, const state::RunOptions& options, OnRun done) {
+void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun done) {
   store::ManualRunCommand command;
   command.set_name(job.name);
   command.set_group(services_.groups.next());
@@ -283,16 +258,16 @@ void LeaderControl::run_job(model::Job job, const state::RunOptions& options, On
                                        executor_need(job, services_.executors, services_.peers)))
       state::add_targets(&command, {{peer->name, peer->journal}});
   }
-  command.set_respect_concurrency(options.respect_concurrency);
-  model::set_inputs(options.inputs, &command);
-  command.set_repeats(options.repeats);
-  if (!options.scheduled_at.is_zero())
-    set_time(command.mutable_scheduled_at(), options.scheduled_at);
+  command.set_respect_concurrency(request.respect_concurrency);
+  model::set_inputs(request.inputs, &command);
+  command.set_repeats(request.repeats);
+  if (!request.scheduled_at.is_zero())
+    set_time(command.mutable_scheduled_at(), request.scheduled_at);
   set_time(command.mutable_now(), services_.runner.clock.wall());
   raft::Command proposal = state::with_options(state::make_command(state::Kind::ManualRun, command),
-                                               job.name, options.write);
+                                               job.name, request.options);
   const state::StartedRun run{command.group(), std::move(job)};
-  RunWaiters& waiters = options.wait ? waiters_ : short_waiters_;
+  RunWaiters& waiters = request.wait ? waiters_ : short_waiters_;
   if (!waiters.is_full()) {
     waiters.add(run, std::move(done));
     done = nullptr;
@@ -300,16 +275,15 @@ void LeaderControl::run_job(model::Job job, const state::RunOptions& options, On
   const std::string why_no_target =
       command.targets().empty() ? services_.runner.nodes.explain_no_match(run.job) : "";
   propose(std::move(proposal),
-          [this, run, done, why_no_target, &waiters](const Result<raft::Outcome>& outcome) {
-            const bool is_refused = !outcome || outcome->code != ErrorCode::Ok;
-            if (is_refused) {
-              Error error = outcome ? Error{outcome->code, outcome->message} : outcome.error();
+          [this, run, done, why_no_target, &waiters](const Result<std::string>& outcome) {
+            if (!outcome) {
+              Error error = outcome.error();
               if (!why_no_target.empty() && error.message.starts_with("no target nodes"))
                 error.message += " (" + why_no_target + ")";
               return done ? done(fail(error)) : waiters.refuse(run.group, error);
             }
             store::LaunchAnswer answer;
-            answer.ParseFromString(outcome->payload);
+            answer.ParseFromString(*outcome);
             // Another group than ours was started by the same request when it came first.
             const state::StartedRun started{answer.group(), run.job};
             if (done) return done(started);
@@ -358,12 +332,13 @@ void LeaderControl::wait_for_run(const state::StartedRun& run, OnRun done) {
     const OnRun late = is_open ? nullptr : waiters_.withdraw(run.group);
     if (late) late(run);
   };
-  const bool accepted = services_.runner.workers.try_post(
-      [answer, key = store::keys::group(run.job.uid, run.group), &store = services_.runner.store,
-       post = services_.runner.loop.poster()] {
+  const bool accepted = run_on_worker(
+      services_.runner.workers, services_.runner.loop,
+      [key = store::keys::group(run.job.uid, run.group), &store = services_.runner.store] {
         const auto row = store.reader().get(key);
-        post([answer, is_open = row && row->has_value()] { answer(is_open); });
-      });
+        return row && row->has_value();
+      },
+      answer);
   if (!accepted) {
     waiters_.refuse(run.group, {ErrorCode::OutcomeUnknown,
                                 "the server is too busy to wait for the run, which continues"});

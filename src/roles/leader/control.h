@@ -22,6 +22,7 @@
 #include "core/state/command_table.h"
 #include "core/state/control.h"
 #include "extensions/executor/registry.h"
+#include "lib/base/run_on_worker.h"
 #include "roles/leader/restorer.h"
 #include "roles/leader/run_waiters.h"
 #include "store.pb.h"
@@ -56,18 +57,7 @@ class LeaderControl final : public state::Control {
         give_up_timer_(services_.runner.loop.make_timer()),
         short_run_timer_(services_.runner.loop.make_timer()) {}
 
-  void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override;
-  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
-                    state::OnDone done) override;
-  void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override;
-  void toggle_job(std::string name, state::ToggleWish wish, state::WriteOptions options,
-                  state::OnJob done) override;
-  void delete_executions(std::string name, state::WriteOptions options,
-                         state::OnDone done) override;
-  void run_job(std::string name, state::RunOptions options, OnRun done) override;
-  void cancel_runs(state::CancelWish wish, OnCount done) override;
-  void submit(state::Write write, state::OnWritten done) override;
-  void restore(state::RestoreStep step, state::OnDone done) override;
+  void handle(state::Request request, state::OnResponse done) override;
   bool is_leader() const override { return services_.is_leader(); }
   std::string leader_name() const override { return services_.leader_name(); }
 
@@ -81,7 +71,7 @@ class LeaderControl final : public state::Control {
   std::optional<std::string> find_run_obstacle(const model::Job& job) const;
 
   // Calls back when a run that is committed here has finished. Works on any server.
-  void wait_for_run(const state::StartedRun& run, OnRun done);
+  void wait_for_run(const state::StartedRun& run, state::OnRun done);
   // Whether a request is waiting for the run of that group to start or to end.
   bool is_awaited(std::int64_t group) const {
     return short_waiters_.contains(group) || waiters_.contains(group);
@@ -109,14 +99,21 @@ class LeaderControl final : public state::Control {
   }
 
  private:
-  using OnOutcome = std::function<void(Result<raft::Outcome>)>;
-  using OnFound = std::function<void(Result<std::optional<model::Job>>)>;
   using StoredJobs = std::map<std::string, model::Job>;
-  using OnStored = std::function<void(Result<StoredJobs>)>;
+
+  void execute(state::Write write, state::OnWritten done);
+  void execute(state::SaveJob request, state::OnJob done);
+  void execute(state::RestoreJobs request, state::OnDone done);
+  void execute(const state::DeleteJob& request, state::OnDone done);
+  void execute(const state::ToggleJob& request, state::OnJob done, int tries = kOvertakenTries);
+  void execute(const state::DeleteExecutions& request, state::OnDone done);
+  void execute(const state::RunJob& request, state::OnRun done);
+  void execute(state::CancelRuns request, state::OnResponseTo<state::CancelRuns> done);
+  void execute(const state::RestoreSnapshot& request, state::OnDone done);
 
   Result<void> admit() const;
   Result<void> check_inputs(const model::Job& job, const model::RunInputsPtr& inputs) const;
-  void propose_job(model::Job job, const state::SetJobOptions& options, state::OnJob done);
+  void propose_job(state::SaveJob request, state::OnJob done);
   using Commands = std::vector<raft::Command>;
   using OnCommands = std::function<void(Result<Commands>)>;
   // `by`: see state::WriteOptions.
@@ -124,8 +121,6 @@ class LeaderControl final : public state::Control {
                          OnCommands callback);
   Result<raft::Command> make_set_command(model::Job job, const model::Job* stored, bool is_restore,
                                          const std::string& by) const;
-  void toggle_job(const std::string& name, state::ToggleWish wish,
-                  const state::WriteOptions& options, int tries, state::OnJob done);
   struct Submission {
     state::Write write;
     state::OnWritten done;
@@ -133,7 +128,7 @@ class LeaderControl final : public state::Control {
     std::string prepared{};           // The payload that was proposed last.
     std::optional<Error> conflict{};  // Why that was refused.
   };
-  void submit(const state::CommandInfo& info, Submission submission);
+  void prepare_submission(const state::CommandInfo& info, Submission submission);
   void propose_submission(const state::CommandInfo& info, Submission submission);
   // Has a worker look at the store.
   template <class T>
@@ -141,16 +136,16 @@ class LeaderControl final : public state::Control {
                std::function<void(Result<T>)> callback);
   static Result<StoredJobs> find_jobs(const store::Reader& reader,
                                       const std::vector<std::string>& names);
-  void read_job(const std::string& name, OnFound callback);
-  void read_jobs(std::vector<std::string> names, OnStored callback);  // Those that are there.
-  void run_job(model::Job job, const state::RunOptions& options, OnRun done);
+  void read_job(const std::string& name, state::OnJob done);  // NotFound if it does not exist.
+  void run_job(model::Job job, const state::RunJob& request, state::OnRun done);
   void answer_repeated(std::int64_t awaited, const state::StartedRun& earlier);
   void answer_soon(std::int64_t group);
   void answer_due();
-  void propose(raft::Command command, OnOutcome callback);
+  // Responds with the payload of the outcome. A refusal by the state machine is an error.
+  void propose(raft::Command command, state::OnWritten callback);
   struct Pending;
   void propose_pending(const std::shared_ptr<Pending>& pending);
-  static void answer(Pending& pending, Result<raft::Outcome> outcome);
+  static void answer(Pending& pending, Result<std::string> outcome);
   void arm_give_up();
   void give_up_overdue();
   void propose_void(raft::Command command, state::OnDone done);
@@ -172,11 +167,10 @@ template <class T>
 void LeaderControl::look_up(std::function<Result<T>(const store::Reader&)> look,
                             std::function<void(Result<T>)> callback) {
   auto shared = std::make_shared<std::function<void(Result<T>)>>(std::move(callback));
-  const bool accepted = services_.runner.workers.try_post([look = std::move(look), shared,
-                                                           &store = services_.runner.store,
-                                                           post = services_.runner.loop.poster()] {
-    post([shared, found = look(store.reader())]() mutable { (*shared)(std::move(found)); });
-  });
+  const bool accepted = run_on_worker(
+      services_.runner.workers, services_.runner.loop,
+      [look = std::move(look), &store = services_.runner.store] { return look(store.reader()); },
+      [shared](Result<T> found) { (*shared)(std::move(found)); });
   if (!accepted)
     (*shared)(
         fail(ErrorCode::Overloaded, "too many requests are waiting for the store; retry later"));

@@ -67,48 +67,50 @@ std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& jo
   return leader::find_run_obstacle(job, services_.executors, services_.peers);
 }
 
-void LeaderControl::set_job(model::Job job, state::SetJobOptions options, OnJob done) {
-  if (auto valid = validate(job); !valid) return done(fail(valid.error()));
-  if (options.is_restore || !has_run_history(job))
-    return propose_job(std::move(job), options, std::move(done));
+void LeaderControl::execute(state::SaveJob request, OnJob done) {
+  if (auto valid = validate(request.job); !valid) return done(fail(valid.error()));
+  if (request.is_restore || !has_run_history(request.job))
+    return propose_job(std::move(request), std::move(done));
   // A new job keeps its history and an update ignores it. The index can be overtaken by another
   // create, so the history is written only under the condition that the job is still absent.
   using Kind = state::Condition::Kind;
-  const Kind condition = options.write.only_if.kind;
-  state::SetJobOptions first = options;
+  const Kind condition = request.options.only_if.kind;
+  state::SaveJob first = request;
   state::JobRef ref;
-  first.is_restore = condition == Kind::Absent ||
-                     (condition == Kind::None && !services_.runner.index.find(job.name, &ref));
-  if (first.is_restore) first.write.only_if.kind = Kind::Absent;
-  if (condition != Kind::None) return propose_job(std::move(job), first, std::move(done));
+  first.is_restore =
+      condition == Kind::Absent ||
+      (condition == Kind::None && !services_.runner.index.find(request.job.name, &ref));
+  if (first.is_restore) first.options.only_if.kind = Kind::Absent;
+  if (condition != Kind::None) return propose_job(std::move(first), std::move(done));
   // The first result is remembered under the request's ID. The next ID is that of runoncreate.
-  if (options.write.repeatable.request_id != 0) options.write.repeatable.request_id += 2;
-  propose_job(job, first, [this, job, options, done = std::move(done)](Result<model::Job> stored) {
+  if (request.options.repeatable.request_id != 0) request.options.repeatable.request_id += 2;
+  propose_job(std::move(first), [this, request = std::move(request),
+                                 done = std::move(done)](Result<model::Job> stored) {
     if (stored || !state::is_failed_condition(stored.error())) return done(std::move(stored));
-    propose_job(job, options, done);
+    propose_job(request, done);
   });
 }
 
-void LeaderControl::propose_job(model::Job job, const state::SetJobOptions& options, OnJob done) {
-  OnCommands propose = [this, name = job.name, write = options.write,
+void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
+  OnCommands propose = [this, name = request.job.name, write = request.options,
                         done = std::move(done)](Result<Commands> commands) mutable {
     if (!commands) return done(fail(commands.error()));
     propose_for_job(state::with_options(std::move(commands->front()), name, write), name,
                     std::move(done));
   };
   std::vector<model::Job> jobs;
-  jobs.push_back(std::move(job));
-  make_set_commands(std::move(jobs), options.is_restore, options.write.by, std::move(propose));
+  jobs.push_back(std::move(request.job));
+  make_set_commands(std::move(jobs), request.is_restore, request.options.by, std::move(propose));
 }
 
-void LeaderControl::restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
-                                 OnDone done) {
-  for (const model::Job& job : jobs) {
+void LeaderControl::execute(state::RestoreJobs request, OnDone done) {
+  const state::WriteOptions& options = request.options;
+  for (const model::Job& job : request.jobs) {
     if (auto valid = validate(job); !valid) return done(fail(valid.error()));
   }
   const std::string by =
       options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
-  make_set_commands(std::move(jobs), true, by,
+  make_set_commands(std::move(request.jobs), true, by,
                     [this, options, done = std::move(done)](const Result<Commands>& commands) {
                       if (!commands) return done(fail(commands.error()));
                       store::TransactionCommand all;
@@ -195,53 +197,45 @@ Result<raft::Command> LeaderControl::make_set_command(model::Job job, const mode
   return state::make_command(state::Kind::SetJob, command);
 }
 
-void LeaderControl::delete_job(std::string name, state::WriteOptions options, OnDone done) {
+void LeaderControl::execute(const state::DeleteJob& request, OnDone done) {
   store::DeleteJobCommand command;
-  command.set_name(name);
-  propose_void(
-      state::with_options(state::make_command(state::Kind::DeleteJob, command), name, options),
-      std::move(done));
-}
-
-void LeaderControl::toggle_job(std::string name, state::ToggleWish wish,
-                               state::WriteOptions options, OnJob done) {
-  toggle_job(name, wish, options, kOvertakenTries, std::move(done));
+  command.set_name(request.name);
+  propose_void(state::with_options(state::make_command(state::Kind::DeleteJob, command),
+                                   request.name, request.options),
+               std::move(done));
 }
 
 // The activation is computed from the schedule as it was read; the state machine refuses it for
 // another.
-void LeaderControl::toggle_job(const std::string& name, state::ToggleWish wish,
-                               const state::WriteOptions& options, int tries, OnJob done) {
-  read_job(name, [this, name, wish, options, tries,
-                  done = std::move(done)](Result<std::optional<model::Job>> job) mutable {
-    if (!job || !*job) {
-      done(job ? fail(ErrorCode::NotFound, "job " + name + " not found") : fail(job.error()));
-      return;
-    }
+void LeaderControl::execute(const state::ToggleJob& request, OnJob done, int tries) {
+  read_job(request.name, [this, request, tries,
+                          done = std::move(done)](Result<model::Job> job) mutable {
+    if (!job) return done(std::move(job));
+    const state::ToggleWish wish = request.wish;
     store::ToggleJobCommand command;
-    command.set_name(name);
+    command.set_name(request.name);
     command.set_wish(wish == state::ToggleWish::Flip     ? store::ToggleJobCommand::FLIP
                      : wish == state::ToggleWish::Enable ? store::ToggleJobCommand::ENABLE
                                                          : store::ToggleJobCommand::DISABLE);
-    command.set_by(state::caller_text(options.by));
+    command.set_by(state::caller_text(request.options.by));
     const Instant now = services_.runner.clock.wall();
     set_time(command.mutable_now(), now);
-    const auto schedule = model::parse_or_estimate_schedule(**job, services_.runner.server_zone);
-    *command.mutable_overdue() = find_overdue(**job, schedule, now);
-    model::Job enabled = std::move(**job);
+    const auto schedule = model::parse_or_estimate_schedule(*job, services_.runner.server_zone);
+    *command.mutable_overdue() = find_overdue(*job, schedule, now);
+    model::Job enabled = std::move(*job);
     enabled.disabled = false;
     if (schedule) {
       const Instant next = model::next_activation(enabled, *schedule, now);
       if (!next.is_zero()) set_time(command.mutable_next_if_enabled(), next);
     }
     propose_for_job(
-        state::with_options(state::make_command(state::Kind::ToggleJob, command), name, options),
-        name,
-        [this, name, wish, options, tries, done = std::move(done)](Result<model::Job> answer) {
+        state::with_options(state::make_command(state::Kind::ToggleJob, command), request.name,
+                            request.options),
+        request.name, [this, request, tries, done = std::move(done)](Result<model::Job> answer) {
           const bool overtaken = !answer && answer.error().code == ErrorCode::Conflict &&
                                  !state::is_failed_condition(answer.error());
           if (overtaken && tries > 1) {
-            toggle_job(name, wish, options, tries - 1, done);
+            execute(request, done, tries - 1);
           } else {
             done(std::move(answer));
           }
@@ -249,11 +243,11 @@ void LeaderControl::toggle_job(const std::string& name, state::ToggleWish wish,
   });
 }
 
-void LeaderControl::delete_executions(std::string name, state::WriteOptions options, OnDone done) {
+void LeaderControl::execute(const state::DeleteExecutions& request, OnDone done) {
   store::DeleteExecutionsCommand command;
-  command.set_name(name);
+  command.set_name(request.name);
   propose_void(state::with_options(state::make_command(state::Kind::DeleteExecutions, command),
-                                   name, options),
+                                   request.name, request.options),
                std::move(done));
 }
 

@@ -22,7 +22,7 @@ class RunWaiters {
   // Each holds a connection (of 10,000) and a job's definition for as long as its run takes.
   static constexpr std::size_t kLimit = 1024;
 
-  using OnRun = state::Control::OnRun;
+  using OnRun = state::OnRun;
 
   bool is_full() const { return waiting_.size() >= kLimit; }
   bool contains(std::int64_t group) const { return waiting_.contains(group); }

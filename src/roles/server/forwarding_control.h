@@ -14,10 +14,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "coordination/rpc/client/client.h"
 #include "core/state/control.h"
@@ -53,56 +51,26 @@ class ForwardingControl final : public state::Control {
     AppliedLog& log;                             // Of this server.
     // See LeaderControl::check_may_wait() and wait_for_run().
     std::function<Result<void>()> check_may_wait;
-    std::function<void(const state::StartedRun&, OnRun)> wait_for_run;
+    std::function<void(const state::StartedRun&, state::OnRun)> wait_for_run;
     // False when this server has lost the leader, or cannot write its log.
     std::function<bool()> is_replicating = [] { return true; };
   };
   explicit ForwardingControl(Services services) : services_(std::move(services)) {}
 
-  void set_job(model::Job job, state::SetJobOptions options, state::OnJob done) override;
-  void restore_jobs(std::vector<model::Job> jobs, state::WriteOptions options,
-                    state::OnDone done) override;
-  void delete_job(std::string name, state::WriteOptions options, state::OnDone done) override;
-  void toggle_job(std::string name, state::ToggleWish wish, state::WriteOptions options,
-                  state::OnJob done) override;
-  void delete_executions(std::string name, state::WriteOptions options,
-                         state::OnDone done) override;
-  void run_job(std::string name, state::RunOptions options, OnRun done) override;
-  void cancel_runs(state::CancelWish wish, OnCount done) override;
-  void submit(state::Write write, state::OnWritten done) override;
-  void restore(state::RestoreStep step, state::OnDone done) override;
+  void handle(state::Request request, state::OnResponse done) override;
   bool is_leader() const override { return services_.local.is_leader(); }
   std::string leader_name() const override { return services_.local.leader_name(); }
 
  private:
-  // Gives a request an id that has none, so that it may be sent again.
-  state::Repeatable identified(state::Repeatable repeatable) const;
+  struct Call;
+  void attempt(std::shared_ptr<Call> call);
+  void on_response(const std::shared_ptr<Call>& call, Result<state::Response> result);
+  void watch(std::shared_ptr<Call> call, std::uint64_t turn, const std::string& address);
 
-  void run_and_wait(std::string name, state::RunOptions options, OnRun done);
   struct RunWait;
-  void wait_for_run(const state::StartedRun& run, OnRun done);
+  void wait_for_run(const state::StartedRun& run, std::uint64_t start_index,
+                    const state::OnRun& done);
   void watch_replication(const std::shared_ptr<RunWait>& wait);
-
-  template <class Done>
-  struct Call {
-    std::function<void(state::Control&, Done)> local;
-    std::function<void(rpc::Client&, const std::string& address, Done)> remote;
-    Done done;
-    std::optional<Duration> give_up_at;  // Of the failover that is in progress.
-    std::unique_ptr<Timer> again_timer;
-    std::uint64_t turn = 0;    // Answers of an earlier one are dropped.
-    Duration sent_at{0};       // For the first time.
-    Duration resend_for{0};    // From then on it may be sent again, whatever became of it.
-    bool may_be_done = false;  // By an earlier turn.
-  };
-  template <class Done>
-  void make(std::function<void(state::Control&, Done)> local,
-            std::function<void(rpc::Client&, const std::string&, Done)> remote, Done done,
-            Duration resend_for = kResendLimit);
-  template <class Done>
-  void attempt(std::shared_ptr<Call<Done>> call);
-  template <class Done>
-  void watch(std::shared_ptr<Call<Done>> call, std::uint64_t turn, const std::string& address);
 
   Services services_;
 };

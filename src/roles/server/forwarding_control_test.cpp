@@ -28,7 +28,7 @@ class ForwardingTest : public testing::Test {
   std::uint64_t applied_index_ = 0;
   AppliedLog log_{loop_, clock_, [this] { return applied_index_; }};
   Result<void> may_wait_;
-  std::vector<state::Control::OnRun> waiting_;
+  std::vector<state::OnRun> waiting_;
   std::string leader_ = "a";
   std::optional<ErrorCode> answer_;
   ForwardingControl control_{
@@ -39,7 +39,7 @@ class ForwardingTest : public testing::Test {
 };
 
 TEST_F(ForwardingTest, asks_the_next_leader_when_the_first_one_hangs) {
-  control_.delete_job("job", {}, note());
+  control_.submit(state::DeleteJob{"job"}, note());
   leader_ = "b";
   loop_.pass(ForwardingControl::kWatchPause);
   EXPECT_EQ(client_.deletions.at(1).first, "b");
@@ -52,7 +52,7 @@ TEST_F(ForwardingTest, asks_the_next_leader_when_the_first_one_hangs) {
 TEST_F(ForwardingTest, says_that_nothing_was_done_only_when_that_is_certain) {
   for (const ErrorCode first : {ErrorCode::Unavailable, ErrorCode::OutcomeUnknown}) {
     leader_ = "a";
-    control_.delete_job("job", {}, note());
+    control_.submit(state::DeleteJob{"job"}, note());
     client_.deletions.back().second(fail(first, "the connection ended"));
     stay_without_leader();
     EXPECT_EQ(answer_, first);
@@ -60,7 +60,7 @@ TEST_F(ForwardingTest, says_that_nothing_was_done_only_when_that_is_certain) {
 }
 
 TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_leader) {
-  control_.cancel_runs({}, note());
+  control_.submit(state::CancelRuns(), note());
   client_.leader_index = 1;
   client_.cancels.at(0)(1U);
   leader_ = "b";
@@ -70,7 +70,7 @@ TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_l
 }
 
 TEST_F(ForwardingTest, gives_each_failover_the_whole_time_limit) {
-  control_.delete_job("job", {}, note());
+  control_.submit(state::DeleteJob{"job"}, note());
   client_.deletions.back().second(fail(ErrorCode::Unavailable, "not established yet"));
   loop_.pass(ForwardingControl::kFailOverLimit + seconds(1));
   leader_ = "b";
@@ -84,7 +84,7 @@ TEST_F(ForwardingTest, gives_each_failover_the_whole_time_limit) {
 }
 
 TEST_F(ForwardingTest, waits_for_a_run_on_its_own_log_whenever_the_leader_changes) {
-  control_.run_job("job", {.wait = true}, note());
+  control_.submit(state::RunJob{.name = "job", .wait = true}, note());
   EXPECT_FALSE(client_.manual_runs.at(0).first.wait);
   client_.leader_index = 7;
   client_.manual_runs[0].second(state::StartedRun());
@@ -101,7 +101,7 @@ TEST_F(ForwardingTest, waits_for_a_run_on_its_own_log_whenever_the_leader_change
 }
 
 TEST_F(ForwardingTest, stops_waiting_for_a_run_when_it_is_cut_off_from_the_log) {
-  control_.run_job("job", {.wait = true}, note());
+  control_.submit(state::RunJob{.name = "job", .wait = true}, note());
   client_.manual_runs.at(0).second(state::StartedRun());
   loop_.pass(seconds(1));
   stay_without_leader();
@@ -112,7 +112,7 @@ TEST_F(ForwardingTest, stops_waiting_for_a_run_when_it_is_cut_off_from_the_log) 
 
 TEST_F(ForwardingTest, starts_no_run_that_it_could_not_wait_for) {
   may_wait_ = fail(ErrorCode::Overloaded, "too many");
-  control_.run_job("job", {.wait = true}, note());
+  control_.submit(state::RunJob{.name = "job", .wait = true}, note());
   EXPECT_TRUE(client_.manual_runs.empty());
   EXPECT_EQ(answer_, ErrorCode::Overloaded);
 }
@@ -127,7 +127,7 @@ TEST_F(ForwardingTest, does_not_delete_a_calendar_twice) {
 }
 
 TEST_F(ForwardingTest, does_not_cancel_twice) {
-  control_.cancel_runs({}, note());
+  control_.submit(state::CancelRuns(), note());
   leader_ = "b";
   loop_.pass(ForwardingControl::kWatchPause);
   EXPECT_EQ(client_.cancels.size(), 1U);

@@ -186,11 +186,11 @@ void Coordinator::merge(const std::string& server, std::vector<std::string> jobs
       if (!diff) return done(fail(diff.error()));
       auto selected = select_for_merge(*diff, jobs);
       if (!selected) return done(fail(selected.error()));
-      services_.client.restore_jobs(leader, std::move(*selected), {},
-                                    [done, name = diff->fenced_server](const Result<void>& saved) {
-                                      if (!saved) return done(fail(saved.error()));
-                                      done(name);
-                                    });
+      services_.client.submit(leader, state::RestoreJobs{std::move(*selected)},
+                              [done, name = diff->fenced_server](const Result<void>& saved) {
+                                if (!saved) return done(fail(saved.error()));
+                                done(name);
+                              });
     });
   });
 }

@@ -67,27 +67,7 @@ class WaitingCalls final : public rpc::NodeService,
   void promise(rpc::Founding, rpc::OnDone done) override { done(refusal()); }
 
   // Control.
-  void set_job(model::Job, state::SetJobOptions, state::OnJob done) override {
-    done(fail(refusal().error()));
-  }
-  void restore_jobs(std::vector<model::Job>, state::WriteOptions, state::OnDone done) override {
-    done(refusal());
-  }
-  void delete_job(std::string, state::WriteOptions, state::OnDone done) override {
-    done(refusal());
-  }
-  void toggle_job(std::string, state::ToggleWish, state::WriteOptions, state::OnJob done) override {
-    done(fail(refusal().error()));
-  }
-  void delete_executions(std::string, state::WriteOptions, state::OnDone done) override {
-    done(refusal());
-  }
-  void run_job(std::string, state::RunOptions, OnRun done) override {
-    done(fail(refusal().error()));
-  }
-  void cancel_runs(state::CancelWish, OnCount done) override { done(fail(refusal().error())); }
-  void submit(state::Write, state::OnWritten done) override { done(fail(refusal().error())); }
-  void restore(state::RestoreStep, state::OnDone done) override { done(refusal()); }
+  void handle(state::Request, state::OnResponse done) override { done(fail(refusal().error())); }
   bool is_leader() const override { return false; }
   std::string leader_name() const override { return {}; }
 

@@ -89,97 +89,10 @@ class GrpcClient final : public Client {
   void set_tls(Options::Tls tls) override { core_->channels().set_tls(std::move(tls)); }
   std::uint64_t answered_index() const override { return core_->answered_index(); }
 
-  void set_job(const std::string& address, model::Job job, state::SetJobOptions options,
-               state::OnJob done) override {
-    job_writes_.set(address, job, options, std::move(done));
-  }
-
-  void restore_jobs(const std::string& address, std::vector<model::Job> jobs,
-                    state::WriteOptions options, OnDone done) override {
-    cluster::RestoreJobsRequest message;
-    for (const model::Job& job : jobs) model::to_wire(job, message.add_jobs());
-    Metadata metadata;
-    add_write_options(options, &metadata);
-    call<Empty>(address, {Service::Cluster, "RestoreJobs"}, std::move(message),
-                without_answer<Empty>(std::move(done)), std::move(metadata));
-  }
-
-  void delete_job(const std::string& address, std::string name, state::WriteOptions options,
-                  OnDone done) override {
-    types::v1::DeleteJobRequest message;
-    message.set_job_name(std::move(name));
-    call<types::v1::DeleteJobResponse>(
-        address, {Service::Dkron, "DeleteJob"}, std::move(message),
-        without_answer<types::v1::DeleteJobResponse>(std::move(done)), metadata_of(options));
-  }
-
-  void toggle_job(const std::string& address, std::string name, state::ToggleWish wish,
-                  state::WriteOptions options, state::OnJob done) override {
-    types::v1::ToggleJobRequest message;
-    message.set_job_name(std::move(name));
-    message.set_wish(to_wire_wish(wish));
-    call<types::v1::ToggleJobResponse>(address, {Service::Dkron, "ToggleJob"}, std::move(message),
-                                       with_job<types::v1::ToggleJobResponse>(std::move(done)),
-                                       metadata_of(options));
-  }
-
-  void delete_executions(const std::string& address, std::string name, state::WriteOptions options,
-                         OnDone done) override {
-    types::v1::DeleteExecutionsRequest message;
-    message.set_job_name(std::move(name));
-    call<types::v1::DeleteExecutionsResponse>(
-        address, {Service::DkronSince41, "DeleteExecutions"}, std::move(message),
-        without_answer<types::v1::DeleteExecutionsResponse>(with_text_of_missing(std::move(done))),
-        metadata_of(options));
-  }
-
-  void submit(const std::string& address, state::Write write, state::OnWritten done) override {
-    cluster::SubmitRequest message;
-    message.set_kind(static_cast<std::uint32_t>(write.kind));
-    message.set_payload(write.payload);
-    call<cluster::SubmitResponse>(
-        address, {Service::Cluster, "Submit"}, std::move(message),
-        [this, address, write, done = std::move(done)](const Result<void>& result,
-                                                       const cluster::SubmitResponse& answer) {
-          if (result) return done(answer.payload());
-          if (result.error().code != ErrorCode::Unsupported) return done(fail(result.error()));
-          submit_as_version_1(address, write, done);
-        },
-        metadata_of(write.options));
-  }
-
-  void run_job(const std::string& address, std::string name, state::RunOptions options,
-               state::Control::OnRun done) override {
-    types::v1::RunJobRequest message;
-    message.set_job_name(std::move(name));
-    model::set_inputs(options.inputs, &message);
-    message.set_repeats(options.repeats);
-    if (!options.scheduled_at.is_zero())
-      model::set_wire_time(message.mutable_scheduled_at(), options.scheduled_at);
-    Metadata metadata = metadata_of(options.write);
-    if (options.wait) metadata.emplace_back(kWaitKey, "true");
-    if (options.respect_concurrency) metadata.emplace_back(kRespectConcurrencyKey, "true");
-    call<types::v1::RunJobResponse>(
-        address, {Service::Dkron, "RunJob"}, std::move(message),
-        [done = std::move(done)](const Result<void>& result,
-                                 const types::v1::RunJobResponse& answer) {
-          if (result) {
-            done(state::StartedRun{answer.group(), model::from_wire(answer.job())});
-          } else {
-            done(fail(result.error()));
-          }
-        },
-        std::move(metadata), options.wait ? std::nullopt : std::optional(kCallLimit));
-  }
-
-  void restore(const std::string& address, state::RestoreStep step, OnDone done) override {
-    cluster::RestoreRequest message;
-    message.set_kind(static_cast<cluster::RestoreRequest::Kind>(step.kind));
-    message.set_id(step.id);
-    message.set_page(step.page);
-    message.set_rows(std::move(step.rows));
-    call<Empty>(address, {Service::Cluster, "Restore"}, std::move(message),
-                without_answer<Empty>(std::move(done)), {}, std::nullopt);
+  void send(const std::string& address, state::Request request, state::OnResponse done) override {
+    state::visit_request(std::move(request), std::move(done), [&](auto one, auto respond) {
+      call_for(address, std::move(one), std::move(respond));
+    });
   }
 
   void deliver_result(const std::string& address, RunResult result,
@@ -319,23 +232,6 @@ class GrpcClient final : public Client {
                 without_answer<Empty>(std::move(done)), {}, kRepeatableLimit);
   }
 
-  void cancel_runs(const std::string& address, state::CancelWish wish,
-                   state::Control::OnCount done) override {
-    cluster::CancelRunsRequest message;
-    message.set_job_name(std::move(wish.job_name));
-    message.set_group(wish.group);
-    message.set_node_name(std::move(wish.node));
-    message.set_by(std::move(wish.by));
-    call<cluster::CancelRunsResponse>(
-        address, {Service::Cluster, "CancelRuns"}, std::move(message),
-        [done = std::move(done)](const Result<void>& result,
-                                 const cluster::CancelRunsResponse& answer) {
-          if (!result) return done(fail(result.error()));
-          done(answer.count());
-        },
-        metadata_of({.proof = wish.proof}));
-  }
-
   void stop_run(const std::string& address, StopOrder order, OnStopped done) override {
     cluster::StopRunRequest message;
     set_run(order.run, message.mutable_run());
@@ -418,6 +314,109 @@ class GrpcClient final : public Client {
   }
 
  private:
+  void call_for(const std::string& address, const state::SaveJob& request, state::OnJob done) {
+    job_writes_.set(address, request, std::move(done));
+  }
+
+  void call_for(const std::string& address, const state::RestoreJobs& request, OnDone done) {
+    cluster::RestoreJobsRequest message;
+    for (const model::Job& job : request.jobs) model::to_wire(job, message.add_jobs());
+    call<Empty>(address, {Service::Cluster, "RestoreJobs"}, std::move(message),
+                without_answer<Empty>(std::move(done)), metadata_of(request.options));
+  }
+
+  void call_for(const std::string& address, state::DeleteJob request, OnDone done) {
+    types::v1::DeleteJobRequest message;
+    message.set_job_name(std::move(request.name));
+    call<types::v1::DeleteJobResponse>(
+        address, {Service::Dkron, "DeleteJob"}, std::move(message),
+        without_answer<types::v1::DeleteJobResponse>(std::move(done)),
+        metadata_of(request.options));
+  }
+
+  void call_for(const std::string& address, state::ToggleJob request, state::OnJob done) {
+    types::v1::ToggleJobRequest message;
+    message.set_job_name(std::move(request.name));
+    message.set_wish(to_wire_wish(request.wish));
+    call<types::v1::ToggleJobResponse>(address, {Service::Dkron, "ToggleJob"}, std::move(message),
+                                       with_job<types::v1::ToggleJobResponse>(std::move(done)),
+                                       metadata_of(request.options));
+  }
+
+  void call_for(const std::string& address, state::DeleteExecutions request, OnDone done) {
+    types::v1::DeleteExecutionsRequest message;
+    message.set_job_name(std::move(request.name));
+    call<types::v1::DeleteExecutionsResponse>(
+        address, {Service::DkronSince41, "DeleteExecutions"}, std::move(message),
+        without_answer<types::v1::DeleteExecutionsResponse>(with_text_of_missing(std::move(done))),
+        metadata_of(request.options));
+  }
+
+  void call_for(const std::string& address, const state::Write& write, state::OnWritten done) {
+    cluster::SubmitRequest message;
+    message.set_kind(static_cast<std::uint32_t>(write.kind));
+    message.set_payload(write.payload);
+    call<cluster::SubmitResponse>(
+        address, {Service::Cluster, "Submit"}, std::move(message),
+        [this, address, write, done = std::move(done)](const Result<void>& result,
+                                                       const cluster::SubmitResponse& answer) {
+          if (result) return done(answer.payload());
+          if (result.error().code != ErrorCode::Unsupported) return done(fail(result.error()));
+          submit_as_version_1(address, write, done);
+        },
+        metadata_of(write.options));
+  }
+
+  void call_for(const std::string& address, state::RunJob request, state::OnRun done) {
+    types::v1::RunJobRequest message;
+    message.set_job_name(std::move(request.name));
+    model::set_inputs(request.inputs, &message);
+    message.set_repeats(request.repeats);
+    if (!request.scheduled_at.is_zero())
+      model::set_wire_time(message.mutable_scheduled_at(), request.scheduled_at);
+    Metadata metadata = metadata_of(request.options);
+    if (request.wait) metadata.emplace_back(kWaitKey, "true");
+    if (request.respect_concurrency) metadata.emplace_back(kRespectConcurrencyKey, "true");
+    call<types::v1::RunJobResponse>(
+        address, {Service::Dkron, "RunJob"}, std::move(message),
+        [done = std::move(done)](const Result<void>& result,
+                                 const types::v1::RunJobResponse& answer) {
+          if (result) {
+            done(state::StartedRun{answer.group(), model::from_wire(answer.job())});
+          } else {
+            done(fail(result.error()));
+          }
+        },
+        std::move(metadata), request.wait ? std::nullopt : std::optional(kCallLimit));
+  }
+
+  void call_for(const std::string& address, state::RestoreSnapshot request, OnDone done) {
+    cluster::RestoreRequest message;
+    message.set_kind(static_cast<cluster::RestoreRequest::Kind>(request.step.kind));
+    message.set_id(request.step.id);
+    message.set_page(request.step.page);
+    message.set_rows(std::move(request.step.rows));
+    call<Empty>(address, {Service::Cluster, "Restore"}, std::move(message),
+                without_answer<Empty>(std::move(done)), {}, std::nullopt);
+  }
+
+  void call_for(const std::string& address, state::CancelRuns request,
+                state::OnResponseTo<state::CancelRuns> done) {
+    cluster::CancelRunsRequest message;
+    message.set_job_name(std::move(request.name));
+    message.set_group(request.group);
+    message.set_node_name(std::move(request.node));
+    message.set_by(std::move(request.options.by));
+    call<cluster::CancelRunsResponse>(
+        address, {Service::Cluster, "CancelRuns"}, std::move(message),
+        [done = std::move(done)](const Result<void>& result,
+                                 const cluster::CancelRunsResponse& answer) {
+          if (!result) return done(fail(result.error()));
+          done(answer.count());
+        },
+        metadata_of({.proof = request.options.proof}));
+  }
+
   // The server does not know Submit, so it has done nothing.
   void submit_as_version_1(const std::string& address, const state::Write& write,
                            const state::OnWritten& done) {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordination/rpc/calls.h"
@@ -83,23 +84,13 @@ class Client : public RunClient {
   virtual std::uint64_t answered_index() const = 0;
 
   // `address` is host:port, an IPv6 host in brackets.
-  virtual void set_job(const std::string& address, model::Job job, state::SetJobOptions options,
-                       state::OnJob done) = 0;
-  virtual void restore_jobs(const std::string& address, std::vector<model::Job> jobs,
-                            state::WriteOptions options, OnDone done) = 0;
-  virtual void delete_job(const std::string& address, std::string name, state::WriteOptions options,
-                          OnDone done) = 0;
-  virtual void toggle_job(const std::string& address, std::string name, state::ToggleWish wish,
-                          state::WriteOptions options, state::OnJob done) = 0;
-  virtual void delete_executions(const std::string& address, std::string name,
-                                 state::WriteOptions options, OnDone done) = 0;
-  virtual void submit(const std::string& address, state::Write write, state::OnWritten done) = 0;
-  // With options.wait there is no deadline.
-  virtual void run_job(const std::string& address, std::string name, state::RunOptions options,
-                       state::Control::OnRun done) = 0;
-
-  // There is no deadline: the last step takes as long as a look at the whole snapshot.
-  virtual void restore(const std::string& address, state::RestoreStep step, OnDone done) = 0;
+  template <class R>
+  void submit(const std::string& address, R request, state::OnResponseTo<R> done) {
+    send(address, std::move(request), state::expect_response(std::move(done)));
+  }
+  // Implements submit(), with the RPC that every release expects for the request. Waiting for a run
+  // and restoring a snapshot have no deadline.
+  virtual void send(const std::string& address, state::Request request, state::OnResponse done) = 0;
 
   virtual void deliver_result(const std::string& address, RunResult result,
                               ServerService::OnResult done) = 0;
@@ -122,8 +113,6 @@ class Client : public RunClient {
   // `own` is what that server may know of who asks.
   virtual void standing(const std::string& address, const Standing& own, OnStanding done) = 0;
 
-  virtual void cancel_runs(const std::string& address, state::CancelWish wish,
-                           state::Control::OnCount done) = 0;
   virtual void read_output(const std::string& address, const model::RunKey& run,
                            std::uint64_t offset, std::uint64_t newest_bytes,
                            NodeService::OnOutput done) = 0;

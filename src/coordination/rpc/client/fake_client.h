@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -56,9 +57,9 @@ class FakeClient : public Client {
   Adoption last_adoption;
   Calls deletions;
   std::deque<std::pair<std::string, state::OnWritten>> writes;
-  std::deque<std::pair<state::RunOptions, state::Control::OnRun>> manual_runs;
+  std::deque<std::pair<state::RunJob, state::OnRun>> manual_runs;
   std::uint64_t leader_index = 0;  // Told with each answer.
-  std::deque<state::Control::OnCount> cancels;
+  std::deque<state::OnResponseTo<state::CancelRuns>> cancels;
   std::deque<std::pair<std::string, OnConfiguration>> configurations;
   std::deque<std::pair<std::string, OnStanding>> standings;
   std::deque<std::pair<std::string, OnStopped>> stops;  // Why, answer.
@@ -70,20 +71,19 @@ class FakeClient : public Client {
   void call_acl(const std::string&, const char*, const google::protobuf::Message&,
                 google::protobuf::Message*, OnDone) override {}
   void set_tls(Options::Tls) override {}
-  void set_job(const std::string&, model::Job, state::SetJobOptions, state::OnJob) override {}
-  void restore_jobs(const std::string&, std::vector<model::Job>, state::WriteOptions,
-                    OnDone) override {}
-  void delete_job(const std::string& to, std::string, state::WriteOptions, OnDone done) override {
-    deletions.emplace_back(to, std::move(done));
+  void send(const std::string& to, state::Request request, state::OnResponse done) override {
+    state::visit_request(std::move(request), std::move(done),
+                         [&]<class R>(const R& one, const auto& respond) {
+                           if constexpr (std::is_same_v<R, state::Write>)
+                             writes.emplace_back(to, respond);
+                           if constexpr (std::is_same_v<R, state::DeleteJob>)
+                             deletions.emplace_back(to, respond);
+                           if constexpr (std::is_same_v<R, state::RunJob>)
+                             manual_runs.emplace_back(one, respond);
+                           if constexpr (std::is_same_v<R, state::CancelRuns>)
+                             cancels.push_back(respond);
+                         });
   }
-  void toggle_job(const std::string&, std::string, state::ToggleWish, state::WriteOptions,
-                  state::OnJob) override {}
-  void delete_executions(const std::string&, std::string, state::WriteOptions, OnDone) override {}
-  void run_job(const std::string&, std::string, state::RunOptions options,
-               state::Control::OnRun done) override {
-    manual_runs.emplace_back(std::move(options), std::move(done));
-  }
-  void restore(const std::string&, state::RestoreStep, OnDone) override {}
   void deliver_result(const std::string&, RunResult, ServerService::OnResult) override {}
   void active_executions(const std::string&, Duration, OnExecutions) override {}
   void raft_configuration(const std::string& to, OnConfiguration done) override {
@@ -105,12 +105,6 @@ class FakeClient : public Client {
   }
   void promise(const std::string& to, Founding, OnDone done) override {
     promises.emplace_back(to, std::move(done));
-  }
-  void submit(const std::string& to, state::Write, state::OnWritten done) override {
-    writes.emplace_back(to, std::move(done));
-  }
-  void cancel_runs(const std::string&, state::CancelWish, state::Control::OnCount done) override {
-    cancels.push_back(std::move(done));
   }
   void stop_run(const std::string&, StopOrder order, OnStopped done) override {
     stops.emplace_back(std::move(order.why), std::move(done));

@@ -30,14 +30,13 @@ JobWrites::JobWrites(std::shared_ptr<ClientCore> core, Metadata metadata)
     : core_(std::move(core)), metadata_(std::move(metadata)) {}
 JobWrites::~JobWrites() = default;
 
-void JobWrites::set(const std::string& address, const model::Job& job,
-                    const state::SetJobOptions& options, state::OnJob done) {
+void JobWrites::set(const std::string& address, const state::SaveJob& request, state::OnJob done) {
   auto write = std::make_unique<Write>();
   write->done = std::move(done);
-  model::to_wire(job, write->message.mutable_job());
+  model::to_wire(request.job, write->message.mutable_job());
   Metadata texts;
-  add_write_options(options.write, &texts);
-  if (options.is_restore) texts.emplace_back(kRestoreKey, "true");
+  add_write_options(request.options, &texts);
+  if (request.is_restore) texts.emplace_back(kRestoreKey, "true");
   write->message.mutable_options()->insert(texts.begin(), texts.end());
   Lane& lane = lanes_[address];
   lane.waiting.push_back(std::move(write));

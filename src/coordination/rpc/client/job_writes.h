@@ -25,8 +25,7 @@ class JobWrites {
 
   JobWrites(std::shared_ptr<ClientCore> core, Metadata metadata);
   ~JobWrites();
-  void set(const std::string& address, const model::Job& job, const state::SetJobOptions& options,
-           state::OnJob done);
+  void set(const std::string& address, const state::SaveJob& request, state::OnJob done);
 
  private:
   struct Write;

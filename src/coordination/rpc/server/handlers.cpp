@@ -204,19 +204,17 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<types::v1::SetJobRequest>(call, bytes);
   if (!request) return;
   if (!request->has_job()) return refuse(call, "the job is missing");
-  state::SetJobOptions options;
-  options.is_restore = call->info().is_server && call->metadata(kRestoreKey) == "true";
-  options.write = write_options_of(call);
-  model::Job job = model::from_wire(request->job());
-  state::set_default_owner(call->grant().principal(), &job);
+  state::SaveJob save{model::from_wire(request->job()), write_options_of(call),
+                      call->info().is_server && call->metadata(kRestoreKey) == "true"};
+  state::set_default_owner(call->grant().principal(), &save.job);
   ServerService::StoreCheck check;
   if (!call->grant().principal().is_admin)
-    check = [grant = call->grant(), job](auto& rows) {
+    check = [grant = call->grant(), job = save.job](auto& rows) {
       return state::authorize_save(rows, grant, job);
     };
-  after_check(call, std::move(check), [call, job = std::move(job), options](ServerService& server) {
+  after_check(call, std::move(check), [call, save = std::move(save)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .set_job(job, options, [call](const Result<model::Job>& stored) {
+        .submit(save, [call](const Result<model::Job>& stored) {
           if (stored) {
             reply_job<types::v1::SetJobResponse>(call, *stored);
           } else {
@@ -240,13 +238,14 @@ void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
       job.name = name;
       if (found) job = *found;
       state->server->control(call->info().is_forwarded)
-          .delete_job(name, write_options_of(call), [call, job](const Result<void>& done) {
-            if (done) {
-              reply_job<types::v1::DeleteJobResponse>(call, job);
-            } else {
-              call->fail(done.error(), text_of_apply("DeleteJob", done.error()));
-            }
-          });
+          .submit(state::DeleteJob{name, write_options_of(call)},
+                  [call, job](const Result<void>& done) {
+                    if (done) {
+                      reply_job<types::v1::DeleteJobResponse>(call, job);
+                    } else {
+                      call->fail(done.error(), text_of_apply("DeleteJob", done.error()));
+                    }
+                  });
     });
   });
 }
@@ -254,25 +253,25 @@ void Handlers::delete_job(const CallPtr& call, const ByteBuffer& bytes) const {
 void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<types::v1::RunJobRequest>(call, bytes);
   if (!request) return;
-  state::RunOptions options;
-  options.wait = call->metadata(kWaitKey) == "true";
-  options.respect_concurrency = call->metadata(kRespectConcurrencyKey) == "true";
-  options.inputs = model::get_inputs(*request);
-  options.repeats = request->repeats();
-  options.scheduled_at = model::get_wire_time(request->scheduled_at());
-  options.write = write_options_of(call);
+  state::RunJob start{request->job_name()};
+  start.wait = call->metadata(kWaitKey) == "true";
+  start.respect_concurrency = call->metadata(kRespectConcurrencyKey) == "true";
+  start.inputs = model::get_inputs(*request);
+  start.repeats = request->repeats();
+  start.scheduled_at = model::get_wire_time(request->scheduled_at());
+  start.options = write_options_of(call);
   const auth::Grant& grant = call->grant();
-  if (!grant.principal().is_admin && (!options.repeats.empty() || !options.scheduled_at.is_zero()))
+  if (!grant.principal().is_admin && (!start.repeats.empty() || !start.scheduled_at.is_zero()))
     return call->fail(
         auth::deny(grant.principal(), "must use the REST API to replay a run").value());
   ServerService::StoreCheck check;
-  if (state::needs_store(grant, options.inputs)) {
-    check = [grant, name = request->job_name(), inputs = options.inputs](auto& rows) {
+  if (state::needs_store(grant, start.inputs)) {
+    check = [grant, name = request->job_name(), inputs = start.inputs](auto& rows) {
       return state::authorize_inputs(rows, grant, name, inputs);
     };
   }
   after_check(
-      call, std::move(check), [call, name = request->job_name(), options](ServerService& server) {
+      call, std::move(check), [call, name = request->job_name(), start](ServerService& server) {
         const auto done = [call, name](const Result<state::StartedRun>& run) {
           if (!run) {
             const bool is_missing = run.error().code == ErrorCode::NotFound;
@@ -289,7 +288,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
           response.set_group(run->group);
           call->reply(response);
         };
-        server.control(call->info().is_forwarded).run_job(name, options, done);
+        server.control(call->info().is_forwarded).submit(start, done);
       });
 }
 
@@ -298,18 +297,19 @@ void Handlers::delete_executions(const CallPtr& call, const ByteBuffer& bytes) c
   if (!request) return;
   on_loop(call, [call, name = request->job_name(), state = state_](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .delete_executions(name, write_options_of(call), [=](const Result<void>& done) {
-          if (!done) {
-            call->fail(done.error(), text_of_apply("DeleteExecutions", done.error()));
-            return;
-          }
-          if (state->server == nullptr) return;
-          state->server->find_job(name, [call, name](const Result<model::Job>& found) {
-            model::Job job;
-            job.name = name;
-            reply_job<types::v1::DeleteExecutionsResponse>(call, found ? *found : job);
-          });
-        });
+        .submit(state::DeleteExecutions{name, write_options_of(call)},
+                [=](const Result<void>& done) {
+                  if (!done) {
+                    call->fail(done.error(), text_of_apply("DeleteExecutions", done.error()));
+                    return;
+                  }
+                  if (state->server == nullptr) return;
+                  state->server->find_job(name, [call, name](const Result<model::Job>& found) {
+                    model::Job job;
+                    job.name = name;
+                    reply_job<types::v1::DeleteExecutionsResponse>(call, found ? *found : job);
+                  });
+                });
   });
 }
 
@@ -319,13 +319,14 @@ void Handlers::toggle_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const state::ToggleWish wish = to_wish(request->wish());
   on_loop(call, [call, name = request->job_name(), wish](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .toggle_job(name, wish, write_options_of(call), [call](const Result<model::Job>& job) {
-          if (job) {
-            reply_job<types::v1::ToggleJobResponse>(call, *job);
-          } else {
-            call->fail(job.error(), text_of_missing(job.error()));
-          }
-        });
+        .submit(state::ToggleJob{name, wish, write_options_of(call)},
+                [call](const Result<model::Job>& job) {
+                  if (job) {
+                    reply_job<types::v1::ToggleJobResponse>(call, *job);
+                  } else {
+                    call->fail(job.error(), text_of_missing(job.error()));
+                  }
+                });
   });
 }
 
@@ -469,7 +470,8 @@ void Handlers::restore(const CallPtr& call, const ByteBuffer& bytes) const {
   state::RestoreStep step{static_cast<state::RestoreStep::Kind>(request->kind()), request->id(),
                           request->page(), std::move(*request->mutable_rows())};
   on_loop(call, [call, step = std::move(step)](ServerService& server) {
-    server.control(call->info().is_forwarded).restore(step, reply_empty(call));
+    server.control(call->info().is_forwarded)
+        .submit(state::RestoreSnapshot{step}, reply_empty(call));
   });
 }
 
@@ -480,7 +482,7 @@ void Handlers::restore_jobs(const CallPtr& call, const ByteBuffer& bytes) const 
   for (const auto& job : request->jobs()) jobs.push_back(model::from_wire(job));
   on_loop(call, [call, jobs = std::move(jobs)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .restore_jobs(jobs, write_options_of(call), reply_empty(call));
+        .submit(state::RestoreJobs{jobs, write_options_of(call)}, reply_empty(call));
   });
 }
 
@@ -488,18 +490,17 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::SetJobsRequest>(call, bytes);
   if (!request) return;
   if (request->writes().empty()) return refuse(call, "the request contains no writes");
-  std::vector<std::pair<model::Job, state::SetJobOptions>> writes;
+  std::vector<state::SaveJob> writes;
   writes.reserve(static_cast<std::size_t>(request->writes_size()));
   for (const auto& write : request->writes()) {
     const auto option = [&write](const char* key) {
       const auto found = write.options().find(key);
       return found == write.options().end() ? std::string() : found->second;
     };
-    writes.emplace_back(
-        model::from_wire(write.job()),
-        state::SetJobOptions{option(kRestoreKey) == "true",
-                             read_write_options(option(kOnlyIfKey), option(kRepeatableKey),
-                                                option(kByKey), option(kProofKey))});
+    writes.push_back({model::from_wire(write.job()),
+                      read_write_options(option(kOnlyIfKey), option(kRepeatableKey), option(kByKey),
+                                         option(kProofKey)),
+                      option(kRestoreKey) == "true"});
   }
   on_loop(call, [call, writes = std::move(writes)](ServerService& server) mutable {
     const auto response = std::make_shared<cluster::SetJobsResponse>();
@@ -508,12 +509,12 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
     state::Control& control = server.control(call->info().is_forwarded);
     server.together([&] {
       int i = 0;
-      for (auto& [job, options] : writes) {
-        control.set_job(std::move(job), std::move(options),
-                        [call, response, open, i = i++](const Result<model::Job>& stored) {
-                          set_outcome(stored, response->mutable_outcomes(i));
-                          if (--*open == 0) call->reply(*response);
-                        });
+      for (state::SaveJob& save : writes) {
+        control.submit(std::move(save),
+                       [call, response, open, i = i++](const Result<model::Job>& stored) {
+                         set_outcome(stored, response->mutable_outcomes(i));
+                         if (--*open == 0) call->reply(*response);
+                       });
       }
     });
   });

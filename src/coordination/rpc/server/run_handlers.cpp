@@ -12,11 +12,13 @@ namespace dkron::rpc {
 void Handlers::cancel_runs(const CallPtr& call, const grpc::ByteBuffer& bytes) const {
   const auto request = parse<v1::CancelRunsRequest>(call, bytes);
   if (!request) return;
-  state::CancelWish wish{request->job_name(), request->group(), request->node_name(), request->by(),
-                         call->metadata(kProofKey)};
-  on_loop(call, [call, wish = std::move(wish)](ServerService& server) {
+  state::CancelRuns cancel{request->job_name(),
+                           request->group(),
+                           request->node_name(),
+                           {.by = request->by(), .proof = call->metadata(kProofKey)}};
+  on_loop(call, [call, cancel = std::move(cancel)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .cancel_runs(wish, [call](const Result<std::uint32_t>& count) {
+        .submit(cancel, [call](const Result<std::uint32_t>& count) {
           if (!count) return call->fail(count.error());
           v1::CancelRunsResponse response;
           response.set_count(*count);

@@ -117,13 +117,14 @@ void Api::add_restore_routes() {
       if (kind == Kind::Rows) step.page = read_number(exchange->parameter(1));
       if (kind == Kind::Finish) step.page = read_number(exchange->query("pages"));
       if (kind == Kind::Rows) step.rows = exchange->request().body;
-      services_.control.restore(std::move(step), [exchange](const Result<void>& done) {
-        if (done) {
-          exchange->json(200, "{}");
-        } else {
-          exchange->error(done.error());
-        }
-      });
+      services_.control.submit(state::RestoreSnapshot{std::move(step)},
+                               [exchange](const Result<void>& done) {
+                                 if (done) {
+                                   exchange->json(200, "{}");
+                                 } else {
+                                   exchange->error(done.error());
+                                 }
+                               });
     });
   };
   add(net::Method::Post, "/v1/snapshot/restore/:id", Kind::Begin);

@@ -85,8 +85,8 @@ void Api::save_job(const ExchangePtr& exchange, model::Job job, std::vector<std:
   }
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
-  services_.control.set_job(
-      std::move(job), {false, *options},
+  services_.control.submit(
+      state::SaveJob{std::move(job), *options},
       [this, exchange, warnings = std::move(warnings),
        repeatable = options->repeatable](const Result<model::Job>& stored) {
         if (!stored) return answer_refusal(exchange, stored.error());
@@ -96,8 +96,8 @@ void Api::save_job(const ExchangePtr& exchange, model::Job job, std::vector<std:
         run_options.repeatable = continued(repeatable, 1);
         exchange->audit().detail = "with runoncreate";
         // The answer waits for the launch, which a crash behind it would lose without a word.
-        services_.control.run_job(
-            stored->name, {false, false, run_options},
+        services_.control.submit(
+            state::RunJob{.name = stored->name, .options = run_options},
             [this, exchange, warnings = warnings,
              job = *stored](const Result<state::StartedRun>& run) mutable {
               if (!run) {
@@ -127,13 +127,14 @@ void Api::delete_job(const ExchangePtr& exchange) {
     auto job = read_job(e, e->parameter(0), [this](const ExchangePtr& late) { delete_job(late); });
     if (!job) return;
     services_.loop.post([this, e, options, job = std::move(*job)] {
-      services_.control.delete_job(job.name, options, [this, e, job](const Result<void>& done) {
-        if (done) {
-          answer_stored(e, 200, job);
-        } else {
-          e->error(done.error());
-        }
-      });
+      services_.control.submit(state::DeleteJob{job.name, options},
+                               [this, e, job](const Result<void>& done) {
+                                 if (done) {
+                                   answer_stored(e, 200, job);
+                                 } else {
+                                   e->error(done.error());
+                                 }
+                               });
     });
   });
 }
@@ -146,14 +147,14 @@ void Api::run_job(const ExchangePtr& exchange) {
   if (const auto more =
           *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
     add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
-  const state::RunOptions options{exchange->flag("respect_concurrency"), exchange->flag("wait"),
-                                  *write, std::move(*inputs)};
+  const state::RunJob request{exchange->parameter(0), exchange->flag("respect_concurrency"),
+                              exchange->flag("wait"), *write, std::move(*inputs)};
   after_check(
-      exchange, state::needs_store(exchange->grant(), options.inputs),
-      [exchange, inputs = options.inputs](const store::Reader& reader) {
+      exchange, state::needs_store(exchange->grant(), request.inputs),
+      [exchange, inputs = request.inputs](const store::Reader& reader) {
         return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
       },
-      [this, exchange, options] { start_run(exchange, exchange->parameter(0), options); });
+      [this, exchange, request] { start_run(exchange, request); });
 }
 
 void Api::repeat_run(const ExchangePtr& exchange) {
@@ -165,17 +166,14 @@ void Api::repeat_run(const ExchangePtr& exchange) {
     return exchange->error(auth::deny(grant.principal(), auth::Capability::Logs, name).value());
   find_run(exchange, [this, write = *write](const ExchangePtr& e, const model::Job& job,
                                             const model::Execution& run) {
-    start_run(e, job.name,
-              {e->flag("respect_concurrency"), e->flag("wait"), write, run.inputs, run.id(),
-               run.scheduled_at});
+    start_run(e, {job.name, e->flag("respect_concurrency"), e->flag("wait"), write, run.inputs,
+                  run.id(), run.scheduled_at});
   });
 }
 
-void Api::start_run(const ExchangePtr& exchange, const std::string& name,
-                    const state::RunOptions& options) {
-  services_.control.run_job(
-      name, options,
-      [this, exchange, wait = options.wait](const Result<state::StartedRun>& started) {
+void Api::start_run(const ExchangePtr& exchange, const state::RunJob& request) {
+  services_.control.submit(
+      request, [this, exchange, wait = request.wait](const Result<state::StartedRun>& started) {
         if (!started) return exchange->error(started.error());
         exchange->add_header("Location", exchange->request().target);
         exchange->add_header("X-Dkron-Group", std::to_string(started->group));
@@ -198,12 +196,12 @@ void Api::toggle_job(const ExchangePtr& exchange) {
   if (exchange->has_query("disabled")) {
     wish = exchange->flag("disabled") ? state::ToggleWish::Disable : state::ToggleWish::Enable;
   }
-  services_.control.toggle_job(exchange->parameter(0), wish, *options,
-                               [this, exchange](const Result<model::Job>& job) {
-                                 if (!job) return exchange->error(job.error());
-                                 exchange->add_header("Location", exchange->request().target);
-                                 answer_stored(exchange, 200, *job);
-                               });
+  services_.control.submit(state::ToggleJob{exchange->parameter(0), wish, *options},
+                           [this, exchange](const Result<model::Job>& job) {
+                             if (!job) return exchange->error(job.error());
+                             exchange->add_header("Location", exchange->request().target);
+                             answer_stored(exchange, 200, *job);
+                           });
 }
 
 void Api::add_job_routes() {

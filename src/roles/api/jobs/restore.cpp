@@ -64,7 +64,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
     if (writes_.empty()) return true;
     return file_.tree_end(next_ - 1) == next_ && writes_.size() < kWritesAtOnce &&
            next_ - writes_.front().first < kJobsPerWrite &&
-           bytes_in_progress_ < state::Control::kJobsLimitBytes;
+           bytes_in_progress_ < state::RestoreJobs::kLimitBytes;
   }
 
   void send_next() {
@@ -75,7 +75,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       if (file_.is_oversized(next_)) break;
       model::Job job = file_.job(next_);
       const std::size_t size = model::to_definition(job).ByteSizeLong() + job.status.size();
-      if (!jobs.empty() && write.size_bytes + size > state::Control::kJobsLimitBytes) break;
+      if (!jobs.empty() && write.size_bytes + size > state::RestoreJobs::kLimitBytes) break;
       write.size_bytes += size;
       jobs.push_back(std::move(job));
     }
@@ -96,12 +96,11 @@ class Restore : public std::enable_shared_from_this<Restore> {
     if (unavailable_) return done(fail(*unavailable_));
     // Without authentication the history says only that the job was restored.
     const bool is_known = caller_->kind != auth::Principal::Kind::Anonymous;
-    services_.control.restore_jobs(std::move(jobs),
-                                   {{},
-                                    continued(options_.repeatable, ++writes_sent_),
-                                    is_known ? options_.by : "",
-                                    options_.proof},
-                                   std::move(done));
+    const state::WriteOptions options{{},
+                                      continued(options_.repeatable, ++writes_sent_),
+                                      is_known ? options_.by : "",
+                                      options_.proof};
+    services_.control.submit(state::RestoreJobs{std::move(jobs), options}, std::move(done));
   }
 
   void report(const Write& write) {

@@ -77,11 +77,10 @@ void Api::cancel_all(const ExchangePtr& exchange, const std::set<std::string>& j
   const auto count = std::make_shared<Count>(Count{exchange, jobs.size(), 0, 0, {}});
   if (jobs.empty()) return count->answer();
   const std::string node(exchange->query("node"));
-  const std::string by = caller_of(*exchange);
-  const std::string& proof = exchange->grant().principal().proof;
+  const state::WriteOptions options = caller_options(*exchange);
   for (const std::string& job : jobs) {
-    services_.control.cancel_runs({job, 0, node, by, proof},
-                                  [count](const auto& ended) { count->take(ended); });
+    services_.control.submit(state::CancelRuns{job, 0, node, options},
+                             [count](const auto& ended) { count->take(ended); });
   }
 }
 

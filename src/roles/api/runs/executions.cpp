@@ -147,14 +147,14 @@ void Api::add_execution_routes() {
               auth::on_job(auth::Capability::Write), [this](const ExchangePtr& exchange) {
                 const auto options = read_write_options(*exchange);
                 if (!options) return exchange->error(options.error());
-                services_.control.delete_executions(exchange->parameter(0), *options,
-                                                    [this, exchange](const Result<void>& done) {
-                                                      if (!done) {
-                                                        exchange->error(done.error());
-                                                      } else {
-                                                        answer_written_job(exchange);
-                                                      }
-                                                    });
+                services_.control.submit(state::DeleteExecutions{exchange->parameter(0), *options},
+                                         [this, exchange](const Result<void>& done) {
+                                           if (!done) {
+                                             exchange->error(done.error());
+                                           } else {
+                                             answer_written_job(exchange);
+                                           }
+                                         });
               });
 
   router_.add(

@@ -23,7 +23,7 @@ TEST_F(ExecutionsTest, a_replay_asks_for_what_the_run_had) {
   const auto run = state::list_executions(bench_.store.reader(), job, 1).value().at(0);
   ask(Method::Post, "/v1/jobs/a/executions/" + run.id() + "/replay?respect_concurrency=true");
   ASSERT_EQ(control_.runs.size(), 1U);
-  const state::RunOptions& options = control_.runs[0];
+  const state::RunJob& options = control_.runs[0];
   EXPECT_EQ(options.inputs->args, std::vector<std::string>{"x"});
   EXPECT_EQ(options.repeats, run.id());
   EXPECT_EQ(options.scheduled_at, at(kStart));

@@ -189,24 +189,23 @@ void Api::find_run(const ExchangePtr& exchange, OnRun found) {
   });
 }
 
-void Api::cancel_runs(const ExchangePtr& exchange, state::CancelWish wish) {
-  wish.job_name = exchange->parameter(0);
-  wish.by = caller_of(*exchange);
-  wish.proof = exchange->grant().principal().proof;
+void Api::cancel_runs(const ExchangePtr& exchange, std::int64_t group, const std::string& node) {
+  const state::CancelRuns request{exchange->parameter(0), group, node, caller_options(*exchange)};
   const auto answer = [exchange](std::uint32_t count) {
     exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
   };
-  const bool is_whole_job = wish.group == 0;
-  services_.control.cancel_runs(wish, [this, exchange, answer, is_whole_job,
-                                       wish](const Result<std::uint32_t>& count) {
+  const bool is_whole_job = group == 0;
+  services_.control.submit(request, [this, exchange, answer, is_whole_job,
+                                     request](const Result<std::uint32_t>& count) {
     if (count) return answer(*count);
     const Error error = count.error();
     const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
     if (!has_none || !is_whole_job) return exchange->error(error);
-    services_.runs.cancel_jobless(wish.job_name, wish.by, [exchange, answer, error](auto ended) {
-      if (ended == 0) return exchange->error(error);
-      answer(ended);
-    });
+    services_.runs.cancel_jobless(request.name, request.options.by,
+                                  [exchange, answer, error](auto ended) {
+                                    if (ended == 0) return exchange->error(error);
+                                    answer(ended);
+                                  });
   });
 }
 
@@ -240,7 +239,7 @@ void Api::follow(const ExchangePtr& exchange, model::Job job, const model::Execu
 
 void Api::add_live_run_routes() {
   router_.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
-              [this](const ExchangePtr& exchange) { cancel_runs(exchange, {}); });
+              [this](const ExchangePtr& exchange) { cancel_runs(exchange, 0, ""); });
   router_.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
               auth::on_job(auth::Capability::Cancel), [this](const ExchangePtr& exchange) {
                 find_run(exchange, [this](const ExchangePtr& e, const model::Job&,
@@ -248,7 +247,7 @@ void Api::add_live_run_routes() {
                   if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
                     e->error(409, "execution " + run.id() + " has already finished");
                   } else {
-                    cancel_runs(e, {"", run.group, run.node_name, ""});
+                    cancel_runs(e, run.group, run.node_name);
                   }
                 });
               });
