@@ -1,5 +1,5 @@
 // The description of the API for programs (openapi.json, embedded by openapi_file.S).
-#include "roles/api/api.h"
+#include "roles/api/routes.h"
 
 extern "C" {
 extern const char dkron_openapi_json[], dkron_openapi_json_end[];
@@ -7,11 +7,11 @@ extern const char dkron_openapi_json[], dkron_openapi_json_end[];
 
 namespace dkron::api {
 
-void Api::add_openapi_route() {
-  router_.add(net::Method::Get, "/v1/openapi.json", auth::kAuthenticated,
-              [](const ExchangePtr& exchange) {
-                exchange->json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
-              });
+void add_openapi_route(Router& router) {
+  router.add(net::Method::Get, "/v1/openapi.json", auth::kAuthenticated,
+             [](const ExchangePtr& exchange) {
+               exchange->json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
+             });
 }
 
 }  // namespace dkron::api

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -66,6 +67,15 @@ class Router {
   void add_tree(std::string prefix, auth::Rule rule, RouteHandler handler,
                 RouteOptions options = {});
 
+  // Makes an object that handlers share. It lives as long as the routes.
+  template <class T, class... Arguments>
+  T& make_state(Arguments&&... arguments) {
+    const auto object = std::make_shared<T>(std::forward<Arguments>(arguments)...);
+    states_.push_back(object);
+    return *object;
+  }
+  const Guard& guard() const { return guard_; }
+
   // Called with the pattern of each GET route that is about to read locally. An error becomes the
   // response.
   using ReadCheck = std::function<Result<void>(std::string_view route)>;
@@ -113,6 +123,7 @@ class Router {
   CatchUp catch_up_;
   OnAnswered on_answered_;
   ReadCheck read_check_;
+  std::vector<std::shared_ptr<void>> states_;
   std::vector<Route> routes_;
 };
 

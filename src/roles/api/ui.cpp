@@ -4,7 +4,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/net/http/gzip.h"
-#include "roles/api/api.h"
+#include "roles/api/routes.h"
 
 extern "C" {
 extern const char dkron_ui_pack[], dkron_ui_pack_end[];
@@ -76,11 +76,11 @@ net::Response answer(const File& file, bool may_change, bool takes_gzip) {
 
 }  // namespace
 
-void Api::add_ui_routes() {
+void add_ui_routes(Router& router) {
   static const Files kFiles =
       read_pack({dkron_ui_pack, static_cast<std::size_t>(dkron_ui_pack_end - dkron_ui_pack)});
   // With tokens the UI has a login page. With only a password, the browser asks for it.
-  const auth::Authenticator& authenticator = guard_.access().authenticator;
+  const auth::Authenticator& authenticator = router.guard().access().authenticator;
   const auth::Rule rule = authenticator.is_acl_enabled() ? auth::kOpen : auth::kAuthenticated;
   const auto serve = [](const ExchangePtr& exchange) {
     const std::string& path = exchange->parameter(0);
@@ -91,7 +91,7 @@ void Api::add_ui_routes() {
     const bool may_change = found == kFiles.end() || !path.starts_with("assets/");
     exchange->send(answer(file, may_change, net::accepts_gzip(exchange->request().headers)));
   };
-  router_.add_tree("/ui/", rule, serve, {.audience = RouteOptions::Audience::Page});
+  router.add_tree("/ui/", rule, serve, {.audience = RouteOptions::Audience::Page});
 }
 
 }  // namespace dkron::api

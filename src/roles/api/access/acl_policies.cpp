@@ -2,10 +2,9 @@
 #include <boost/json.hpp>
 
 #include "lib/base/text/saved_text.h"
-#include "roles/api/api.h"
+#include "roles/api/access/routes.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/warnings.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -42,19 +41,20 @@ boost::json::object policy_json(const std::string& name, const std::string& rule
 
 }  // namespace
 
-void Api::add_policy_routes() {
+void add_policy_routes(Router& router, state::AccessAdmin& admin) {
   using net::Method;
-  const auth::AccessTable& table = guard_.access().authenticator.table();
-  add_acl_route(Method::Get, "/v1/acl/policies", auth::kAdmin, [&table](const ExchangePtr& e) {
-    boost::json::array body;
-    for (const std::string& name : table.policy_names())
-      body.push_back(policy_json(name, table.find_policy(name)->text, table.is_builtin(name)));
-    e->add_header("X-Total-Count", std::to_string(body.size()));
-    e->json(200, boost::json::serialize(body));
-  });
+  const auth::AccessTable& table = router.guard().access().authenticator.table();
+  add_acl_route(
+      router, Method::Get, "/v1/acl/policies", auth::kAdmin, [&table](const ExchangePtr& e) {
+        boost::json::array body;
+        for (const std::string& name : table.policy_names())
+          body.push_back(policy_json(name, table.find_policy(name)->text, table.is_builtin(name)));
+        e->add_header("X-Total-Count", std::to_string(body.size()));
+        e->json(200, boost::json::serialize(body));
+      });
 
   add_acl_route(
-      Method::Get, "/v1/acl/policies/:name", auth::kAdmin, [&table](const ExchangePtr& e) {
+      router, Method::Get, "/v1/acl/policies/:name", auth::kAdmin, [&table](const ExchangePtr& e) {
         const std::string& name = e->parameter(0);
         const auth::PolicyPtr policy = table.find_policy(name);
         if (policy == nullptr) return e->error(404, "policy " + name + " not found");
@@ -62,11 +62,11 @@ void Api::add_policy_routes() {
                 boost::json::serialize(policy_json(name, policy->text, table.is_builtin(name))));
       });
 
-  const auto save = [this](const ExchangePtr& e) {
+  const auto save = [&admin](const ExchangePtr& e) {
     const auto wanted = read_policy_request(*e);
     if (!wanted) return e->error(wanted.error());
     e->audit().target = wanted->name;
-    access_admin_.save_policy(
+    admin.save_policy(
         wanted->name, wanted->rules, caller_options(*e),
         [e, saved = *wanted](const Result<std::vector<std::string>>& warnings) {
           if (!warnings) return e->error(warnings.error());
@@ -74,17 +74,15 @@ void Api::add_policy_routes() {
           e->json(200, boost::json::serialize(policy_json(saved.name, saved.rules, false)));
         });
   };
-  add_acl_route(Method::Post, "/v1/acl/policies", auth::kAdmin, save);
-  add_acl_route(Method::Post, "/v1/acl/policies/:name", auth::kAdmin, save);
-  add_acl_route(Method::Put, "/v1/acl/policies/:name", auth::kAdmin, save);
+  add_acl_route(router, Method::Post, "/v1/acl/policies", auth::kAdmin, save);
+  add_acl_route(router, Method::Post, "/v1/acl/policies/:name", auth::kAdmin, save);
+  add_acl_route(router, Method::Put, "/v1/acl/policies/:name", auth::kAdmin, save);
 
-  add_acl_route(
-      Method::Delete, "/v1/acl/policies/:name", auth::kAdmin, [this](const ExchangePtr& e) {
-        e->audit().target = e->parameter(0);
-        access_admin_.delete_policy(
-            e->parameter(0), caller_options(*e),
-            [e](const Result<void>& done) { done ? e->json(200, "{}") : e->error(done.error()); });
-      });
+  add_acl_route(router, Method::Delete, "/v1/acl/policies/:name", auth::kAdmin,
+                [&admin](const ExchangePtr& e) {
+                  e->audit().target = e->parameter(0);
+                  admin.delete_policy(e->parameter(0), caller_options(*e), respond_when_done(e));
+                });
 }
 
 }  // namespace dkron::api

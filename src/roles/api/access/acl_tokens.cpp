@@ -1,11 +1,10 @@
 // /v1/acl/bootstrap, /v1/acl/tokens and /v1/acl/self.
 #include <boost/json.hpp>
 
+#include "roles/api/access/routes.h"
 #include "roles/api/access/token_request.h"
-#include "roles/api/api.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/paging.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -49,19 +48,7 @@ const char* principal_kind_name(auth::Principal::Kind kind) {
   }
 }
 
-}  // namespace
-
-void Api::add_acl_route(net::Method method, const std::string& pattern, auth::Rule rule,
-                        RouteHandler handler) {
-  router_.add(method, pattern, rule, [this, handler = std::move(handler)](const ExchangePtr& e) {
-    if (!guard_.access().authenticator.is_acl_enabled())
-      return e->error(409, "the ACL system is off on this server; start it with --acl-enabled");
-    e->add_header("Cache-Control", "no-store");
-    handler(e);
-  });
-}
-
-void Api::answer_self(const ExchangePtr& exchange) {
+void answer_self(const Router& router, const ExchangePtr& exchange) {
   const auth::Principal& caller = exchange->grant().principal();
   boost::json::object jobs;
   for (const net::QueryParameter& parameter : exchange->request().query) {
@@ -80,71 +67,90 @@ void Api::answer_self(const ExchangePtr& exchange) {
       {"admin", caller.is_admin},
       {"policies", boost::json::value_from(caller.policy_names)},
       {"expire_time", time_or_null(caller.expires_at)},
-      {"acl_enabled", guard_.access().authenticator.is_acl_enabled()},
+      {"acl_enabled", router.guard().access().authenticator.is_acl_enabled()},
       {"routes",
-       boost::json::value_from(router_.routes_allowed_to(exchange->grant().shared_principal()))},
+       boost::json::value_from(router.routes_allowed_to(exchange->grant().shared_principal()))},
       {"jobs", std::move(jobs)}};
   exchange->add_header("Cache-Control", "no-store");
   exchange->json(200, boost::json::serialize(body));
 }
 
-void Api::add_token_routes() {
+}  // namespace
+
+void add_acl_route(Router& router, net::Method method, const std::string& pattern, auth::Rule rule,
+                   RouteHandler handler) {
+  router.add(method, pattern, rule, [&router, handler = std::move(handler)](const ExchangePtr& e) {
+    if (!router.guard().access().authenticator.is_acl_enabled())
+      return e->error(409, "the ACL system is off on this server; start it with --acl-enabled");
+    e->add_header("Cache-Control", "no-store");
+    handler(e);
+  });
+}
+
+void add_token_routes(Router& router, const Services& services, state::AccessAdmin& admin) {
   using net::Method;
-  const auth::Authenticator& authenticator = guard_.access().authenticator;
+  const auth::Authenticator& authenticator = router.guard().access().authenticator;
   const auth::AccessTable& table = authenticator.table();
-  router_.add(Method::Get, "/v1/acl/self", auth::kAuthenticated,
-              [this](const ExchangePtr& e) { answer_self(e); });
+  router.add(Method::Get, "/v1/acl/self", auth::kAuthenticated,
+             [&router](const ExchangePtr& e) { answer_self(router, e); });
 
   const auth::Rule to_bootstrap = authenticator.has_password() ? auth::kAdmin : auth::kOpen;
-  add_acl_route(Method::Post, "/v1/acl/bootstrap", to_bootstrap, [this](const ExchangePtr& e) {
-    const auto name =
-        read_json_fields(e->request().body, {"name"}).and_then([](const auto& fields) {
-          return string_field(fields, "name");
-        });
-    if (!name) return e->error(name.error());
-    access_admin_.bootstrap({{.name = *name}}, caller_options(*e),
-                            respond_with_secret(e, services_.clock.wall()));
-  });
+  add_acl_route(
+      router, Method::Post, "/v1/acl/bootstrap", to_bootstrap,
+      [&services, &admin](const ExchangePtr& e) {
+        const auto name =
+            read_json_fields(e->request().body, {"name"}).and_then([](const auto& fields) {
+              return string_field(fields, "name");
+            });
+        if (!name) return e->error(name.error());
+        admin.bootstrap({{.name = *name}}, caller_options(*e),
+                        respond_with_secret(e, services.clock.wall()));
+      });
 
-  add_acl_route(Method::Post, "/v1/acl/tokens", auth::kAdmin, [this](const ExchangePtr& e) {
-    const Instant now = services_.clock.wall();
-    auto wanted = read_token_request(e->request().body, now);
-    if (!wanted) return e->error(wanted.error());
-    access_admin_.save_token({std::move(*wanted)}, caller_options(*e), respond_with_secret(e, now));
-  });
-
-  add_acl_route(Method::Get, "/v1/acl/tokens", auth::kAdmin, [this, &table](const ExchangePtr& e) {
-    const std::vector<const auth::Token*> all = table.tokens();
-    const Page page = read_page(*e);
-    std::vector<auth::Token> tokens;
-    for (std::uint64_t i = page.start; i < page.end && i < all.size(); ++i)
-      tokens.push_back(*all[i]);
-    e->add_header("X-Total-Count", std::to_string(all.size()));
-    on_worker(e,
-              [tokens = std::move(tokens), now = services_.clock.wall()](const ExchangePtr& late) {
-                boost::json::array body;
-                for (const auth::Token& token : tokens) body.push_back(token_json(token, now));
-                late->json(200, boost::json::serialize(body));
-              });
-  });
-
-  add_acl_route(Method::Get, "/v1/acl/tokens/:accessor", auth::kAdmin,
-                [this, &table](const ExchangePtr& e) {
-                  const auth::Token* token = table.find_token(e->parameter(0));
-                  if (token == nullptr) return e->error(404, "token not found");
-                  e->json(200, boost::json::serialize(token_json(*token, services_.clock.wall())));
+  add_acl_route(router, Method::Post, "/v1/acl/tokens", auth::kAdmin,
+                [&services, &admin](const ExchangePtr& e) {
+                  const Instant now = services.clock.wall();
+                  auto wanted = read_token_request(e->request().body, now);
+                  if (!wanted) return e->error(wanted.error());
+                  admin.save_token({std::move(*wanted)}, caller_options(*e),
+                                   respond_with_secret(e, now));
                 });
 
-  add_acl_route(Method::Delete, "/v1/acl/tokens/:accessor", auth::kAdmin,
-                [this, &table](const ExchangePtr& e) {
+  add_acl_route(router, Method::Get, "/v1/acl/tokens", auth::kAdmin,
+                [&services, &table](const ExchangePtr& e) {
+                  const std::vector<const auth::Token*> all = table.tokens();
+                  const Page page = read_page(*e);
+                  std::vector<auth::Token> tokens;
+                  for (std::uint64_t i = page.start; i < page.end && i < all.size(); ++i)
+                    tokens.push_back(*all[i]);
+                  e->add_header("X-Total-Count", std::to_string(all.size()));
+                  on_worker(services, e,
+                            [tokens = std::move(tokens),
+                             now = services.clock.wall()](const ExchangePtr& late) {
+                              boost::json::array body;
+                              for (const auth::Token& token : tokens)
+                                body.push_back(token_json(token, now));
+                              late->json(200, boost::json::serialize(body));
+                            });
+                });
+
+  add_acl_route(router, Method::Get, "/v1/acl/tokens/:accessor", auth::kAdmin,
+                [&services, &table](const ExchangePtr& e) {
+                  const auth::Token* token = table.find_token(e->parameter(0));
+                  if (token == nullptr) return e->error(404, "token not found");
+                  e->json(200, boost::json::serialize(token_json(*token, services.clock.wall())));
+                });
+
+  add_acl_route(router, Method::Delete, "/v1/acl/tokens/:accessor", auth::kAdmin,
+                [&admin, &table](const ExchangePtr& e) {
                   if (const auth::Token* token = table.find_token(e->parameter(0)))
                     e->audit().detail = token->name;
-                  access_admin_.delete_token(e->parameter(0), caller_options(*e),
-                                             [e](const Result<void>& deleted) {
-                                               if (!deleted) return e->error(deleted.error());
-                                               e->audit().target = e->parameter(0);
-                                               e->json(200, "{}");
-                                             });
+                  admin.delete_token(e->parameter(0), caller_options(*e),
+                                     [e](const Result<void>& deleted) {
+                                       if (!deleted) return e->error(deleted.error());
+                                       e->audit().target = e->parameter(0);
+                                       e->json(200, "{}");
+                                     });
                 });
 }
 

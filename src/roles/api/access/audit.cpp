@@ -5,7 +5,7 @@
 
 #include "core/state/access/audit_rows.h"
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
+#include "roles/api/access/routes.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -65,27 +65,32 @@ Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now
 
 }  // namespace
 
-void Api::add_audit_route() {
-  router_.add(net::Method::Get, "/v1/audit", auth::kByPath, [this](const ExchangePtr& exchange) {
-    auto query = read_audit_query(*exchange, services_.clock.wall());
-    if (!query) return exchange->error(query.error());
-    // Records of earlier responses may still be on their way through the loop.
-    services_.loop.post([this, exchange, query = std::move(*query)] {
-      const auth::AuditLog& log = guard_.access().audit;
-      if (!log.is_enabled())
-        add_warning_header(exchange, {"audit-enabled is off, so this server records nothing"});
-      on_worker(exchange, [this, query, pending = log.pending()](const ExchangePtr& e) {
-        const auto records = state::list_audit(*services_.store.snapshot(), pending, query);
-        if (!records) return e->error(records.error());
-        std::string body = "[";
-        for (const store::AuditRecord& record : *records) {
-          if (body.size() > 1) body += ',';
-          auth::append_audit_json(&body, record);
-        }
-        e->json(200, body + "]");
-      });
-    });
-  });
+void add_audit_route(Router& router, const Services& services) {
+  const Guard& guard = router.guard();
+  router.add(net::Method::Get, "/v1/audit", auth::kByPath,
+             [&services, &guard](const ExchangePtr& exchange) {
+               auto query = read_audit_query(*exchange, services.clock.wall());
+               if (!query) return exchange->error(query.error());
+               // Records of earlier responses may still be on their way through the loop.
+               services.loop.post([&services, &guard, exchange, query = std::move(*query)] {
+                 const auth::AuditLog& log = guard.access().audit;
+                 if (!log.is_enabled())
+                   add_warning_header(exchange,
+                                      {"audit-enabled is off, so this server records nothing"});
+                 on_worker(services, exchange,
+                           [&services, query, pending = log.pending()](const ExchangePtr& e) {
+                             const auto records =
+                                 state::list_audit(*services.store.snapshot(), pending, query);
+                             if (!records) return e->error(records.error());
+                             std::string body = "[";
+                             for (const store::AuditRecord& record : *records) {
+                               if (body.size() > 1) body += ',';
+                               auth::append_audit_json(&body, record);
+                             }
+                             e->json(200, body + "]");
+                           });
+               });
+             });
 }
 
 }  // namespace dkron::api

@@ -2,10 +2,9 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "roles/api/access/routes.h"
 #include "roles/api/access/sessions.h"
-#include "roles/api/api.h"
 #include "roles/api/json_fields.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -122,19 +121,20 @@ void describe_methods(const ExchangePtr& exchange, const Guard& guard) {
 
 }  // namespace
 
-void Api::add_login_routes() {
+void add_login_routes(Router& router, const Services& services, state::AccessAdmin& admin) {
+  const Guard& guard = router.guard();
   using net::Method;
-  const Sessions sessions(guard_.access(), access_admin_, services_.clock);
-  router_.add(Method::Get, "/v1/auth/methods", auth::kOpen,
-              [this](const ExchangePtr& e) { describe_methods(e, guard_); });
-  router_.add(
+  const Sessions sessions(guard.access(), admin, services.clock);
+  router.add(Method::Get, "/v1/auth/methods", auth::kOpen,
+             [&guard](const ExchangePtr& e) { describe_methods(e, guard); });
+  router.add(
       Method::Post, "/v1/auth/login", auth::kOpen,
-      [this, sessions](const ExchangePtr& e) { log_in(e, guard_.access(), sessions); },
+      [&guard, sessions](const ExchangePtr& e) { log_in(e, guard.access(), sessions); },
       kLoginRoute);
-  router_.add(
+  router.add(
       Method::Post, "/v1/auth/logout", auth::kOpen,
-      [this](const ExchangePtr& e) { log_out(e, guard_, access_admin_); }, kLoginRoute);
-  add_oidc_routes(router_, guard_.access().login, sessions);
+      [&guard, &admin](const ExchangePtr& e) { log_out(e, guard, admin); }, kLoginRoute);
+  add_oidc_routes(router, guard.access().login, sessions);
 }
 
 }  // namespace dkron::api

@@ -14,9 +14,8 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
 #include "roles/api/json_fields.h"
-#include "roles/api/submit.h"
+#include "roles/api/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -169,52 +168,57 @@ Result<std::string> backfill_json(const store::Reader& reader, const std::string
   return body + "}";
 }
 
+void answer_backfill(const Services& services, const ExchangePtr& exchange, int status) {
+  on_worker(services, exchange, [&services, status](const ExchangePtr& e) {
+    auto body = backfill_json(*services.store.snapshot(), e->parameter(0), services.clock.wall());
+    if (!body) return e->error(body.error());
+    e->json(status, std::move(*body));
+  });
+}
+
+void preview_backfill(const Services& services, const ExchangePtr& exchange,
+                      const store::BackfillRequest& request) {
+  on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
+    auto body = backfill_preview_json(*services.store.snapshot(), e->parameter(0), request,
+                                      services.clock.wall());
+    if (!body) return e->error(body.error());
+    e->json(200, std::move(*body));
+  });
+}
+
+void start_backfill(const Services& services, const ExchangePtr& exchange) {
+  const auto body = read_backfill_body(exchange->request());
+  if (!body) return exchange->error(body.error());
+  if (body->is_dry_run) return preview_backfill(services, exchange, body->request);
+  store::StartBackfillCommand command;
+  command.set_name(exchange->parameter(0));
+  *command.mutable_request() = body->request;
+  submit_and_respond<store::BackfillAnswer>(
+      services, exchange, state::Kind::StartBackfill, command,
+      [&services, exchange](const auto&) { answer_backfill(services, exchange, 202); });
+}
+
+void cancel_backfill(const Services& services, const ExchangePtr& exchange) {
+  store::CancelBackfillCommand command;
+  command.set_name(exchange->parameter(0));
+  submit_and_respond<store::BackfillAnswer>(
+      services, exchange, state::Kind::CancelBackfill, command,
+      [&services, exchange](const auto&) { answer_backfill(services, exchange, 200); });
+}
+
 }  // namespace
 
-void Api::add_backfill_routes() {
+void add_backfill_routes(Router& router, const Services& services) {
   const std::string path = "/v1/jobs/:job/backfill";
-  const auto respond = [this](const ExchangePtr& exchange, int status) {
-    on_worker(exchange, [this, status](const ExchangePtr& e) {
-      auto body =
-          backfill_json(*services_.store.snapshot(), e->parameter(0), services_.clock.wall());
-      if (!body) return e->error(body.error());
-      e->json(status, std::move(*body));
-    });
-  };
-  const auto preview = [this](const ExchangePtr& exchange, const store::BackfillRequest& request) {
-    on_worker(exchange, [this, request](const ExchangePtr& e) {
-      auto body = backfill_preview_json(*services_.store.snapshot(), e->parameter(0), request,
-                                        services_.clock.wall());
-      if (!body) return e->error(body.error());
-      e->json(200, std::move(*body));
-    });
-  };
+  router.add(
+      net::Method::Get, path, auth::on_job(auth::Capability::Read),
+      [&services](const ExchangePtr& exchange) { answer_backfill(services, exchange, 200); });
 
-  router_.add(net::Method::Get, path, auth::on_job(auth::Capability::Read),
-              [respond](const ExchangePtr& exchange) { respond(exchange, 200); });
-
-  router_.add(net::Method::Post, path, auth::on_job(auth::Capability::Run),
-              [this, respond, preview](const ExchangePtr& exchange) {
-                const auto body = read_backfill_body(exchange->request());
-                if (!body) return exchange->error(body.error());
-                if (body->is_dry_run) return preview(exchange, body->request);
-                store::StartBackfillCommand command;
-                command.set_name(exchange->parameter(0));
-                *command.mutable_request() = body->request;
-                submit_and_respond<store::BackfillAnswer>(
-                    services_, exchange, state::Kind::StartBackfill, command,
-                    [respond, exchange](const auto&) { respond(exchange, 202); });
-              },
-              {.body_limit_bytes = kBackfillBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
-
-  router_.add(net::Method::Delete, path, auth::on_job(auth::Capability::Cancel),
-              [this, respond](const ExchangePtr& exchange) {
-                store::CancelBackfillCommand command;
-                command.set_name(exchange->parameter(0));
-                submit_and_respond<store::BackfillAnswer>(
-                    services_, exchange, state::Kind::CancelBackfill, command,
-                    [respond, exchange](const auto&) { respond(exchange, 200); });
-              });
+  router.add(net::Method::Post, path, auth::on_job(auth::Capability::Run),
+             loop_handler(services, start_backfill),
+             {.body_limit_bytes = kBackfillBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
+  router.add(net::Method::Delete, path, auth::on_job(auth::Capability::Cancel),
+             loop_handler(services, cancel_backfill));
 }
 
 }  // namespace dkron::api

@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <atomic>
 #include <boost/json.hpp>
 #include <cerrno>
 #include <charconv>
@@ -9,7 +10,7 @@
 
 #include "coordination/recover/committed_state.h"
 #include "core/archive/verify.h"
-#include "roles/api/api.h"
+#include "roles/api/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -65,19 +66,19 @@ json::object to_json(const Result<archive::Verified>& verified) {
           {"executions", meta.executions}};
 }
 
-}  // namespace
-
 // One at a time: each keeps a worker and a view of a whole state.
-void Api::on_snapshot_worker(const ExchangePtr& exchange, SnapshotWork work) {
-  if (is_snapshot_under_way_.exchange(true)) {
+// `work` returns the task that responds.
+void on_snapshot_worker(const Services& services, std::atomic<bool>& is_busy,
+                        const ExchangePtr& exchange, std::function<Task(const ExchangePtr&)> work) {
+  if (is_busy.exchange(true)) {
     exchange->error(
         503, "another snapshot is being written or verified; try again when it has finished");
     return;
   }
   // Also released if the worker refuses the task.
-  const auto turn = std::make_shared<std::shared_ptr<void>>(
-      nullptr, [this](void*) { is_snapshot_under_way_ = false; });
-  on_worker(exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
+  const auto turn =
+      std::make_shared<std::shared_ptr<void>>(nullptr, [&is_busy](void*) { is_busy = false; });
+  on_worker(services, exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
     const Task respond = work(e);
     turn->reset();  // First, because the client may send its next request at once.
     respond();
@@ -86,14 +87,16 @@ void Api::on_snapshot_worker(const ExchangePtr& exchange, SnapshotWork work) {
 
 // Without a leader nobody tells this server what was committed; its log knows of more than the
 // store holds.
-void Api::send_snapshot(const ExchangePtr& exchange) {
+void send_snapshot(const Services& services, std::atomic<bool>& is_busy,
+                   const ExchangePtr& exchange) {
   on_snapshot_worker(
-      exchange, [this, meta = services_.status.describe_state()](const ExchangePtr& e) -> Task {
+      services, is_busy, exchange,
+      [&services, meta = services.status.describe_state()](const ExchangePtr& e) -> Task {
         auto state = e->flag("stale")
-                         ? recover::read_committed_state(services_.store, services_.data_directory)
-                         : services_.store.snapshot();
+                         ? recover::read_committed_state(services.store, services.data_directory)
+                         : services.store.snapshot();
         if (!state) return [e, error = state.error()] { e->error(error); };
-        return [e, body = write_archive(**state, meta, services_.data_directory)] {
+        return [e, body = write_archive(**state, meta, services.data_directory)] {
           if (!body) return e->error(body.error());
           net::Response response;
           response.headers = {{"Content-Type", "application/gzip"},
@@ -105,26 +108,19 @@ void Api::send_snapshot(const ExchangePtr& exchange) {
 }
 
 // The steps of state/restore_step.h, any server takes them.
-void Api::add_restore_routes() {
+void add_restore_steps(Router& router, const Services& services) {
   using Kind = state::RestoreStep::Kind;
-  const auto add = [this](net::Method method, const std::string& pattern, Kind kind) {
+  const auto add = [&router, &services](net::Method method, const std::string& pattern, Kind kind) {
     const bool is_decisive = kind == Kind::Begin || kind == Kind::Finish;
     const auth::Rule rule = is_decisive ? auth::with_current_token(auth::kAdmin) : auth::kAdmin;
-    router_.add(method, pattern, rule, [this, kind](const ExchangePtr& exchange) {
+    router.add(method, pattern, rule, [&services, kind](const ExchangePtr& exchange) {
       state::RestoreStep step;
       step.kind = kind;
       step.id = read_number(exchange->parameter(0));
       if (kind == Kind::Rows) step.page = read_number(exchange->parameter(1));
       if (kind == Kind::Finish) step.page = read_number(exchange->query("pages"));
       if (kind == Kind::Rows) step.rows = exchange->request().body;
-      services_.control.submit(state::RestoreSnapshot{std::move(step)},
-                               [exchange](const Result<void>& done) {
-                                 if (done) {
-                                   exchange->json(200, "{}");
-                                 } else {
-                                   exchange->error(done.error());
-                                 }
-                               });
+      services.control.submit(state::RestoreSnapshot{std::move(step)}, respond_when_done(exchange));
     });
   };
   add(net::Method::Post, "/v1/snapshot/restore/:id", Kind::Begin);
@@ -133,34 +129,32 @@ void Api::add_restore_routes() {
   add(net::Method::Delete, "/v1/snapshot/restore/:id", Kind::GiveUp);
 }
 
-void Api::add_snapshot_routes() {
-  add_restore_routes();
-  const auto verify = [this](const ExchangePtr& exchange) {
-    on_snapshot_worker(exchange, [this](const ExchangePtr& e) -> Task {
-      const auto verified = archive::verify_bytes(e->request().body, services_.data_directory);
+}  // namespace
+
+void add_backup_routes(Router& router, const Services& services) {
+  add_restore_steps(router, services);
+  auto& is_busy = router.make_state<std::atomic<bool>>(false);
+  const auto verify = [&services, &is_busy](const ExchangePtr& exchange) {
+    on_snapshot_worker(services, is_busy, exchange, [&services](const ExchangePtr& e) -> Task {
+      const auto verified = archive::verify_bytes(e->request().body, services.data_directory);
       const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
                              verified.error().code == ErrorCode::Unsupported;
       if (!is_answer) return [e, error = verified.error()] { e->error(error); };
       return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
     });
   };
-  router_.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
-              {.body_limit_bytes = kFileLimitBytes, .audit_kind = auth::AuditKind::Read});
-  router_.add(net::Method::Get, "/v1/snapshot", auth::kAdmin,
-              [this](const ExchangePtr& exchange) {
-                if (exchange->flag("stale")) {
-                  send_snapshot(exchange);
-                  return;
-                }
-                services_.status.catch_up([this, exchange](const Result<void>& caught_up) {
-                  if (caught_up) {
-                    send_snapshot(exchange);
-                  } else {
-                    exchange->error(caught_up.error());
-                  }
-                });
-              },
-              {.audit_kind = auth::AuditKind::Export});
+  router.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
+             {.body_limit_bytes = kFileLimitBytes, .audit_kind = auth::AuditKind::Read});
+  router.add(
+      net::Method::Get, "/v1/snapshot", auth::kAdmin,
+      [&services, &is_busy](const ExchangePtr& exchange) {
+        if (exchange->flag("stale")) return send_snapshot(services, is_busy, exchange);
+        services.status.catch_up([&services, &is_busy, exchange](const Result<void>& caught_up) {
+          if (!caught_up) return exchange->error(caught_up.error());
+          send_snapshot(services, is_busy, exchange);
+        });
+      },
+      {.audit_kind = auth::AuditKind::Export});
 }
 
 }  // namespace dkron::api

@@ -5,9 +5,8 @@
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
-#include "roles/api/api.h"
+#include "roles/api/routes.h"
 #include "roles/api/warnings.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -23,12 +22,10 @@ void append_calendar(std::string* out, const std::string& name, const store::Cal
   *out += '}';
 }
 
-}  // namespace
-
-void Api::answer_calendar(const ExchangePtr& exchange) {
-  on_worker(exchange, [this](const ExchangePtr& e) {
+void answer_calendar(const Services& services, const ExchangePtr& exchange) {
+  on_worker(services, exchange, [&services](const ExchangePtr& e) {
     const std::string& name = e->parameter(0);
-    const auto calendar = state::find_calendar(services_.store.reader(), name);
+    const auto calendar = state::find_calendar(services.store.reader(), name);
     if (!calendar) return e->error(calendar.error());
     if (!*calendar) return e->error(404, "calendar " + name + " not found");
     std::string body;
@@ -37,52 +34,53 @@ void Api::answer_calendar(const ExchangePtr& exchange) {
   });
 }
 
-void Api::set_calendar(const ExchangePtr& exchange) {
-  auto calendar = model::parse_calendar(exchange->request().body, services_.clock.wall());
+void set_calendar(const Services& services, const ExchangePtr& exchange) {
+  auto calendar = model::parse_calendar(exchange->request().body, services.clock.wall());
   if (!calendar) return exchange->error(calendar.error());
   state::Write write = state::to_write({exchange->parameter(0), std::move(calendar->days),
                                         caller_of(*exchange), calendar->recurrence});
   write.options.proof = exchange->grant().principal().proof;
-  services_.loop.post([this, exchange, write, warnings = std::move(calendar->warnings)] {
-    services_.control.submit(write, [this, exchange, warnings](const Result<std::string>& done) {
-      if (!done) return exchange->error(done.error());
-      add_warning_header(exchange, warnings);
-      answer_calendar(exchange);
-    });
+  services.loop.post([&services, exchange, write, warnings = std::move(calendar->warnings)] {
+    services.control.submit(write,
+                            [&services, exchange, warnings](const Result<std::string>& done) {
+                              if (!done) return exchange->error(done.error());
+                              add_warning_header(exchange, warnings);
+                              answer_calendar(services, exchange);
+                            });
   });
 }
 
-void Api::add_calendar_routes() {
-  using net::Method;
-  router_.add(Method::Get, "/v1/calendars", auth::kByPath, [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [this](const ExchangePtr& e) {
-      std::string body = "[";
-      const auto visited =
-          state::visit_calendars(services_.store.reader(),
-                                 [&body](const std::string& name, const store::Calendar& calendar) {
-                                   if (body.size() > 1) body += ',';
-                                   append_calendar(&body, name, calendar);
-                                 });
-      if (!visited) return e->error(visited.error());
-      e->json(200, body + ']');
-    });
+void get_calendars(const Services& services, const ExchangePtr& exchange) {
+  std::string body = "[";
+  const auto visited = state::visit_calendars(
+      services.store.reader(), [&body](const std::string& name, const store::Calendar& calendar) {
+        if (body.size() > 1) body += ',';
+        append_calendar(&body, name, calendar);
+      });
+  if (!visited) return exchange->error(visited.error());
+  exchange->json(200, body + ']');
+}
+
+void delete_calendar(const Services& services, const ExchangePtr& exchange) {
+  state::Write write = state::to_write({exchange->parameter(0), std::nullopt});
+  write.options.proof = exchange->grant().principal().proof;
+  services.control.submit(std::move(write), [exchange](const Result<std::string>& done) {
+    if (!done) return exchange->error(done.error());
+    exchange->json(200, "{}");
   });
-  router_.add(Method::Get, "/v1/calendars/:calendar", auth::kByPath,
-              [this](const ExchangePtr& exchange) { answer_calendar(exchange); });
-  router_.add(Method::Put, "/v1/calendars/:calendar", auth::kByPath,
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) { set_calendar(e); });
-              });
-  router_.add(Method::Delete, "/v1/calendars/:calendar", auth::kByPath,
-              [this](const ExchangePtr& exchange) {
-                state::Write write = state::to_write({exchange->parameter(0), std::nullopt});
-                write.options.proof = exchange->grant().principal().proof;
-                services_.control.submit(std::move(write),
-                                         [exchange](const Result<std::string>& done) {
-                                           if (!done) return exchange->error(done.error());
-                                           exchange->json(200, "{}");
-                                         });
-              });
+}
+
+}  // namespace
+
+void add_calendar_routes(Router& router, const Services& services) {
+  using net::Method;
+  router.add(Method::Get, "/v1/calendars", auth::kByPath, worker_handler(services, get_calendars));
+  router.add(Method::Get, "/v1/calendars/:calendar", auth::kByPath,
+             loop_handler(services, answer_calendar));
+  router.add(Method::Put, "/v1/calendars/:calendar", auth::kByPath,
+             worker_handler(services, set_calendar));
+  router.add(Method::Delete, "/v1/calendars/:calendar", auth::kByPath,
+             loop_handler(services, delete_calendar));
 }
 
 }  // namespace dkron::api

@@ -6,8 +6,7 @@
 
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
-#include "roles/api/api.h"
-#include "roles/api/write_options.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -129,103 +128,104 @@ std::string statistics_json(const std::vector<state::DayCount>& days) {
   return body + "]}";
 }
 
+void get_agent_status(const Services& services, const ExchangePtr& exchange) {
+  std::string body = "{\"agent\":{\"name\":";
+  model::append_json_string(&body, services.node_name);
+  body += ",\"version\":\"" + services.version + "\"},\"serf\":";
+  append_map(&body, status_map(services.cluster.gossip_status()));
+  body += ",\"tags\":";
+  for (const Member& member : services.cluster.members()) {
+    if (member.name == services.node_name) append_map(&body, member.tags);
+  }
+  exchange->json(200, body + "}");
+}
+
+void get_members(const Services& services, const ExchangePtr& exchange) {
+  auto members = services.cluster.members();
+  // By name; those that are no members, because they were refused, behind the others.
+  std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
+    return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
+  });
+  const store::DrainedNodes drained = drained_nodes_of(services.store);
+  std::string body = "[";
+  for (const Member& member : members) {
+    if (body.size() > 1) body += ',';
+    append_member(&body, member, drained);
+  }
+  exchange->add_header("X-Total-Count", std::to_string(members.size()));
+  exchange->json(200, body + "]");
+}
+
+void get_leader(const Services& services, const ExchangePtr& exchange) {
+  const std::string leader = services.control.leader_name();
+  for (const Member& member : services.cluster.members()) {
+    if (leader.empty() || member.name != leader) continue;
+    std::string body;
+    append_member(&body, member, drained_nodes_of(services.store));
+    exchange->json(200, std::move(body));
+    return;
+  }
+  const Health health = services.status.health();
+  const bool has_reason = health.why_not_ready.starts_with("no leader");
+  exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
+}
+
+void get_is_leader(const Services& services, const ExchangePtr& exchange) {
+  if (services.control.is_leader()) {
+    exchange->json(200, "\"I am a leader\"");
+  } else {
+    exchange->json(404, "\"I am a follower\"");
+  }
+}
+
+void get_agent_config(const Services& services, const ExchangePtr& exchange) {
+  const auto settings = services.status.settings();
+  if (!settings) return exchange->error(settings.error());
+  exchange->json(200, settings_json(*settings));
+}
+
+void answer_pause(const ExchangePtr& exchange, bool paused) {
+  exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
+}
+
+void set_paused(const Services& services, const ExchangePtr& exchange, bool paused) {
+  store::SetPauseCommand command;
+  command.set_paused(paused);
+  services.control.submit(write_of(*exchange, state::Kind::SetPause, command),
+                          [exchange, paused](const Result<std::string>& done) {
+                            if (!done) return exchange->error(done.error());
+                            answer_pause(exchange, paused);
+                          });
+}
+
+void get_statistics(const Services& services, const ExchangePtr& exchange) {
+  on_worker(services, exchange, [&services, today = services.clock.wall()](const ExchangePtr& e) {
+    auto days = state::list_statistics(services.store.reader(), today, read_days(e->query("days")));
+    if (!days) return e->error(days.error());
+    e->json(200, statistics_json(*days));
+  });
+}
+
 }  // namespace
 
-void Api::add_cluster_routes() {
-  const auto status = [this](const ExchangePtr& exchange) {
-    std::string body = "{\"agent\":{\"name\":";
-    model::append_json_string(&body, services_.node_name);
-    body += ",\"version\":\"" + services_.version + "\"},\"serf\":";
-    append_map(&body, status_map(services_.cluster.gossip_status()));
-    body += ",\"tags\":";
-    for (const Member& member : services_.cluster.members()) {
-      if (member.name == services_.node_name) append_map(&body, member.tags);
-    }
-    exchange->json(200, body + "}");
-  };
-  router_.add(net::Method::Get, "/v1", auth::kByPath, status);
-  router_.add(net::Method::Get, "/v1/", auth::kByPath, status);
+void add_status_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1", auth::kByPath, loop_handler(services, get_agent_status));
+  router.add(net::Method::Get, "/v1/", auth::kByPath, loop_handler(services, get_agent_status));
+  router.add(net::Method::Get, "/v1/members", auth::kByPath, loop_handler(services, get_members));
+  router.add(net::Method::Get, "/v1/leader", auth::kByPath, loop_handler(services, get_leader));
+  router.add(net::Method::Get, "/v1/isleader", auth::kByPath,
+             loop_handler(services, get_is_leader));
+  router.add(net::Method::Get, "/v1/agent/config", auth::kByPath,
+             loop_handler(services, get_agent_config));
 
-  router_.add(net::Method::Get, "/v1/members", auth::kByPath, [this](const ExchangePtr& exchange) {
-    auto members = services_.cluster.members();
-    // By name; those that are no members, because they were refused, behind the others.
-    std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
-      return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
-    });
-    const store::DrainedNodes drained = drained_nodes_of(services_.store);
-    std::string body = "[";
-    for (const Member& member : members) {
-      if (body.size() > 1) body += ',';
-      append_member(&body, member, drained);
-    }
-    exchange->add_header("X-Total-Count", std::to_string(members.size()));
-    exchange->json(200, body + "]");
-  });
-
-  router_.add(net::Method::Get, "/v1/leader", auth::kByPath, [this](const ExchangePtr& exchange) {
-    const std::string leader = services_.control.leader_name();
-    for (const Member& member : services_.cluster.members()) {
-      if (leader.empty() || member.name != leader) continue;
-      std::string body;
-      append_member(&body, member, drained_nodes_of(services_.store));
-      exchange->json(200, std::move(body));
-      return;
-    }
-    const Health health = services_.status.health();
-    const bool has_reason = health.why_not_ready.starts_with("no leader");
-    exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
-  });
-
-  router_.add(net::Method::Get, "/v1/isleader", auth::kByPath, [this](const ExchangePtr& exchange) {
-    if (services_.control.is_leader()) {
-      exchange->json(200, "\"I am a leader\"");
-    } else {
-      exchange->json(404, "\"I am a follower\"");
-    }
-  });
-
-  router_.add(net::Method::Get, "/v1/agent/config", auth::kByPath,
-              [this](const ExchangePtr& exchange) {
-                const auto settings = services_.status.settings();
-                if (!settings) return exchange->error(settings.error());
-                exchange->json(200, settings_json(*settings));
-              });
-
-  const auto answer_pause = [](const ExchangePtr& exchange, bool paused) {
-    exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
-  };
-  router_.add(
-      net::Method::Get, "/v1/pause", auth::kByPath,
-      [this, answer_pause](const ExchangePtr& e) { answer_pause(e, services_.jobs.is_paused()); });
-  const auto set_paused = [this, answer_pause](bool paused) {
-    return [this, answer_pause, paused](const ExchangePtr& exchange) {
-      store::SetPauseCommand command;
-      command.set_paused(paused);
-      services_.control.submit(write_of(*exchange, state::Kind::SetPause, command),
-                               [exchange, answer_pause, paused](const Result<std::string>& done) {
-                                 if (done) {
-                                   answer_pause(exchange, paused);
-                                 } else {
-                                   exchange->error(done.error());
-                                 }
-                               });
-    };
-  };
-  router_.add(net::Method::Post, "/v1/pause", auth::kByPath, set_paused(true));
-  router_.add(net::Method::Post, "/v1/unpause", auth::kByPath, set_paused(false));
-
-  router_.add(net::Method::Get, "/v1/stats", auth::on_all_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this, today = services_.clock.wall()](const ExchangePtr& e) {
-                  auto days = state::list_statistics(services_.store.reader(), today,
-                                                     read_days(e->query("days")));
-                  if (!days) {
-                    e->error(days.error());
-                  } else {
-                    e->json(200, statistics_json(*days));
-                  }
-                });
-              });
+  router.add(net::Method::Get, "/v1/pause", auth::kByPath,
+             [&services](const ExchangePtr& e) { answer_pause(e, services.jobs.is_paused()); });
+  router.add(net::Method::Post, "/v1/pause", auth::kByPath,
+             [&services](const ExchangePtr& e) { set_paused(services, e, true); });
+  router.add(net::Method::Post, "/v1/unpause", auth::kByPath,
+             [&services](const ExchangePtr& e) { set_paused(services, e, false); });
+  router.add(net::Method::Get, "/v1/stats", auth::on_all_jobs(auth::Capability::Read),
+             loop_handler(services, get_statistics));
 }
 
 }  // namespace dkron::api

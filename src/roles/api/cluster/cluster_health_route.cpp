@@ -8,8 +8,8 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "lib/base/paths.h"
-#include "roles/api/api.h"
 #include "roles/api/cluster/cluster_health.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -62,27 +62,31 @@ void add_fencing(const recover::Coordinator& recovery, ClusterFacts* facts) {
 
 }  // namespace
 
-void Api::add_cluster_health_route() {
-  router_.add(
-      net::Method::Get, "/v1/cluster/health", auth::kByPath, [this](const ExchangePtr& exchange) {
-        services_.cluster.peers([this, exchange](const model::RaftConfiguration& peers) {
-          ClusterFacts facts{peers, services_.cluster.members(), services_.cluster.versions()};
-          facts.are_snapshots_failing = services_.snapshots.are_failing();
-          facts.last_snapshot = services_.snapshots.last_upload();
-          facts.security_warnings = guard_.access().warnings();
-          if (services_.recovery != nullptr) add_fencing(*services_.recovery, &facts);
-          on_worker(exchange, [this, facts = std::move(facts)](const ExchangePtr& e) mutable {
-            if (const auto newest = archive::newest_snapshot(services_.snapshots.directory)) {
-              facts.last_snapshot = newest->written_at;
-              facts.are_snapshots_only_local =
-                  !services_.snapshots.has_command &&
-                  is_inside_directory(newest->path, services_.data_directory);
-            }
-            add_operator_state(services_.store.reader(), &facts);
-            e->json(200, cluster_health_json(facts, services_.node_name));
-          });
-        });
-      });
+void add_cluster_health_route(Router& router, const Services& services) {
+  const Guard& guard = router.guard();
+  router.add(net::Method::Get, "/v1/cluster/health", auth::kByPath,
+             [&services, &guard](const ExchangePtr& exchange) {
+               services.cluster.peers([&services, &guard,
+                                       exchange](const model::RaftConfiguration& peers) {
+                 ClusterFacts facts{peers, services.cluster.members(), services.cluster.versions()};
+                 facts.are_snapshots_failing = services.snapshots.are_failing();
+                 facts.last_snapshot = services.snapshots.last_upload();
+                 facts.security_warnings = guard.access().warnings();
+                 if (services.recovery != nullptr) add_fencing(*services.recovery, &facts);
+                 on_worker(services, exchange,
+                           [&services, facts = std::move(facts)](const ExchangePtr& e) mutable {
+                             if (const auto newest =
+                                     archive::newest_snapshot(services.snapshots.directory)) {
+                               facts.last_snapshot = newest->written_at;
+                               facts.are_snapshots_only_local =
+                                   !services.snapshots.has_command &&
+                                   is_inside_directory(newest->path, services.data_directory);
+                             }
+                             add_operator_state(services.store.reader(), &facts);
+                             e->json(200, cluster_health_json(facts, services.node_name));
+                           });
+               });
+             });
 }
 
 }  // namespace dkron::api

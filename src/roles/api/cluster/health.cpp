@@ -4,7 +4,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "extensions/plugin/host.h"
 #include "lib/net/http/gzip.h"
-#include "roles/api/api.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -48,75 +48,76 @@ std::string keep_families(std::string text, const std::vector<std::string>& name
   return kept;
 }
 
+void get_health(const Services& services, const ExchangePtr& exchange) {
+  Health health = services.status.health();
+  if (services.plugins != nullptr) health.issues = services.plugins->health_issues();
+  std::string body = "{";
+  if (!health.issues.empty()) {
+    append_issues(&body, health.issues);
+    body += ',';
+  }
+  body += health.is_leader ? "\"leader\":true," : "\"leader\":false,";
+  body += health.issues.empty() ? "\"status\":\"healthy\"}" : "\"status\":\"unhealthy\"}";
+  exchange->json(health.issues.empty() ? 200 : 503, std::move(body));
+}
+
+void get_readiness(const Services& services, const ExchangePtr& exchange) {
+  const Health health = services.status.health();
+  std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
+                                     : "{\"status\":\"not ready\",\"leader\":";
+  model::append_json_string(&body, health.leader);
+  body += ",\"raft_state\":\"" + health.raft_state + "\"";
+  if (!health.is_ready) {
+    body += ',';
+    append_issues(&body, {std::string(why_not_ready(health))});
+  }
+  exchange->json(health.is_ready ? 200 : 503, body + "}");
+}
+
+void get_metrics(const Services& services, const ExchangePtr& exchange) {
+  services.metrics->refresh();
+  std::vector<std::string> names;
+  for (const net::QueryParameter& parameter : exchange->request().query) {
+    if (parameter.name == "name[]") names.push_back(parameter.value);
+  }
+  on_worker(services, exchange, [&services, names = std::move(names)](const ExchangePtr& e) {
+    net::Response response;
+    response.headers = {{"Content-Type", kMetricsType}, {"Vary", "Accept-Encoding"}};
+    response.body = keep_families(services.metrics->text(), names);
+    if (net::accepts_gzip(e->request().headers)) {
+      response.headers.emplace_back("Content-Encoding", "gzip");
+      response.body = net::gzip(response.body);
+    }
+    e->send(std::move(response));
+  });
+}
+
 }  // namespace
 
-void Api::add_health_routes() {
+void add_health_routes(Router& router, const Services& services) {
   RouteOptions bare;
   bare.has_cors = false;
   bare.audience = RouteOptions::Audience::Probe;
-  router_.add(
-      net::Method::Get, "/health", auth::kOpen,
-      [this](const ExchangePtr& exchange) {
-        Health health = services_.status.health();
-        if (services_.plugins != nullptr) health.issues = services_.plugins->health_issues();
-        std::string body = "{";
-        if (!health.issues.empty()) {
-          append_issues(&body, health.issues);
-          body += ',';
-        }
-        body += health.is_leader ? "\"leader\":true," : "\"leader\":false,";
-        body += health.issues.empty() ? "\"status\":\"healthy\"}" : "\"status\":\"unhealthy\"}";
-        exchange->json(health.issues.empty() ? 200 : 503, std::move(body));
-      },
-      bare);
-
-  router_.add(
+  router.add(net::Method::Get, "/health", auth::kOpen, loop_handler(services, get_health), bare);
+  router.add(
       net::Method::Get, "/health/live", auth::kOpen,
       [](const ExchangePtr& exchange) { exchange->json(200, "{\"status\":\"alive\"}"); }, bare);
 
-  router_.add(
-      net::Method::Get, "/health/ready", auth::kOpen,
-      [this](const ExchangePtr& exchange) {
-        const Health health = services_.status.health();
-        std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
-                                           : "{\"status\":\"not ready\",\"leader\":";
-        model::append_json_string(&body, health.leader);
-        body += ",\"raft_state\":\"" + health.raft_state + "\"";
-        if (!health.is_ready) {
-          body += ',';
-          append_issues(&body, {std::string(why_not_ready(health))});
-        }
-        exchange->json(health.is_ready ? 200 : 503, body + "}");
-      },
-      bare);
+  router.add(net::Method::Get, "/health/ready", auth::kOpen, loop_handler(services, get_readiness),
+             bare);
+  router.add(net::Method::Get, "/debug/vars", auth::kByPath,
+             [&services](const ExchangePtr& exchange) {
+               on_worker(services, exchange,
+                         [variables = services.status.variables()](const ExchangePtr& e) {
+                           e->json(200, variables());
+                         });
+             });
 
-  router_.add(net::Method::Get, "/debug/vars", auth::kByPath, [this](const ExchangePtr& exchange) {
-    on_worker(exchange, [variables = services_.status.variables()](const ExchangePtr& e) {
-      e->json(200, variables());
-    });
-  });
-
-  if (services_.metrics != nullptr) {
-    router_.add(net::Method::Get, "/metrics", auth::kByPath, [this](const ExchangePtr& exchange) {
-      services_.metrics->refresh();
-      std::vector<std::string> names;
-      for (const net::QueryParameter& parameter : exchange->request().query) {
-        if (parameter.name == "name[]") names.push_back(parameter.value);
-      }
-      on_worker(exchange, [this, names = std::move(names)](const ExchangePtr& e) {
-        net::Response response;
-        response.headers = {{"Content-Type", kMetricsType}, {"Vary", "Accept-Encoding"}};
-        response.body = keep_families(services_.metrics->text(), names);
-        if (net::accepts_gzip(e->request().headers)) {
-          response.headers.emplace_back("Content-Encoding", "gzip");
-          response.body = net::gzip(response.body);
-        }
-        e->send(std::move(response));
-      });
-    });
+  if (services.metrics != nullptr) {
+    router.add(net::Method::Get, "/metrics", auth::kByPath, loop_handler(services, get_metrics));
   }
-  if (services_.ui_enabled) {
-    router_.add(
+  if (services.ui_enabled) {
+    router.add(
         net::Method::Get, "/", auth::kOpen,
         [](const ExchangePtr& exchange) {
           if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {

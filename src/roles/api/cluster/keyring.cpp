@@ -7,8 +7,8 @@
 
 #include "core/archive/sha256.h"
 #include "domain/model/jobs/job_json.h"
-#include "roles/api/api.h"
 #include "roles/api/cluster/gossip_key.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -47,10 +47,11 @@ std::string key_report_json(const gossip::KeyReport& report, bool as_fingerprint
 
 }  // namespace
 
-void Api::add_keyring_routes() {
-  const auto add = [this](net::Method method, KeyAction action) {
-    router_.add(
-        method, "/v1/agent/keyring", auth::kAdmin, [this, action](const ExchangePtr& exchange) {
+void add_keyring_routes(Router& router, const Services& services) {
+  const auto add = [&router, &services](net::Method method, KeyAction action) {
+    router.add(
+        method, "/v1/agent/keyring", auth::kAdmin,
+        [&services, action](const ExchangePtr& exchange) {
           const bool as_fingerprints = action == KeyAction::List && exchange->flag("fingerprints");
           if (action == KeyAction::List && !as_fingerprints)
             exchange->audit().kind = auth::AuditKind::Export;
@@ -65,7 +66,7 @@ void Api::add_keyring_routes() {
             if (!read) return exchange->error(read.error());
             key = std::move(*read);
           }
-          services_.cluster.manage_keys(
+          services.cluster.manage_keys(
               action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {
                 if (!report) return exchange->error(report.error());
                 // Some members did not follow: the report says which and why.

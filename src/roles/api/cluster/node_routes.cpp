@@ -6,8 +6,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"
-#include "roles/api/api.h"
-#include "roles/api/submit.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -50,11 +49,11 @@ void set_drained(const Services& services, const ExchangePtr& exchange, bool dra
 
 }  // namespace
 
-void Api::add_node_routes() {
-  router_.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
-              [this](const ExchangePtr& exchange) { set_drained(services_, exchange, true); });
-  router_.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
-              [this](const ExchangePtr& exchange) { set_drained(services_, exchange, false); });
+void add_node_routes(Router& router, const Services& services) {
+  router.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
+             [&services](const ExchangePtr& exchange) { set_drained(services, exchange, true); });
+  router.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
+             [&services](const ExchangePtr& exchange) { set_drained(services, exchange, false); });
 }
 
 }  // namespace dkron::api

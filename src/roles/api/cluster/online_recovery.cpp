@@ -6,8 +6,7 @@
 
 #include "coordination/recover/online/coordinator.h"
 #include "domain/model/rows.h"
-#include "roles/api/api.h"
-#include "roles/api/write_options.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -151,15 +150,15 @@ void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) 
 
 }  // namespace
 
-void Api::add_online_recovery_routes() {
-  const auto add = [this](net::Method method, const std::string& path, auto handler) {
-    const auto serve = [this, handler](const ExchangePtr& exchange) {
-      if (services_.recovery != nullptr) return handler(*services_.recovery, exchange);
+void add_online_recovery_routes(Router& router, const Services& services) {
+  const auto add = [&router, &services](net::Method method, const std::string& path, auto handler) {
+    const auto serve = [&services, handler](const ExchangePtr& exchange) {
+      if (services.recovery != nullptr) return handler(*services.recovery, exchange);
       exchange->error(409, "this server is recovering from a raft/peers.json file");
     };
     const auto kind =
         method == net::Method::Get ? auth::AuditKind::Read : auth::AuditKind::Recovery;
-    router_.add(method, path, auth::kAdmin, serve, {.audit_kind = kind});
+    router.add(method, path, auth::kAdmin, serve, {.audit_kind = kind});
   };
   add(net::Method::Get, "/v1/recovery", get_recovery);
   add(net::Method::Post, "/v1/recovery/plan", post_plan);
@@ -167,9 +166,9 @@ void Api::add_online_recovery_routes() {
   add(net::Method::Get, "/v1/recovery/diff", get_diff);
   add(net::Method::Post, "/v1/recovery/merge", post_merge);
   add(net::Method::Post, "/v1/recovery/rejoin", post_rejoin);
-  router_.add(net::Method::Delete, "/v1/recovery/fenced/:name", auth::kAdmin,
-              [this](const ExchangePtr& e) { forget_fenced_server(services_.control, e); },
-              {.audit_kind = auth::AuditKind::Recovery});
+  router.add(net::Method::Delete, "/v1/recovery/fenced/:name", auth::kAdmin,
+             [&services](const ExchangePtr& e) { forget_fenced_server(services.control, e); },
+             {.audit_kind = auth::AuditKind::Recovery});
 }
 
 }  // namespace dkron::api

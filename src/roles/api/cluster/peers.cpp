@@ -5,7 +5,7 @@
 #include <initializer_list>
 
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -40,54 +40,53 @@ Result<bool> read_only_force(const Exchange& exchange) {
   return read_force(exchange);
 }
 
-ClusterBackend::OnDone respond_when_done(const ExchangePtr& exchange) {
-  return [exchange](const Result<void>& done) {
-    if (done) return exchange->json(200, "{}");
-    exchange->error(done.error());
-  };
+void remove_peer(const Services& services, const ExchangePtr& exchange) {
+  const auto force = read_only_force(*exchange);
+  if (!force) return exchange->error(force.error());
+  services.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
+}
+
+void remove_member(const Services& services, const ExchangePtr& exchange) {
+  const auto force = read_only_force(*exchange);
+  if (!force) return exchange->error(force.error());
+  services.cluster.remove_failed_node(exchange->parameter(0), *force, respond_when_done(exchange));
+}
+
+void transfer_leadership(const Services& services, const ExchangePtr& exchange) {
+  if (auto checked = check_only_parameter(*exchange, "to"); !checked)
+    return exchange->error(checked.error());
+  services.cluster.transfer_leadership(std::string(exchange->query("to")),
+                                       respond_when_done(exchange));
+}
+
+// Existing clients may send any parameter, so only one that names another node is refused.
+void leave_cluster(const Services& services, const ExchangePtr& exchange) {
+  if (exchange->has_query("node") || exchange->has_query("name")) {
+    return exchange->error(400,
+                           "this request removes the server that receives it and takes no node "
+                           "name. To remove a failed node, use DELETE /v1/members/NAME");
+  }
+  const auto force = read_force(*exchange);
+  if (!force) return exchange->error(force.error());
+  services.cluster.leave(*force, respond_when_done(exchange));
 }
 
 }  // namespace
 
-void Api::add_peer_routes() {
+void add_peer_routes(Router& router, const Services& services) {
   constexpr auth::Rule kChange = auth::with_current_token(auth::kByPath);
-  router_.add(net::Method::Get, "/v1/peers", auth::kByPath, [this](const ExchangePtr& exchange) {
-    services_.cluster.peers([exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
-  });
+  router.add(net::Method::Get, "/v1/peers", auth::kByPath,
+             [&services](const ExchangePtr& exchange) {
+               services.cluster.peers(
+                   [exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
+             });
 
-  router_.add(net::Method::Delete, "/v1/peers/:id", kChange, [this](const ExchangePtr& exchange) {
-    const auto force = read_only_force(*exchange);
-    if (!force) return exchange->error(force.error());
-    services_.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
-  });
-
-  router_.add(net::Method::Delete, "/v1/members/:name", kChange,
-              [this](const ExchangePtr& exchange) {
-                const auto force = read_only_force(*exchange);
-                if (!force) return exchange->error(force.error());
-                services_.cluster.remove_failed_node(exchange->parameter(0), *force,
-                                                     respond_when_done(exchange));
-              });
-
-  router_.add(net::Method::Post, "/v1/leader/transfer", kChange,
-              [this](const ExchangePtr& exchange) {
-                if (auto checked = check_only_parameter(*exchange, "to"); !checked)
-                  return exchange->error(checked.error());
-                services_.cluster.transfer_leadership(std::string(exchange->query("to")),
-                                                      respond_when_done(exchange));
-              });
-
-  // Existing clients may send any parameter, so only one that names another node is refused.
-  router_.add(net::Method::Post, "/v1/leave", auth::kByPath, [this](const ExchangePtr& exchange) {
-    if (exchange->has_query("node") || exchange->has_query("name")) {
-      return exchange->error(400,
-                             "this request removes the server that receives it and takes no node "
-                             "name. To remove a failed node, use DELETE /v1/members/NAME");
-    }
-    const auto force = read_force(*exchange);
-    if (!force) return exchange->error(force.error());
-    services_.cluster.leave(*force, respond_when_done(exchange));
-  });
+  router.add(net::Method::Delete, "/v1/peers/:id", kChange, loop_handler(services, remove_peer));
+  router.add(net::Method::Delete, "/v1/members/:name", kChange,
+             loop_handler(services, remove_member));
+  router.add(net::Method::Post, "/v1/leader/transfer", kChange,
+             loop_handler(services, transfer_leadership));
+  router.add(net::Method::Post, "/v1/leave", auth::kByPath, loop_handler(services, leave_cluster));
 }
 
 }  // namespace dkron::api

@@ -6,7 +6,7 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
-#include "roles/api/api.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -42,34 +42,36 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
   *body += '}';
 }
 
+void get_recovery_report(const Services& services, const ExchangePtr& exchange) {
+  on_worker(
+      services, exchange,
+      [&services, has_leader = !services.status.health().leader.empty()](const ExchangePtr& e) {
+        auto found = recover::report_on_server(services.store, services.data_directory,
+                                               services.clock.wall());
+        if (!found) return e->error(found.error());
+        found->has_leader = has_leader;
+        e->json(200, recover::to_json(*found));
+      });
+}
+
+void get_recoveries(const Services& services, const ExchangePtr& exchange) {
+  const auto recoveries = state::read_recoveries(services.store.reader());
+  if (!recoveries) return exchange->error(recoveries.error());
+  std::string body = "[";
+  for (const store::Recovery& recovery : recoveries->list()) {
+    if (body.back() != '[') body += ',';
+    append_recovery(&body, recovery);
+  }
+  exchange->json(200, body + "]");
+}
+
 }  // namespace
 
-void Api::add_recovery_routes() {
-  router_.add(net::Method::Get, "/v1/recovery/report", auth::kAdmin,
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this, has_leader = !services_.status.health().leader.empty()](
-                                        const ExchangePtr& e) {
-                  auto found = recover::report_on_server(services_.store, services_.data_directory,
-                                                         services_.clock.wall());
-                  if (!found) return e->error(found.error());
-                  found->has_leader = has_leader;
-                  e->json(200, recover::to_json(*found));
-                });
-              });
-
-  router_.add(net::Method::Get, "/v1/recoveries", auth::kByPath,
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  const auto recoveries = state::read_recoveries(services_.store.reader());
-                  if (!recoveries) return e->error(recoveries.error());
-                  std::string body = "[";
-                  for (const store::Recovery& recovery : recoveries->list()) {
-                    if (body.back() != '[') body += ',';
-                    append_recovery(&body, recovery);
-                  }
-                  e->json(200, body + "]");
-                });
-              });
+void add_recovery_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/recovery/report", auth::kAdmin,
+             loop_handler(services, get_recovery_report));
+  router.add(net::Method::Get, "/v1/recoveries", auth::kByPath,
+             worker_handler(services, get_recoveries));
 }
 
 }  // namespace dkron::api

@@ -10,8 +10,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
-#include "roles/api/submit.h"
+#include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -104,52 +103,54 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
       });
 }
 
+// The due jobs are listed first, because they are launched as soon as the resume commits.
+void list_and_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed) {
+  on_worker(services, exchange, [&services, skips_missed](const ExchangePtr& e) {
+    auto status = read_scheduler_status(services, e->grant());
+    if (!status) return e->error(status.error());
+    if (skips_missed) {
+      for (runner::DueJob& job : status->due_jobs) job.runs = 0;
+    }
+    services.loop.post([&services, e, skips_missed, due = runner::due_jobs_json(status->due_jobs)] {
+      submit_resume(services, e, skips_missed, due);
+    });
+  });
+}
+
+void get_scheduler(const Services& services, const ExchangePtr& exchange) {
+  const auto status = read_scheduler_status(services, exchange->grant());
+  if (!status) return exchange->error(status.error());
+  if (!status->pause) return exchange->json(200, "{\"paused\":false}");
+  exchange->json(200, pause_json_head(*status->pause) +
+                          ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
+}
+
+void pause_scheduler(const Services& services, const ExchangePtr& exchange) {
+  submit_and_respond<store::SchedulerAnswer>(
+      services, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
+      [exchange](const auto& answer) {
+        exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
+      });
+}
+
+void resume_scheduler(const Services& services, const ExchangePtr& exchange) {
+  const auto skips = read_skips_missed(exchange->request());
+  if (!skips) return exchange->error(skips.error());
+  services.status.catch_up([&services, exchange, skips = *skips](const Result<void>& caught_up) {
+    if (!caught_up) return exchange->error(caught_up.error());
+    list_and_resume(services, exchange, skips);
+  });
+}
+
 }  // namespace
 
-void Api::add_scheduler_routes() {
-  router_.add(
-      net::Method::Get, "/v1/scheduler", auth::kByPath, [this](const ExchangePtr& exchange) {
-        on_worker(exchange, [this](const ExchangePtr& e) {
-          const auto status = read_scheduler_status(services_, e->grant());
-          if (!status) return e->error(status.error());
-          if (!status->pause) return e->json(200, "{\"paused\":false}");
-          e->json(200, pause_json_head(*status->pause) +
-                           ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
-        });
-      });
-
-  router_.add(
-      net::Method::Post, "/v1/scheduler/pause", auth::kByPath, [this](const ExchangePtr& exchange) {
-        submit_and_respond<store::SchedulerAnswer>(
-            services_, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
-            [exchange](const auto& answer) {
-              exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
-            });
-      });
-
-  // The due jobs are listed first, because they are launched as soon as the resume commits.
-  const auto list_and_resume = [this](const ExchangePtr& exchange, bool skips_missed) {
-    on_worker(exchange, [this, skips_missed](const ExchangePtr& e) {
-      auto status = read_scheduler_status(services_, e->grant());
-      if (!status) return e->error(status.error());
-      if (skips_missed) {
-        for (runner::DueJob& job : status->due_jobs) job.runs = 0;
-      }
-      services_.loop.post([this, e, skips_missed, due = runner::due_jobs_json(status->due_jobs)] {
-        submit_resume(services_, e, skips_missed, due);
-      });
-    });
-  };
-  router_.add(net::Method::Post, "/v1/scheduler/resume", auth::kByPath,
-              [this, list_and_resume](const ExchangePtr& exchange) {
-                const auto skips = read_skips_missed(exchange->request());
-                if (!skips) return exchange->error(skips.error());
-                services_.status.catch_up(
-                    [exchange, list_and_resume, skips = *skips](const Result<void>& caught_up) {
-                      if (!caught_up) return exchange->error(caught_up.error());
-                      list_and_resume(exchange, skips);
-                    });
-              });
+void add_scheduler_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/scheduler", auth::kByPath,
+             worker_handler(services, get_scheduler));
+  router.add(net::Method::Post, "/v1/scheduler/pause", auth::kByPath,
+             loop_handler(services, pause_scheduler));
+  router.add(net::Method::Post, "/v1/scheduler/resume", auth::kByPath,
+             loop_handler(services, resume_scheduler));
 }
 
 }  // namespace dkron::api

@@ -1,7 +1,7 @@
 // The executors of this server and their settings, for forms and reference pages.
 #include <boost/json.hpp>
 
-#include "roles/api/api.h"
+#include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -20,16 +20,18 @@ boost::json::object describe_executor(const executor::Descriptor& descriptor) {
   return {{"name", descriptor.name}, {"settings", std::move(settings)}};
 }
 
+void get_executors(const Services& services, const ExchangePtr& exchange) {
+  boost::json::array all;
+  for (const executor::Descriptor* descriptor : services.executors.descriptors())
+    all.push_back(describe_executor(*descriptor));
+  exchange->json(200, boost::json::serialize(all));
+}
+
 }  // namespace
 
-void Api::add_executor_routes() {
-  router_.add(net::Method::Get, "/v1/executors", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                boost::json::array all;
-                for (const executor::Descriptor* descriptor : services_.executors.descriptors())
-                  all.push_back(describe_executor(*descriptor));
-                exchange->json(200, boost::json::serialize(all));
-              });
+void add_executor_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/executors", auth::on_some_jobs(auth::Capability::Read),
+             loop_handler(services, get_executors));
 }
 
 }  // namespace dkron::api

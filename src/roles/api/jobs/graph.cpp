@@ -7,7 +7,7 @@
 
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
-#include "roles/api/api.h"
+#include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -85,39 +85,37 @@ void append_ordered(std::string* out, const Jobs& jobs) {
   }
 }
 
+void get_job_graph(const Services& services, const ExchangePtr& exchange) {
+  const auto job = read_job(services, exchange, exchange->parameter(0));
+  if (!job) return;
+  const store::Reader& reader = services.store.reader();
+  const auth::Grant grant(exchange->grant().shared_principal());
+  Jobs ancestors;
+  auto read = collect(
+      reader, grant, {job->name}, [](const model::Job& j) { return j.all_parents(); }, &ancestors);
+  std::deque<std::string> roots;
+  for (const auto& [name, ancestor] : ancestors) {
+    if (parents_in(ancestors, ancestor).empty()) roots.push_back(name);
+  }
+  Jobs family;
+  if (read) {
+    read = collect(
+        reader, grant, std::move(roots), [](const model::Job& j) { return j.dependent_jobs; },
+        &family);
+  }
+  if (!read) return exchange->error(read.error());
+  if (family.empty()) family.emplace(job->name, *job);  // A path rule granted only this route.
+  std::string body = "{\"jobs\":[";
+  append_ordered(&body, family);
+  const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
+  exchange->json(200, body + (is_cut ? "],\"is_cut\":true}" : "],\"is_cut\":false}"));
+}
+
 }  // namespace
 
-void Api::add_graph_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/graph", auth::on_job(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  const auto job = read_job(e, e->parameter(0));
-                  if (!job) return;
-                  const store::Reader& reader = services_.store.reader();
-                  const auth::Grant grant(e->grant().shared_principal());
-                  Jobs ancestors;
-                  auto read = collect(
-                      reader, grant, {job->name},
-                      [](const model::Job& j) { return j.all_parents(); }, &ancestors);
-                  std::deque<std::string> roots;
-                  for (const auto& [name, ancestor] : ancestors) {
-                    if (parents_in(ancestors, ancestor).empty()) roots.push_back(name);
-                  }
-                  Jobs family;
-                  if (read) {
-                    read = collect(
-                        reader, grant, std::move(roots),
-                        [](const model::Job& j) { return j.dependent_jobs; }, &family);
-                  }
-                  if (!read) return e->error(read.error());
-                  if (family.empty())
-                    family.emplace(job->name, *job);  // A path rule granted only this route.
-                  std::string body = "{\"jobs\":[";
-                  append_ordered(&body, family);
-                  const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
-                  e->json(200, body + (is_cut ? "],\"is_cut\":true}" : "],\"is_cut\":false}"));
-                });
-              });
+void add_graph_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/jobs/:job/graph", auth::on_job(auth::Capability::Read),
+             worker_handler(services, get_job_graph));
 }
 
 }  // namespace dkron::api

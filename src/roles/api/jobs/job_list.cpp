@@ -1,7 +1,8 @@
 // GET /v1/jobs and GET /v1/backup.
 #include "core/state/access/job_access.h"
-#include "roles/api/api.h"
+#include "roles/api/jobs/job_cache.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -20,14 +21,13 @@ std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   return body += ']';
 }
 
-}  // namespace
-
-void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page) {
+void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange,
+                 const state::IndexPage& page) {
   const auth::Grant& grant = exchange->grant();
   JobCache::Redact redact;
   if (!grant.allows_all(auth::Capability::Read))
     redact = [&grant](const model::Job& job) { return state::redacted(grant, job); };
-  auto rendered = cache_.get(services_.store.reader(), page.jobs, redact);
+  auto rendered = cache.get(services.store.reader(), page.jobs, redact);
   if (!rendered) return exchange->error(rendered.error());
   exchange->add_header("X-Total-Count", std::to_string(page.total));
   std::string body = concatenate(*rendered);
@@ -38,31 +38,31 @@ void Api::answer_jobs(const ExchangePtr& exchange, const state::IndexPage& page)
   exchange->json(200, std::move(body));
 }
 
-void Api::add_job_list_route() {
-  // What POST /v1/restore takes.
-  router_.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
-                  state::IndexQuery query;
-                  state::confine(e->grant(), auth::Capability::Read, &query);
-                  answer_jobs(e, services_.index.list(query));
-                });
-              },
-              {.audit_kind = auth::AuditKind::Export});
+}  // namespace
 
-  router_.add(net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  const auto page = find_jobs(*e, services_.index, services_.store.reader(),
-                                              services_.clock.wall(), auth::Capability::Read);
-                  if (!page) {
-                    e->error(page.error());
-                    return;
-                  }
-                  answer_jobs(e, *page);
-                });
-              });
+void add_job_list_route(Router& router, const Services& services) {
+  auto& cache = router.make_state<JobCache>();
+  // What POST /v1/restore takes.
+  router.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
+             [&services, &cache](const ExchangePtr& exchange) {
+               on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
+                 e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
+                 state::IndexQuery query;
+                 state::confine(e->grant(), auth::Capability::Read, &query);
+                 answer_jobs(services, cache, e, services.index.list(query));
+               });
+             },
+             {.audit_kind = auth::AuditKind::Export});
+
+  router.add(net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
+             [&services, &cache](const ExchangePtr& exchange) {
+               on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
+                 const auto page = find_jobs(*e, services.index, services.store.reader(),
+                                             services.clock.wall(), auth::Capability::Read);
+                 if (!page) return e->error(page.error());
+                 answer_jobs(services, cache, e, *page);
+               });
+             });
 }
 
 }  // namespace dkron::api

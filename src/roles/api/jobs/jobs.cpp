@@ -5,9 +5,8 @@
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/log.h"
-#include "roles/api/api.h"
+#include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -47,11 +46,54 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
 }
 
-}  // namespace
+void answer_created(const Services& services, const ExchangePtr& exchange, const model::Job& job,
+                    std::vector<std::string> warnings) {
+  for (std::string& found : find_warnings(services, job)) warnings.push_back(std::move(found));
+  if (model::has_malformed_characters(exchange->request().body))
+    warnings.emplace_back(kMalformedText);
+  log_warnings(job.name, warnings);
+  add_warning_header(exchange, warnings);
+  exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
+  answer_stored(exchange, 201, job);
+}
 
-void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) {
+void save_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+              std::vector<std::string> warnings) {
+  // A bad definition is told as such also while there is no leader.
+  const bool is_leader = services.control.is_leader();
+  if (const auto valid = is_leader ? Result<void>() : services.jobs.validate(job); !valid) {
+    return answer_refusal(exchange, valid.error());
+  }
+  const auto options = read_write_options(*exchange);
+  if (!options) return exchange->error(options.error());
+  services.control.submit(
+      state::SaveJob{std::move(job), *options},
+      [&services, exchange, warnings = std::move(warnings),
+       repeatable = options->repeatable](const Result<model::Job>& stored) {
+        if (!stored) return answer_refusal(exchange, stored.error());
+        if (!exchange->flag("runoncreate") || stored->disabled)
+          return answer_created(services, exchange, *stored, warnings);
+        state::WriteOptions run_options = caller_options(*exchange);
+        run_options.repeatable = continued(repeatable, 1);
+        exchange->audit().detail = "with runoncreate";
+        // The answer waits for the launch, which a crash behind it would lose without a word.
+        services.control.submit(
+            state::RunJob{.name = stored->name, .options = run_options},
+            [&services, exchange, warnings = warnings,
+             job = *stored](const Result<state::StartedRun>& run) mutable {
+              if (!run) {
+                log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
+                warnings.push_back("runoncreate: " + run.error().message);
+              }
+              answer_created(services, exchange, job, warnings);
+            });
+      });
+}
+
+void set_job(const Services& services, const ExchangePtr& exchange,
+             const std::string& name_in_path) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
-  if (services_.control.is_leader() && services_.jobs.is_paused())
+  if (services.control.is_leader() && services.jobs.is_paused())
     return exchange->error(503, kPausedText);
   std::vector<std::string> warnings;
   auto job = model::parse_job(exchange->request().body, true, &warnings);
@@ -65,81 +107,58 @@ void Api::set_job(const ExchangePtr& exchange, const std::string& name_in_path) 
   exchange->audit().target = job->name;
   const auth::Grant& grant = exchange->grant();
   state::set_default_owner(grant.principal(), &*job);
-  if (grant.principal().is_admin) return save_job(exchange, std::move(*job), std::move(warnings));
-  if (auto allowed = check_may_create(*exchange, services_.index, job->name); !allowed)
+  if (grant.principal().is_admin)
+    return save_job(services, exchange, std::move(*job), std::move(warnings));
+  if (auto allowed = check_may_create(*exchange, services.index, job->name); !allowed)
     return exchange->error(allowed.error());
   if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
     return exchange->error(auth::deny(grant.principal(), auth::Capability::Run, job->name).value());
   const auto wanted = std::make_shared<model::Job>(std::move(*job));
   after_check(
-      exchange, state::needs_store(grant, *wanted),
+      services, exchange, state::needs_store(grant, *wanted),
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
-      [this, exchange, wanted, warnings] { save_job(exchange, std::move(*wanted), warnings); });
-}
-
-void Api::save_job(const ExchangePtr& exchange, model::Job job, std::vector<std::string> warnings) {
-  // A bad definition is told as such also while there is no leader.
-  const bool is_leader = services_.control.is_leader();
-  if (const auto valid = is_leader ? Result<void>() : services_.jobs.validate(job); !valid) {
-    return answer_refusal(exchange, valid.error());
-  }
-  const auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
-  services_.control.submit(
-      state::SaveJob{std::move(job), *options},
-      [this, exchange, warnings = std::move(warnings),
-       repeatable = options->repeatable](const Result<model::Job>& stored) {
-        if (!stored) return answer_refusal(exchange, stored.error());
-        if (!exchange->flag("runoncreate") || stored->disabled)
-          return answer_created(exchange, *stored, warnings);
-        state::WriteOptions run_options = caller_options(*exchange);
-        run_options.repeatable = continued(repeatable, 1);
-        exchange->audit().detail = "with runoncreate";
-        // The answer waits for the launch, which a crash behind it would lose without a word.
-        services_.control.submit(
-            state::RunJob{.name = stored->name, .options = run_options},
-            [this, exchange, warnings = warnings,
-             job = *stored](const Result<state::StartedRun>& run) mutable {
-              if (!run) {
-                log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
-                warnings.push_back("runoncreate: " + run.error().message);
-              }
-              answer_created(exchange, job, warnings);
-            });
+      [&services, exchange, wanted, warnings] {
+        save_job(services, exchange, std::move(*wanted), warnings);
       });
 }
 
-void Api::answer_created(const ExchangePtr& exchange, const model::Job& job,
-                         std::vector<std::string> warnings) {
-  for (std::string& found : find_warnings(services_, job)) warnings.push_back(std::move(found));
-  if (model::has_malformed_characters(exchange->request().body))
-    warnings.emplace_back(kMalformedText);
-  log_warnings(job.name, warnings);
-  add_warning_header(exchange, warnings);
-  exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
-  answer_stored(exchange, 201, job);
-}
-
-void Api::delete_job(const ExchangePtr& exchange) {
+void delete_job(const Services& services, const ExchangePtr& exchange) {
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
-  on_worker(exchange, [this, options = *options](const ExchangePtr& e) {
-    auto job = read_job(e, e->parameter(0), [this](const ExchangePtr& late) { delete_job(late); });
+  on_worker(services, exchange, [&services, options = *options](const ExchangePtr& e) {
+    auto job = read_job(services, e, e->parameter(0),
+                        [&services](const ExchangePtr& late) { delete_job(services, late); });
     if (!job) return;
-    services_.loop.post([this, e, options, job = std::move(*job)] {
-      services_.control.submit(state::DeleteJob{job.name, options},
-                               [this, e, job](const Result<void>& done) {
-                                 if (done) {
-                                   answer_stored(e, 200, job);
-                                 } else {
-                                   e->error(done.error());
-                                 }
-                               });
+    services.loop.post([&services, e, options, job = std::move(*job)] {
+      services.control.submit(state::DeleteJob{job.name, options},
+                              [e, job](const Result<void>& done) {
+                                if (!done) return e->error(done.error());
+                                answer_stored(e, 200, job);
+                              });
     });
   });
 }
 
-void Api::run_job(const ExchangePtr& exchange) {
+void start_run(const Services& services, const ExchangePtr& exchange,
+               const state::RunJob& request) {
+  services.control.submit(request, [&services, exchange,
+                                    wait = request.wait](const Result<state::StartedRun>& started) {
+    if (!started) return exchange->error(started.error());
+    exchange->add_header("Location", exchange->request().target);
+    exchange->add_header("X-Dkron-Group", std::to_string(started->group));
+    // As the original answers, even when the run is over.
+    if (!wait) return answer_stored(exchange, 200, started->job);
+    on_worker(services, exchange,
+              [&services, before = started->job, group = started->group](const ExchangePtr& e) {
+                if (!e->grant().allows(auth::Capability::Logs, before.name))
+                  add_run_result(*e, services.store.reader(), before, group);
+                auto now = state::find_job(services.store.reader(), before.name);
+                answer_stored(e, 200, now && *now ? **now : before);
+              });
+  });
+}
+
+void run_job(const Services& services, const ExchangePtr& exchange) {
   const auto write = read_write_options(*exchange);
   if (!write) return exchange->error(write.error());
   auto inputs = model::parse_run_inputs(exchange->request().body);
@@ -150,82 +169,68 @@ void Api::run_job(const ExchangePtr& exchange) {
   const state::RunJob request{exchange->parameter(0), exchange->flag("respect_concurrency"),
                               exchange->flag("wait"), *write, std::move(*inputs)};
   after_check(
-      exchange, state::needs_store(exchange->grant(), request.inputs),
+      services, exchange, state::needs_store(exchange->grant(), request.inputs),
       [exchange, inputs = request.inputs](const store::Reader& reader) {
         return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
       },
-      [this, exchange, request] { start_run(exchange, request); });
+      [&services, exchange, request] { start_run(services, exchange, request); });
 }
 
-void Api::repeat_run(const ExchangePtr& exchange) {
+void repeat_run(const Services& services, const ExchangePtr& exchange) {
   const auto write = read_write_options(*exchange);
   if (!write) return exchange->error(write.error());
   // A replay passes the inputs of somebody else's run.
   const auth::Grant& grant = exchange->grant();
   if (const std::string& name = exchange->parameter(0); !grant.allows(auth::Capability::Logs, name))
     return exchange->error(auth::deny(grant.principal(), auth::Capability::Logs, name).value());
-  find_run(exchange, [this, write = *write](const ExchangePtr& e, const model::Job& job,
-                                            const model::Execution& run) {
-    start_run(e, {job.name, e->flag("respect_concurrency"), e->flag("wait"), write, run.inputs,
-                  run.id(), run.scheduled_at});
-  });
+  find_run(services, exchange,
+           [&services, write = *write](const ExchangePtr& e, const model::Job& job,
+                                       const model::Execution& run) {
+             start_run(services, e,
+                       {job.name, e->flag("respect_concurrency"), e->flag("wait"), write,
+                        run.inputs, run.id(), run.scheduled_at});
+           });
 }
 
-void Api::start_run(const ExchangePtr& exchange, const state::RunJob& request) {
-  services_.control.submit(
-      request, [this, exchange, wait = request.wait](const Result<state::StartedRun>& started) {
-        if (!started) return exchange->error(started.error());
-        exchange->add_header("Location", exchange->request().target);
-        exchange->add_header("X-Dkron-Group", std::to_string(started->group));
-        // As the original answers, even when the run is over.
-        if (!wait) return answer_stored(exchange, 200, started->job);
-        on_worker(exchange,
-                  [this, before = started->job, group = started->group](const ExchangePtr& e) {
-                    if (!e->grant().allows(auth::Capability::Logs, before.name))
-                      add_run_result(*e, services_.store.reader(), before, group);
-                    auto now = state::find_job(services_.store.reader(), before.name);
-                    answer_stored(e, 200, now && *now ? **now : before);
-                  });
-      });
-}
-
-void Api::toggle_job(const ExchangePtr& exchange) {
+void toggle_job(const Services& services, const ExchangePtr& exchange) {
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   auto wish = state::ToggleWish::Flip;
   if (exchange->has_query("disabled")) {
     wish = exchange->flag("disabled") ? state::ToggleWish::Disable : state::ToggleWish::Enable;
   }
-  services_.control.submit(state::ToggleJob{exchange->parameter(0), wish, *options},
-                           [this, exchange](const Result<model::Job>& job) {
-                             if (!job) return exchange->error(job.error());
-                             exchange->add_header("Location", exchange->request().target);
-                             answer_stored(exchange, 200, *job);
-                           });
+  services.control.submit(state::ToggleJob{exchange->parameter(0), wish, *options},
+                          [exchange](const Result<model::Job>& job) {
+                            if (!job) return exchange->error(job.error());
+                            exchange->add_header("Location", exchange->request().target);
+                            answer_stored(exchange, 200, *job);
+                          });
 }
 
-void Api::add_job_routes() {
+}  // namespace
+
+void add_single_job_routes(Router& router, const Services& services) {
   using net::Method;
-  router_.add(Method::Post, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
-              [this](const ExchangePtr& e) { set_job(e, ""); },
-              {.other_verbs = bit(auth::Verb::Update)});
-  router_.add(Method::Patch, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
-              [this](const ExchangePtr& e) { set_job(e, ""); });
-  router_.add(Method::Put, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
-              [this](const ExchangePtr& e) { set_job(e, e->parameter(0)); });
-  router_.add(Method::Get, "/v1/jobs/:job", auth::on_job(auth::Capability::Read),
-              [this](const ExchangePtr& e) { answer_job(e, 200, e->parameter(0)); });
-  router_.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
-              [this](const ExchangePtr& e) { delete_job(e); });
-  router_.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Run),
-              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
-  router_.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Run),
-              [this](const ExchangePtr& e) { run_job(e); }, {.audit_kind = auth::AuditKind::Run});
-  router_.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
-              auth::on_job(auth::Capability::Run), [this](const ExchangePtr& e) { repeat_run(e); },
-              {.audit_kind = auth::AuditKind::Run});
-  router_.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
-              [this](const ExchangePtr& e) { toggle_job(e); });
+  router.add(Method::Post, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+             [&services](const ExchangePtr& e) { set_job(services, e, ""); },
+             {.other_verbs = bit(auth::Verb::Update)});
+  router.add(Method::Patch, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
+             [&services](const ExchangePtr& e) { set_job(services, e, ""); });
+  router.add(Method::Put, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
+             [&services](const ExchangePtr& e) { set_job(services, e, e->parameter(0)); });
+  router.add(Method::Get, "/v1/jobs/:job", auth::on_job(auth::Capability::Read),
+             [&services](const ExchangePtr& e) { answer_job(services, e, 200, e->parameter(0)); });
+  router.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
+             loop_handler(services, delete_job));
+  router.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Run),
+             loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
+  router.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Run),
+             loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
+  router.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
+             auth::on_job(auth::Capability::Run), loop_handler(services, repeat_run),
+             {.audit_kind = auth::AuditKind::Run});
+  router.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
+             loop_handler(services, toggle_job));
 }
 
 }  // namespace dkron::api

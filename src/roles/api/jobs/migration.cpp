@@ -7,9 +7,8 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "migration.pb.h"
-#include "roles/api/api.h"
+#include "roles/api/jobs/routes.h"
 #include "roles/api/json_fields.h"
-#include "roles/api/submit.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -117,43 +116,42 @@ std::string verdict_json(const Services& services, const model::Job& job,
   return body + "]}";
 }
 
+void validate_job(const Services& services, const ExchangePtr& exchange) {
+  std::vector<std::string> warnings;
+  auto parsed = model::parse_job(exchange->request().body, false, &warnings);
+  if (!parsed) return exchange->error(parsed.error());
+  const auto job = std::make_shared<model::Job>(std::move(*parsed));
+  // The warnings reveal which secrets exist, so the caller must be allowed to save
+  // the job.
+  after_check(
+      services, exchange, state::needs_store(exchange->grant(), *job),
+      [exchange, job](const store::Reader& reader) {
+        return state::authorize_save(reader, exchange->grant(), *job);
+      },
+      [&services, exchange, job, warnings] {
+        exchange->json(200, verdict_json(services, *job, warnings));
+      });
+}
+
+void import_history(const Services& services, const ExchangePtr& exchange) {
+  auto command = read_import_command(*exchange);
+  if (!command) return exchange->error(command.error());
+  services.loop.post([&services, exchange, command = std::move(*command)] {
+    submit_and_respond<store::ImportHistoryAnswer>(
+        services, exchange, state::Kind::ImportHistory, command, [exchange](const auto& answer) {
+          exchange->json(
+              200, "{\"added_executions\":" + std::to_string(answer.added_executions()) + "}");
+        });
+  });
+}
+
 }  // namespace
 
-void Api::add_migration_routes() {
-  router_.add(net::Method::Post, "/v1/validate", auth::on_some_jobs(auth::Capability::Write),
-              [this](const ExchangePtr& exchange) {
-                std::vector<std::string> warnings;
-                auto parsed = model::parse_job(exchange->request().body, false, &warnings);
-                if (!parsed) return exchange->error(parsed.error());
-                const auto job = std::make_shared<model::Job>(std::move(*parsed));
-                // The warnings reveal which secrets exist, so the caller must be allowed to save
-                // the job.
-                after_check(
-                    exchange, state::needs_store(exchange->grant(), *job),
-                    [exchange, job](const store::Reader& reader) {
-                      return state::authorize_save(reader, exchange->grant(), *job);
-                    },
-                    [this, exchange, job, warnings] {
-                      exchange->json(200, verdict_json(services_, *job, warnings));
-                    });
-              },
-              {.audit_kind = auth::AuditKind::Read});
-
-  router_.add(net::Method::Post, "/v1/jobs/:job/import", auth::on_job(auth::Capability::Write),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  auto command = read_import_command(*e);
-                  if (!command) return e->error(command.error());
-                  services_.loop.post([this, e, command = std::move(*command)] {
-                    submit_and_respond<store::ImportHistoryAnswer>(
-                        services_, e, state::Kind::ImportHistory, command, [e](const auto& answer) {
-                          e->json(200, "{\"added_executions\":" +
-                                           std::to_string(answer.added_executions()) + "}");
-                        });
-                  });
-                });
-              },
-              {.body_limit_bytes = kImportBodyLimitBytes});
+void add_migration_routes(Router& router, const Services& services) {
+  router.add(net::Method::Post, "/v1/validate", auth::on_some_jobs(auth::Capability::Write),
+             loop_handler(services, validate_job), {.audit_kind = auth::AuditKind::Read});
+  router.add(net::Method::Post, "/v1/jobs/:job/import", auth::on_job(auth::Capability::Write),
+             worker_handler(services, import_history), {.body_limit_bytes = kImportBodyLimitBytes});
 }
 
 }  // namespace dkron::api

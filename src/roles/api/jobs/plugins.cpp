@@ -3,7 +3,7 @@
 
 #include "domain/model/unicode.h"
 #include "extensions/plugin/host.h"
-#include "roles/api/api.h"
+#include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -19,17 +19,18 @@ boost::json::object describe_plugin(const plugin::Plugin& plugin) {
           {"last_error", model::to_valid_utf8(status.last_error)}};
 }
 
+void get_plugins(const Services& services, const ExchangePtr& exchange) {
+  boost::json::array all;
+  if (services.plugins != nullptr) {
+    for (const auto& plugin : services.plugins->plugins()) all.push_back(describe_plugin(*plugin));
+  }
+  exchange->json(200, boost::json::serialize(all));
+}
+
 }  // namespace
 
-void Api::add_plugin_routes() {
-  router_.add(net::Method::Get, "/v1/plugins", auth::kByPath, [this](const ExchangePtr& exchange) {
-    boost::json::array all;
-    if (services_.plugins != nullptr) {
-      for (const auto& plugin : services_.plugins->plugins())
-        all.push_back(describe_plugin(*plugin));
-    }
-    exchange->json(200, boost::json::serialize(all));
-  });
+void add_plugin_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/plugins", auth::kByPath, loop_handler(services, get_plugins));
 }
 
 }  // namespace dkron::api

@@ -7,8 +7,8 @@
 #include "core/state/calendars/calendars.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
 #include "roles/api/jobs/expected_load.h"
+#include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -85,9 +85,7 @@ std::string describe_repetition(const model::Job& job, const cron::Schedule& sch
          (has_choice ? " (see dst_policy)" : "");
 }
 
-}  // namespace
-
-void Api::preview(const ExchangePtr& exchange) {
+void preview(const Services& services, const ExchangePtr& exchange) {
   model::Job job;
   job.name = exchange->has_query("name") ? std::string(exchange->query("name")) : "preview";
   job.schedule = exchange->query("schedule");
@@ -101,7 +99,7 @@ void Api::preview(const ExchangePtr& exchange) {
   job.not_on = read_names(exchange->query("not_on"));
   if (auto valid = model::validate(job, TimeZone::local()); !valid)
     return exchange->error(valid.error());
-  const store::Reader& reader = services_.store.reader();
+  const store::Reader& reader = services.store.reader();
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       const auto calendar = state::find_calendar(reader, name);
@@ -116,7 +114,7 @@ void Api::preview(const ExchangePtr& exchange) {
   const auto wanted = go::parse_int(exchange->query("count")).value_or(kUsualCount);
   std::vector<std::string> next;
   std::vector<std::string> notes = schedule->warnings();
-  Instant last = services_.clock.wall();
+  Instant last = services.clock.wall();
   std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
   for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
     const Instant instant = model::next_activation(job, *schedule, last);
@@ -144,7 +142,7 @@ void Api::preview(const ExchangePtr& exchange) {
   body += ",\"notes\":";
   append_texts(&body, notes);
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
-    const auto load = expected_load(reader, services_.index, services_.clock.wall());
+    const auto load = expected_load(reader, services.index, services.clock.wall());
     if (!load) return exchange->error(load.error());
     body += ",\"load_from\":\"" + format_rfc3339(load->from) + "\",\"load\":[";
     for (const double runs : load->runs) {
@@ -156,11 +154,11 @@ void Api::preview(const ExchangePtr& exchange) {
   exchange->json(200, body + "}");
 }
 
-void Api::add_preview_routes() {
-  router_.add(net::Method::Get, "/v1/schedule/preview", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) { preview(e); });
-              });
+}  // namespace
+
+void add_preview_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/schedule/preview", auth::on_some_jobs(auth::Capability::Read),
+             worker_handler(services, preview));
 }
 
 }  // namespace dkron::api

@@ -10,11 +10,10 @@
 #include "core/state/access/job_access.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
-#include "roles/api/api.h"
 #include "roles/api/jobs/restore_file.h"
 #include "roles/api/jobs/restore_report.h"
+#include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
-#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -146,36 +145,37 @@ class Restore : public std::enable_shared_from_this<Restore> {
 
 }  // namespace
 
-void Api::add_restore_route() {
+void add_restore_route(Router& router, const Services& services) {
   RouteOptions large;
   large.body_limit_bytes = kFileLimitBytes;
-  const auto checks_for = [this](const auth::Grant& grant) {
+  const auto checks_for = [&services](const auth::Grant& grant) {
     return RestoreFile::Checks{
-        [this, grant](const model::Job& job) {
-          return state::authorize_save(services_.store.reader(), grant, job).and_then([&] {
-            return services_.jobs.validate(job);
+        [&services, grant](const model::Job& job) {
+          return state::authorize_save(services.store.reader(), grant, job).and_then([&] {
+            return services.jobs.validate(job);
           });
         },
-        [this](const std::string& name) {
+        [&services](const std::string& name) {
           state::JobRef ignored;
-          return services_.index.find(name, &ignored);
+          return services.index.find(name, &ignored);
         }};
   };
-  const auto restore = [this, checks_for](const ExchangePtr& exchange) {
-    if (services_.jobs.is_paused()) return exchange->error(503, kPausedText);
+  const auto restore = [&services, checks_for](const ExchangePtr& exchange) {
+    if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
     const auto options = read_write_options(*exchange);
     if (!options) return exchange->error(options.error());
-    on_worker(exchange, [this, checks_for, write = *options](const ExchangePtr& e) {
+    on_worker(services, exchange, [&services, checks_for, write = *options](const ExchangePtr& e) {
       auto file = RestoreFile::read(e->request(), checks_for(e->grant()));
       if (!file) return e->error(file.error());
       e->audit().target =
           file->size() == 1 ? std::string(file->name(0)) : std::to_string(file->size()) + " jobs";
-      services_.loop.post([task = std::make_shared<Restore>(e, services_, write,
-                                                            std::move(*file))] { task->start(); });
+      services.loop.post([task = std::make_shared<Restore>(e, services, write, std::move(*file))] {
+        task->start();
+      });
     });
   };
-  router_.add(net::Method::Post, "/v1/restore", auth::on_some_jobs(auth::Capability::Write),
-              restore, large);
+  router.add(net::Method::Post, "/v1/restore", auth::on_some_jobs(auth::Capability::Write), restore,
+             large);
 }
 
 }  // namespace dkron::api

@@ -6,9 +6,8 @@
 #include <utility>
 
 #include "core/state/views.h"
-#include "roles/api/api.h"
 #include "roles/api/jobs/job_query.h"
-#include "roles/api/write_options.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -71,29 +70,30 @@ struct Count {
   }
 };
 
-}  // namespace
-
-void Api::cancel_all(const ExchangePtr& exchange, const std::set<std::string>& jobs) {
+void cancel_all(const Services& services, const ExchangePtr& exchange,
+                const std::set<std::string>& jobs) {
   const auto count = std::make_shared<Count>(Count{exchange, jobs.size(), 0, 0, {}});
   if (jobs.empty()) return count->answer();
   const std::string node(exchange->query("node"));
   const state::WriteOptions options = caller_options(*exchange);
   for (const std::string& job : jobs) {
-    services_.control.submit(state::CancelRuns{job, 0, node, options},
-                             [count](const auto& ended) { count->take(ended); });
+    services.control.submit(state::CancelRuns{job, 0, node, options},
+                            [count](const auto& ended) { count->take(ended); });
   }
 }
 
-void Api::add_bulk_cancel_route() {
-  router_.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  auto jobs = find_busy(*e, services_.index, services_.store.reader(),
-                                        services_.clock.wall());
-                  if (!jobs) return e->error(jobs.error());
-                  services_.loop.post([this, e, jobs = std::move(*jobs)] { cancel_all(e, jobs); });
-                });
-              });
+void cancel_matching(const Services& services, const ExchangePtr& exchange) {
+  auto jobs = find_busy(*exchange, services.index, services.store.reader(), services.clock.wall());
+  if (!jobs) return exchange->error(jobs.error());
+  services.loop.post(
+      [&services, exchange, jobs = std::move(*jobs)] { cancel_all(services, exchange, jobs); });
+}
+
+}  // namespace
+
+void add_bulk_cancel_route(Router& router, const Services& services) {
+  router.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
+             worker_handler(services, cancel_matching));
 }
 
 }  // namespace dkron::api

@@ -5,9 +5,8 @@
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
-#include "roles/api/api.h"
 #include "roles/api/paging.h"
-#include "roles/api/write_options.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -81,86 +80,84 @@ void answer_busy(const ExchangePtr& exchange, Busy busy) {
   exchange->json(200, body + "]");
 }
 
+// What the leader has written may not have come here yet.
+void answer_written_job(const Services& services, const ExchangePtr& exchange) {
+  const auto answer = [&services, exchange] {
+    answer_job(services, exchange, 200, exchange->parameter(0));
+  };
+  if (services.control.is_leader()) return answer();
+  services.status.catch_up([exchange, answer](const Result<void>& caught_up) {
+    if (!caught_up) return exchange->error(caught_up.error());
+    answer();
+  });
+}
+
+void get_executions(const Services& services, const ExchangePtr& exchange) {
+  const Less less = order_by(exchange->query("_sort"));
+  if (less == nullptr)
+    return exchange->error(400,
+                           "cannot sort executions by " + std::string(exchange->query("_sort")));
+  const auto job = read_job(services, exchange, exchange->parameter(0));
+  if (!job) return;
+  const std::uint32_t keep =
+      job->keep_executions == 0 ? state::kDefaultKeepExecutions : job->keep_executions;
+  auto executions = state::list_executions(services.store.reader(), *job, keep);
+  if (!executions) return exchange->error(executions.error());
+  const bool descending = !exchange->has_query("_order") || exchange->query("_order") == "DESC";
+  std::stable_sort(
+      executions->begin(), executions->end(),
+      [&](const Execution& a, const Execution& b) { return descending ? less(b, a) : less(a, b); });
+  const std::uint64_t total = executions->size();
+  const Page wanted = read_page(*exchange);
+  std::vector<Execution> page;
+  for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
+    page.push_back(std::move((*executions)[i]));
+  }
+  auto body = list_page(services.store.reader(), *job, std::move(page),
+                        read_output_limit(exchange->query("output_size_limit")));
+  if (!body) return exchange->error(body.error());
+  exchange->add_header("X-Total-Count", std::to_string(total));
+  exchange->json(200, std::move(*body));
+}
+
+void get_execution(const Services& services, const ExchangePtr& exchange) {
+  const auto job = read_job(services, exchange, exchange->parameter(0));
+  if (!job) return;
+  auto execution = state::find_execution(services.store.reader(), *job, exchange->parameter(1));
+  if (!execution) {
+    exchange->error(execution.error());
+  } else if (!*execution) {
+    exchange->error(404, "execution " + exchange->parameter(1) + " not found");
+  } else {
+    std::string body;
+    model::append_execution(&body, **execution, TimeZone::utc());
+    exchange->json(200, std::move(body));
+  }
+}
+
+void delete_executions(const Services& services, const ExchangePtr& exchange) {
+  const auto options = read_write_options(*exchange);
+  if (!options) return exchange->error(options.error());
+  services.control.submit(state::DeleteExecutions{exchange->parameter(0), *options},
+                          [&services, exchange](const Result<void>& done) {
+                            if (!done) return exchange->error(done.error());
+                            answer_written_job(services, exchange);
+                          });
+}
+
 }  // namespace
 
-void Api::add_execution_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Logs),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  const Less less = order_by(e->query("_sort"));
-                  if (less == nullptr) {
-                    e->error(400, "cannot sort executions by " + std::string(e->query("_sort")));
-                    return;
-                  }
-                  const auto job = read_job(e, e->parameter(0));
-                  if (!job) return;
-                  const std::uint32_t keep = job->keep_executions == 0
-                                                 ? state::kDefaultKeepExecutions
-                                                 : job->keep_executions;
-                  auto executions = state::list_executions(services_.store.reader(), *job, keep);
-                  if (!executions) {
-                    e->error(executions.error());
-                    return;
-                  }
-                  const bool descending = !e->has_query("_order") || e->query("_order") == "DESC";
-                  std::stable_sort(executions->begin(), executions->end(),
-                                   [&](const Execution& a, const Execution& b) {
-                                     return descending ? less(b, a) : less(a, b);
-                                   });
-                  const std::uint64_t total = executions->size();
-                  const Page wanted = read_page(*e);
-                  std::vector<Execution> page;
-                  for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
-                    page.push_back(std::move((*executions)[i]));
-                  }
-                  auto body = list_page(services_.store.reader(), *job, std::move(page),
-                                        read_output_limit(e->query("output_size_limit")));
-                  if (!body) {
-                    e->error(body.error());
-                    return;
-                  }
-                  e->add_header("X-Total-Count", std::to_string(total));
-                  e->json(200, std::move(*body));
-                });
-              });
-
-  router_.add(
-      net::Method::Get, "/v1/jobs/:job/executions/:execution", auth::on_job(auth::Capability::Logs),
-      [this](const ExchangePtr& exchange) {
-        on_worker(exchange, [this](const ExchangePtr& e) {
-          const auto job = read_job(e, e->parameter(0));
-          if (!job) return;
-          auto execution = state::find_execution(services_.store.reader(), *job, e->parameter(1));
-          if (!execution) {
-            e->error(execution.error());
-          } else if (!*execution) {
-            e->error(404, "execution " + e->parameter(1) + " not found");
-          } else {
-            std::string body;
-            model::append_execution(&body, **execution, TimeZone::utc());
-            e->json(200, std::move(body));
-          }
-        });
-      });
-
-  router_.add(net::Method::Delete, "/v1/jobs/:job/executions",
-              auth::on_job(auth::Capability::Write), [this](const ExchangePtr& exchange) {
-                const auto options = read_write_options(*exchange);
-                if (!options) return exchange->error(options.error());
-                services_.control.submit(state::DeleteExecutions{exchange->parameter(0), *options},
-                                         [this, exchange](const Result<void>& done) {
-                                           if (!done) {
-                                             exchange->error(done.error());
-                                           } else {
-                                             answer_written_job(exchange);
-                                           }
-                                         });
-              });
-
-  router_.add(
+void add_execution_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Logs),
+             worker_handler(services, get_executions));
+  router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution",
+             auth::on_job(auth::Capability::Logs), worker_handler(services, get_execution));
+  router.add(net::Method::Delete, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Write),
+             loop_handler(services, delete_executions));
+  router.add(
       net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),
-      [this](const ExchangePtr& exchange) {
-        services_.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
+      [&services](const ExchangePtr& exchange) {
+        services.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
       });
 }
 

@@ -7,7 +7,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
-#include "roles/api/api.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -26,40 +26,40 @@ std::string next_times_json(const model::Job& job, Instant now, std::size_t coun
   return body + "]";
 }
 
+void get_run_result(const Services& services, const ExchangePtr& exchange) {
+  const auto group = go::parse_int(exchange->parameter(1));
+  if (!group) return exchange->error(400, "a run is identified by its group_id");
+  on_worker(services, exchange, [&services, group = *group](const ExchangePtr& e) {
+    const auto job = read_job(services, e, e->parameter(0));
+    if (!job) return;
+    const auto runs = state::list_runs(*services.store.snapshot(), job->uid);
+    if (!runs) return e->error(runs.error());
+    const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+    e->json(200, "{\"group_id\":\"" + std::to_string(group) + "\",\"result\":" +
+                     (run == runs->end() ? "null" : go::quote(run->result())) + "}");
+  });
+}
+
+void get_next_times(const Services& services, const ExchangePtr& exchange) {
+  const std::int64_t count =
+      exchange->has_query("count") ? go::parse_int(exchange->query("count")).value_or(0) : 5;
+  if (count < 1 || count > kNextTimesLimit) {
+    return exchange->error(400, "count must be between 1 and " + std::to_string(kNextTimesLimit));
+  }
+  on_worker(services, exchange, [&services, count](const ExchangePtr& e) {
+    const auto job = read_job(services, e, e->parameter(0));
+    if (!job) return;
+    e->json(200, next_times_json(*job, services.clock.wall(), static_cast<std::size_t>(count)));
+  });
+}
+
 }  // namespace
 
-void Api::add_job_run_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/runs/:group", auth::on_job(auth::Capability::Logs),
-              [this](const ExchangePtr& exchange) {
-                const auto group = go::parse_int(exchange->parameter(1));
-                if (!group) return exchange->error(400, "a run is identified by its group_id");
-                on_worker(exchange, [this, group = *group](const ExchangePtr& e) {
-                  const auto job = read_job(e, e->parameter(0));
-                  if (!job) return;
-                  const auto runs = state::list_runs(*services_.store.snapshot(), job->uid);
-                  if (!runs) return e->error(runs.error());
-                  const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
-                  e->json(200, "{\"group_id\":\"" + std::to_string(group) + "\",\"result\":" +
-                                   (run == runs->end() ? "null" : go::quote(run->result())) + "}");
-                });
-              });
-
-  router_.add(net::Method::Get, "/v1/jobs/:job/next", auth::on_job(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                const std::int64_t count = exchange->has_query("count")
-                                               ? go::parse_int(exchange->query("count")).value_or(0)
-                                               : 5;
-                if (count < 1 || count > kNextTimesLimit) {
-                  return exchange->error(
-                      400, "count must be between 1 and " + std::to_string(kNextTimesLimit));
-                }
-                on_worker(exchange, [this, count](const ExchangePtr& e) {
-                  const auto job = read_job(e, e->parameter(0));
-                  if (!job) return;
-                  e->json(200, next_times_json(*job, services_.clock.wall(),
-                                               static_cast<std::size_t>(count)));
-                });
-              });
+void add_job_run_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/jobs/:job/runs/:group", auth::on_job(auth::Capability::Logs),
+             loop_handler(services, get_run_result));
+  router.add(net::Method::Get, "/v1/jobs/:job/next", auth::on_job(auth::Capability::Read),
+             loop_handler(services, get_next_times));
 }
 
 }  // namespace dkron::api

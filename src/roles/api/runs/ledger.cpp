@@ -8,10 +8,10 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
-#include "roles/api/api.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/explain_child.h"
 #include "roles/api/runs/ledger_entries.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -258,48 +258,46 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   return body + "}";
 }
 
+// Both routes combine several rows, so they read one snapshot of the store.
+void get_ledger(const Services& services, const ExchangePtr& exchange) {
+  const auto reader = services.store.snapshot();
+  const auto job = state::require_job(*reader, exchange->parameter(0));
+  if (!job) return exchange->error(job.error());
+  auto entries = list_ledger_entries(*reader, *job, services.clock.wall());
+  if (!entries) return exchange->error(entries.error());
+  const Page page = read_page(*exchange, kLedgerPageLength);
+  std::string body = "[";
+  for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
+    if (body.size() > 1) body += ',';
+    hide_blocker(exchange->grant().principal(), &(*entries)[i].row);
+    append_row(&body, (*entries)[i]);
+  }
+  exchange->add_header("X-Total-Count", std::to_string(entries->size()));
+  exchange->json(200, body + "]");
+}
+
+void get_explanation(const Services& services, const ExchangePtr& exchange) {
+  const auto at = parse_rfc3339(exchange->query("at"));
+  if (!at)
+    return exchange->error(400,
+                           "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
+  on_worker(services, exchange, [&services, at = *at](const ExchangePtr& e) {
+    const auto reader = services.store.snapshot();
+    const auto job = state::require_job(*reader, e->parameter(0));
+    if (!job) return e->error(job.error());
+    auto body = explanation_json(*reader, e->grant().principal(), *job, at, services.clock.wall());
+    if (!body) return e->error(body.error());
+    e->json(200, std::move(*body));
+  });
+}
+
 }  // namespace
 
-// Both routes combine several rows, so they read one snapshot of the store.
-void Api::add_ledger_routes() {
-  router_.add(net::Method::Get, "/v1/jobs/:job/ledger", auth::on_job(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  const auto reader = services_.store.snapshot();
-                  const auto job = state::require_job(*reader, e->parameter(0));
-                  if (!job) return e->error(job.error());
-                  auto entries = list_ledger_entries(*reader, *job, services_.clock.wall());
-                  if (!entries) return e->error(entries.error());
-                  const Page page = read_page(*e, kLedgerPageLength);
-                  std::string body = "[";
-                  for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
-                    if (body.size() > 1) body += ',';
-                    hide_blocker(e->grant().principal(), &(*entries)[i].row);
-                    append_row(&body, (*entries)[i]);
-                  }
-                  e->add_header("X-Total-Count", std::to_string(entries->size()));
-                  e->json(200, body + "]");
-                });
-              });
-
-  router_.add(net::Method::Get, "/v1/jobs/:job/explain", auth::on_job(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                const auto at = parse_rfc3339(exchange->query("at"));
-                if (!at) {
-                  exchange->error(
-                      400, "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
-                  return;
-                }
-                on_worker(exchange, [this, at = *at](const ExchangePtr& e) {
-                  const auto reader = services_.store.snapshot();
-                  const auto job = state::require_job(*reader, e->parameter(0));
-                  if (!job) return e->error(job.error());
-                  auto body = explanation_json(*reader, e->grant().principal(), *job, at,
-                                               services_.clock.wall());
-                  if (!body) return e->error(body.error());
-                  e->json(200, std::move(*body));
-                });
-              });
+void add_ledger_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/jobs/:job/ledger", auth::on_job(auth::Capability::Read),
+             worker_handler(services, get_ledger));
+  router.add(net::Method::Get, "/v1/jobs/:job/explain", auth::on_job(auth::Capability::Read),
+             loop_handler(services, get_explanation));
 }
 
 }  // namespace dkron::api

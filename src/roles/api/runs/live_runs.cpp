@@ -6,9 +6,9 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
-#include "roles/api/api.h"
+#include "lib/base/run_on_worker.h"
 #include "roles/api/event_stream.h"
-#include "roles/api/write_options.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -28,13 +28,11 @@ void read_characters(const Services& services, const std::string& node, const mo
                             });
 }
 
-}  // namespace
-
 // One client that follows one run: reads its output from the node, part by part and no faster than
 // the client does, until its end is recorded.
-class Api::Follower : public std::enable_shared_from_this<Api::Follower> {
+class Follower : public std::enable_shared_from_this<Follower> {
  public:
-  Follower(Services& services, model::Job job, const model::Execution& run)
+  Follower(const Services& services, model::Job job, const model::Execution& run)
       : services_(services),
         job_(std::move(job)),
         id_(run.id()),
@@ -66,15 +64,13 @@ class Api::Follower : public std::enable_shared_from_this<Api::Follower> {
     // The comment shows whether the client is still there.
     if (!stream_->write(":\n\n")) return;
     const auto self = shared_from_this();
-    if (part && part->is_known) {
+    const auto read = [self] {
+      return state::find_execution(self->services_.store.reader(), self->job_, self->id_);
+    };
+    const bool is_running = part && part->is_known;
+    if (is_running || !run_on_worker(services_.workers, services_.loop, read,
+                                     [self](const auto& run) { self->end(run); }))
       timer_->start(kLookAgain, [self] { self->look(); });
-    } else if (!services_.workers.try_post([self, post = services_.loop.poster()] {
-                 auto run =
-                     state::find_execution(self->services_.store.reader(), self->job_, self->id_);
-                 post([self, run = std::move(run)] { self->end(run); });
-               })) {
-      timer_->start(kLookAgain, [self] { self->look(); });
-    }
   }
 
   // The last event holds the whole record, so nothing depends on what came before.
@@ -93,7 +89,7 @@ class Api::Follower : public std::enable_shared_from_this<Api::Follower> {
     stream_->end();
   }
 
-  Services& services_;
+  const Services& services_;
   const model::Job job_;
   const std::string id_;
   const std::string node_;
@@ -105,9 +101,9 @@ class Api::Follower : public std::enable_shared_from_this<Api::Follower> {
 
 // Sends what a run has written so far, part by part, from its node; of one that has ended the
 // record when the node has no more.
-class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender> {
+class OutputSender : public std::enable_shared_from_this<OutputSender> {
  public:
-  OutputSender(Services& services, ExchangePtr exchange, const model::RunKey& key,
+  OutputSender(const Services& services, ExchangePtr exchange, const model::RunKey& key,
                model::Execution run)
       : services_(services), exchange_(std::move(exchange)), key_(key), run_(std::move(run)) {}
 
@@ -160,7 +156,7 @@ class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender>
     exchange_->send(std::move(response));
   }
 
-  Services& services_;
+  const Services& services_;
   const ExchangePtr exchange_;
   const model::RunKey key_;
   const model::Execution run_;
@@ -168,102 +164,65 @@ class Api::OutputSender : public std::enable_shared_from_this<Api::OutputSender>
   std::shared_ptr<net::BodyStream> stream_;
 };
 
-// Answers itself when there is no such run.
-void Api::find_run(const ExchangePtr& exchange, OnRun found) {
-  RouteHandler again;
-  if (exchange->request().method != net::Method::Get)
-    again = [this, found](const ExchangePtr& e) { find_run(e, found); };
-  on_worker(exchange, [this, found = std::move(found), again](const ExchangePtr& e) {
-    auto job = read_job(e, e->parameter(0), again);
-    if (!job) return;
-    auto run = state::find_execution(services_.store.reader(), *job, e->parameter(1));
-    if (!run) {
-      e->error(run.error());
-    } else if (!*run) {
-      answer_missing(e, "execution " + e->parameter(1), again);
-    } else {
-      services_.loop.post([e, found, job = std::move(*job), run = std::move(**run)]() mutable {
-        found(e, std::move(job), std::move(run));
-      });
-    }
-  });
-}
-
-void Api::cancel_runs(const ExchangePtr& exchange, std::int64_t group, const std::string& node) {
+void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int64_t group,
+                 const std::string& node) {
   const state::CancelRuns request{exchange->parameter(0), group, node, caller_options(*exchange)};
   const auto answer = [exchange](std::uint32_t count) {
     exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
   };
   const bool is_whole_job = group == 0;
-  services_.control.submit(request, [this, exchange, answer, is_whole_job,
-                                     request](const Result<std::uint32_t>& count) {
+  services.control.submit(request, [&services, exchange, answer, is_whole_job,
+                                    request](const Result<std::uint32_t>& count) {
     if (count) return answer(*count);
     const Error error = count.error();
     const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
     if (!has_none || !is_whole_job) return exchange->error(error);
-    services_.runs.cancel_jobless(request.name, request.options.by,
-                                  [exchange, answer, error](auto ended) {
-                                    if (ended == 0) return exchange->error(error);
-                                    answer(ended);
-                                  });
+    services.runs.cancel_jobless(request.name, request.options.by,
+                                 [exchange, answer, error](auto ended) {
+                                   if (ended == 0) return exchange->error(error);
+                                   answer(ended);
+                                 });
   });
 }
 
-// `services` outlives what it is given to.
-OutputFeed::Sources Api::output_sources(const Services& services) {
-  using Runs = std::vector<OutputFeed::Sources::Run>;
-  OutputFeed::Sources sources{services.loop, {}, {}};
-  sources.list_runs = [&services](std::function<void(Runs)> done) {
-    services.runs.busy([&services, done = std::move(done)](Busy busy) {
-      Runs runs;
-      state::JobRef job;
-      for (model::Execution& run : busy.executions) {
-        if (services.index.find(run.job_name, &job)) runs.emplace_back(job.uid, std::move(run));
-      }
-      done(std::move(runs));
-    });
-  };
-  sources.read_output = [&services](const std::string& node, const model::RunKey& run,
-                                    std::uint64_t offset, std::uint64_t newest_bytes,
-                                    OutputFeed::OnOutput done) {
-    services.runs.read_output(node, run, offset, newest_bytes, std::move(done));
-  };
-  return sources;
-}
-
-void Api::follow(const ExchangePtr& exchange, model::Job job, const model::Execution& run) {
-  const auto follower = std::make_shared<Follower>(services_, std::move(job), run);
+void follow(const Services& services, const ExchangePtr& exchange, model::Job job,
+            const model::Execution& run) {
+  const auto follower = std::make_shared<Follower>(services, std::move(job), run);
   answer_events(exchange, follower->stream());
   follower->look();
 }
 
-void Api::add_live_run_routes() {
-  router_.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
-              [this](const ExchangePtr& exchange) { cancel_runs(exchange, 0, ""); });
-  router_.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
-              auth::on_job(auth::Capability::Cancel), [this](const ExchangePtr& exchange) {
-                find_run(exchange, [this](const ExchangePtr& e, const model::Job&,
-                                          const model::Execution& run) {
-                  if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
-                    e->error(409, "execution " + run.id() + " has already finished");
-                  } else {
-                    cancel_runs(e, run.group, run.node_name);
-                  }
-                });
-              });
-  router_.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",
-              auth::on_job(auth::Capability::Logs), [this](const ExchangePtr& exchange) {
-                find_run(exchange,
-                         [this](const ExchangePtr& e, model::Job job, const model::Execution& run) {
-                           if (e->flag("follow")) return follow(e, std::move(job), run);
-                           const model::RunKey key{job.uid, run.group, run.attempt};
-                           if (!run.output_truncated && !run.finished_at.is_zero())
-                             return e->text(200, run.output);
-                           std::make_shared<OutputSender>(services_, e, key, run)->next();
-                         });
-              });
-  router_.add(net::Method::Get, "/v1/events", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) { events_.serve(exchange); });
+void cancel_execution(const Services& services, const ExchangePtr& exchange) {
+  find_run(services, exchange,
+           [&services](const ExchangePtr& e, const model::Job&, const model::Execution& run) {
+             if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
+               e->error(409, "execution " + run.id() + " has already finished");
+             } else {
+               cancel_runs(services, e, run.group, run.node_name);
+             }
+           });
+}
+
+void get_output(const Services& services, const ExchangePtr& exchange) {
+  find_run(services, exchange,
+           [&services](const ExchangePtr& e, model::Job job, const model::Execution& run) {
+             if (e->flag("follow")) return follow(services, e, std::move(job), run);
+             const model::RunKey key{job.uid, run.group, run.attempt};
+             if (!run.output_truncated && !run.finished_at.is_zero())
+               return e->text(200, run.output);
+             std::make_shared<OutputSender>(services, e, key, run)->next();
+           });
+}
+
+}  // namespace
+
+void add_live_run_routes(Router& router, const Services& services) {
+  router.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
+             [&services](const ExchangePtr& exchange) { cancel_runs(services, exchange, 0, ""); });
+  router.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
+             auth::on_job(auth::Capability::Cancel), loop_handler(services, cancel_execution));
+  router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",
+             auth::on_job(auth::Capability::Logs), loop_handler(services, get_output));
 }
 
 }  // namespace dkron::api

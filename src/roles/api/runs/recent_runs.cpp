@@ -3,7 +3,7 @@
 
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
-#include "roles/api/api.h"
+#include "roles/api/runs/routes.h"
 
 namespace dkron::api {
 namespace {
@@ -53,17 +53,17 @@ Result<std::string> read_recent_runs(const store::Reader& reader, const Exchange
   return boost::json::serialize(jobs);
 }
 
+void get_recent_runs(const Services& services, const ExchangePtr& exchange) {
+  auto body = read_recent_runs(services.store.reader(), *exchange);
+  if (!body) return exchange->error(body.error());
+  exchange->json(200, std::move(*body));
+}
+
 }  // namespace
 
-void Api::add_recent_runs_route() {
-  router_.add(net::Method::Get, "/v1/recent-runs", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) {
-                on_worker(exchange, [this](const ExchangePtr& e) {
-                  auto body = read_recent_runs(services_.store.reader(), *e);
-                  if (!body) return e->error(body.error());
-                  e->json(200, std::move(*body));
-                });
-              });
+void add_recent_runs_route(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/recent-runs", auth::on_some_jobs(auth::Capability::Read),
+             worker_handler(services, get_recent_runs));
 }
 
 }  // namespace dkron::api

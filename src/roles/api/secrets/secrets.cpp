@@ -5,8 +5,7 @@
 #include "domain/model/rows.h"
 #include "domain/secrets/vault.h"
 #include "lib/process/masker.h"
-#include "roles/api/api.h"
-#include "roles/api/submit.h"
+#include "roles/api/routes.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -98,15 +97,15 @@ void rotate_secrets(const Services& services, const ExchangePtr& exchange) {
 
 }  // namespace
 
-void Api::add_secret_routes() {
+void add_secret_routes(Router& router, const Services& services) {
   using net::Method;
-  const auto add = [this](Method method, const std::string& pattern,
-                          void (*respond)(const Services&, const ExchangePtr&)) {
-    router_.add(method, pattern, auth::kByPath, [this, respond](const ExchangePtr& exchange) {
+  const auto add = [&router, &services](Method method, const std::string& pattern,
+                                        Handler respond) {
+    router.add(method, pattern, auth::kByPath, [&services, respond](const ExchangePtr& exchange) {
       if (!exchange->parameters().empty()) exchange->audit().target = exchange->parameter(0);
-      if (services_.vault == nullptr)
+      if (services.vault == nullptr)
         return exchange->error(503, "secrets are unavailable until this server has recovered");
-      respond(services_, exchange);
+      respond(services, exchange);
     });
   };
   add(Method::Get, "/v1/secrets", list_secrets);

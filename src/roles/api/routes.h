@@ -1,0 +1,15 @@
+// The subjects whose routes are in one file. The others have a routes.h in their folder.
+#pragma once
+
+#include "roles/api/handlers.h"
+
+namespace dkron::api {
+
+void add_backfill_routes(Router& router, const Services& services);
+void add_backup_routes(Router& router, const Services& services);
+void add_calendar_routes(Router& router, const Services& services);
+void add_openapi_route(Router& router);
+void add_secret_routes(Router& router, const Services& services);
+void add_ui_routes(Router& router);
+
+}  // namespace dkron::api
