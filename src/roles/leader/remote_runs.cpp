@@ -36,6 +36,14 @@ node::RunKey key_of(const state::AttemptOpened& opened) {
 }  // namespace
 
 struct RemoteRuns::Attempt {
+  enum class Phase : std::uint8_t {
+    Waiting,   // For its node's first response.
+    Moving,    // Still waiting, but it may already be assigned to another node.
+    Running,   // Its node has responded, or is a Dkron 4 agent that cannot be reattached.
+    Ended,     // Its result is `last`, which is proposed until it is committed.
+    Proposed,  // A proposal of that result is in progress.
+  };
+  Phase phase = Phase::Waiting;
   state::AttemptOpened opened;
   std::unique_ptr<rpc::RemoteRun> stream;  // Null while there is none.
   std::unique_ptr<Timer> again_timer;
@@ -43,16 +51,26 @@ struct RemoteRuns::Attempt {
   // Not reached since, or its end is overdue.
   std::optional<Duration> troubled_since;
   std::string trouble;
-  bool is_waiting = true;  // Counted in waiting_.
   bool may_run = false;    // Its node has answered once: it may have started.
-  bool is_moving = false;  // It may be another node's by now.
   bool was_away = false;   // Its node, since `ordered_at`.
   model::Execution last;   // What the node told last.
   Duration ordered_at{0};
   std::string stop_because;  // Not empty: the node is to end it.
   bool is_stopping = false;  // And is being told.
-  bool has_ended = false;    // Its end is `last`, and is proposed until it is committed.
-  bool is_proposed = false;  // And on its way.
+
+  bool is_waiting() const { return phase < Phase::Running; }  // Counted in waiting_.
+  bool has_ended() const { return phase > Phase::Running; }
+
+  void enter(Phase next) {
+    switch (next) {
+      case Phase::Waiting: DK_ASSERT(phase == Phase::Moving); break;
+      case Phase::Moving: DK_ASSERT(phase == Phase::Waiting && !may_run); break;
+      case Phase::Running: DK_ASSERT(phase == Phase::Waiting); break;
+      case Phase::Ended: DK_ASSERT(stream == nullptr); break;
+      case Phase::Proposed: DK_ASSERT(phase == Phase::Ended); break;
+    }
+    phase = next;
+  }
 
   // Overwrites the identity fields, so that a node cannot report on another run.
   void set_identity(model::Execution* execution) const {
@@ -117,7 +135,8 @@ void RemoteRuns::order_next() {
 }
 
 void RemoteRuns::order(Attempt& attempt) {
-  if (attempt.stream != nullptr || attempt.has_ended || attempt.is_moving) return;
+  if (attempt.stream != nullptr || attempt.has_ended() || attempt.phase == Attempt::Phase::Moving)
+    return;
   const std::string node = attempt.opened.node;
   const cluster::Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty()) return;
@@ -149,7 +168,7 @@ void RemoteRuns::order(Attempt& attempt) {
     request.launch->secrets = services_.vault->open(request.job.secrets);
   const node::RunKey key = key_of(attempt.opened);
   ++attempt.tries;
-  if (attempt.is_waiting) {
+  if (attempt.is_waiting()) {
     auto& silent_since = waiting_.at(node).silent_since;
     if (!silent_since) silent_since = services_.clock.steady();
   }
@@ -188,7 +207,7 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
                             model::Execution execution) {
   Attempt* attempt = find(node, key);
   if (attempt == nullptr) return;
-  if (attempt->is_waiting) waiting_.at(node).silent_since = services_.clock.steady();
+  if (attempt->is_waiting()) waiting_.at(node).silent_since = services_.clock.steady();
   answered(*attempt);
   attempt->troubled_since.reset();
   if (attempt->tries > 1 && !attempt->may_run) {
@@ -231,7 +250,7 @@ void RemoteRuns::announce_long_runs() {
     const Announcement announcement = std::move(to_announce_.front());
     to_announce_.pop_front();
     const Attempt* attempt = find(announcement.node, announcement.key);
-    if (attempt != nullptr && !attempt->has_ended) {
+    if (attempt != nullptr && !attempt->has_ended()) {
       services_.on_started(announcement.key.uid, attempt->last);
     }
   }
@@ -294,20 +313,24 @@ void RemoteRuns::order_later(Attempt& attempt) {
 
 // A stream that has not ended yet may have brought it there.
 void RemoteRuns::offer_elsewhere(Attempt& attempt) {
-  const bool never_got_it = !attempt.may_run && attempt.stream == nullptr && !attempt.has_ended &&
+  const bool never_got_it = !attempt.may_run && attempt.stream == nullptr && !attempt.has_ended() &&
                             attempt.stop_because.empty();
-  if (!never_got_it || std::exchange(attempt.is_moving, true)) return;
+  if (!never_got_it || attempt.phase == Attempt::Phase::Moving) return;
+  attempt.enter(Attempt::Phase::Moving);
   services_.on_unbegun(attempt.opened,
                        [this, node = attempt.opened.node, key = key_of(attempt.opened)] {
                          Attempt* staying = find(node, key);
                          if (staying == nullptr) return;
-                         staying->is_moving = false;
+                         if (staying->phase == Attempt::Phase::Moving)
+                           staying->enter(Attempt::Phase::Waiting);
                          order(*staying);
                        });
 }
 
 void RemoteRuns::answered(Attempt& attempt) {
-  if (std::exchange(attempt.is_waiting, false)) waits_no_more(attempt.opened.node);
+  if (!attempt.is_waiting()) return;
+  attempt.enter(Attempt::Phase::Running);
+  waits_no_more(attempt.opened.node);
 }
 
 void RemoteRuns::waits_no_more(const std::string& node) {
@@ -338,7 +361,7 @@ runner::Backlog RemoteRuns::backlog(const std::string& node) const {
 
 void RemoteRuns::cancel(const std::string& node, const node::RunKey& key, const std::string& why) {
   Attempt* attempt = find(node, key);
-  if (attempt == nullptr || attempt->has_ended) return;
+  if (attempt == nullptr || attempt->has_ended()) return;
   attempt->stop_because = why;
   tell_to_stop(*attempt);
 }
@@ -361,7 +384,7 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
 // Without an answer, and when the run goes on, the node is told again at the next look.
 void RemoteRuns::on_stopped(Attempt& attempt, const Result<bool>& never_begins) {
   attempt.is_stopping = false;
-  if (!never_begins || !*never_begins || attempt.has_ended) return;
+  if (!never_begins || !*never_begins || attempt.has_ended()) return;
   fail_unbegun(attempt, "canceled before it began: " + attempt.stop_because);
 }
 
@@ -377,12 +400,12 @@ void RemoteRuns::look() {
 }
 
 void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
-  if (attempt.has_ended) return propose_end(attempt);
+  if (attempt.has_ended()) return propose_end(attempt);
   const Duration now = services_.clock.steady();
   const bool is_gone = peer == nullptr || !peer->is_alive();
   const Duration timeout = std::max(services_.lost_after, attempt.opened.job->wait_for_node);
   attempt.was_away |= is_gone;
-  if (attempt.is_waiting && attempt.stop_because.empty() && !is_gone &&
+  if (attempt.is_waiting() && attempt.stop_because.empty() && !is_gone &&
       now - attempt.ordered_at >= timeout) {
     attempt.stop_because = "the node did not start the run within " + format_duration(timeout);
   }
@@ -401,7 +424,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (is_gone) offer_elsewhere(attempt);
   // Who left in good order still finishes what it runs.
   const bool is_finishing = peer != nullptr && peer->status != gossip::MemberStatus::Failed &&
-                            attempt.stream != nullptr && !attempt.is_waiting;
+                            attempt.stream != nullptr && !attempt.is_waiting();
   if (is_gone && !is_finishing && !attempt.troubled_since) {
     // A retry has its time too, however long the node is gone.
     attempt.troubled_since = peer != nullptr ? std::max(peer->gone_since, attempt.ordered_at) : now;
@@ -410,7 +433,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   // A stream to a node that gossip lost keeps nothing alive: it may hang in a dead connection.
   if (is_gone && !is_finishing) {
     give_up(attempt, "node " + attempt.opened.node + " is down");
-  } else if (attempt.stream == nullptr || attempt.is_waiting) {
+  } else if (attempt.stream == nullptr || attempt.is_waiting()) {
     give_up(attempt, attempt.trouble.empty() ? "the node did not respond" : attempt.trouble);
   }
 }
@@ -436,20 +459,22 @@ void RemoteRuns::fail_unbegun(Attempt& attempt, std::string why) {
 }
 
 void RemoteRuns::report(Attempt& attempt, model::Execution execution) {
-  answered(attempt);
-  attempt.has_ended = true;
+  if (attempt.is_waiting()) waits_no_more(attempt.opened.node);
   attempt.stream.reset();
+  if (!attempt.has_ended()) attempt.enter(Attempt::Phase::Ended);
   attempt.last = std::move(execution);
   propose_end(attempt);
 }
 
 // One at a time: a disk that is slow to take the first would get ever more of them.
 void RemoteRuns::propose_end(Attempt& attempt) {
-  if (std::exchange(attempt.is_proposed, true)) return;
+  if (attempt.phase == Attempt::Phase::Proposed) return;
+  attempt.enter(Attempt::Phase::Proposed);
   services_.on_result(
       attempt.opened.job->uid, attempt.last,
       [this, node = attempt.opened.node, key = key_of(attempt.opened)](const auto&) {
-        if (Attempt* proposed = find(node, key)) proposed->is_proposed = false;
+        Attempt* found = find(node, key);
+        if (found != nullptr && found->has_ended()) found->enter(Attempt::Phase::Ended);
       });
 }
 
@@ -469,7 +494,7 @@ void RemoteRuns::on_peer_change(const std::string& name) {
     // It was gone for a while; what counts from now on is whether it answers.
     if (std::exchange(attempt->was_away, false)) {
       attempt->ordered_at = services_.clock.steady();
-      if (attempt->is_waiting) waiting_.at(name).silent_since = attempt->ordered_at;
+      if (attempt->is_waiting()) waiting_.at(name).silent_since = attempt->ordered_at;
     }
     attempt->troubled_since.reset();
     if (attempt->stream != nullptr) continue;
@@ -531,7 +556,7 @@ std::vector<model::Execution> RemoteRuns::running() const {
   std::vector<model::Execution> running;
   for (const auto& [name, attempts] : nodes_) {
     for (const auto& [key, attempt] : attempts) {
-      if (attempt->last.started_at.is_zero() || attempt->has_ended) continue;
+      if (attempt->last.started_at.is_zero() || attempt->has_ended()) continue;
       running.push_back(attempt->last);
     }
   }
@@ -542,7 +567,7 @@ std::vector<std::string> RemoteRuns::unanswered() const {
   std::vector<std::string> names;
   for (const auto& [name, attempts] : nodes_) {
     const bool is_unanswered = std::any_of(attempts.begin(), attempts.end(), [](const auto& entry) {
-      return entry.second->last.started_at.is_zero() && !entry.second->has_ended;
+      return entry.second->last.started_at.is_zero() && !entry.second->has_ended();
     });
     if (is_unanswered) names.push_back(name);
   }
@@ -561,7 +586,7 @@ void RemoteRuns::erase(const std::string& node, const node::RunKey& key) {
   if (attempts == nodes_.end()) return;
   const auto found = attempts->second.find(key);
   if (found == attempts->second.end()) return;
-  const bool was_waiting = found->second->is_waiting;
+  const bool was_waiting = found->second->is_waiting();
   attempts->second.erase(found);
   if (attempts->second.empty()) nodes_.erase(attempts);
   --size_;
