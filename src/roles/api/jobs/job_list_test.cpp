@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 
 #include "roles/api/api_fixture.h"
+#include "roles/api/jobs/job_cache.h"
 
 namespace dkron::api {
 namespace {
