@@ -1,21 +1,11 @@
 #include "core/state/features.h"
 
-#include <array>
+#include <vector>
+
+#include "domain/model/jobs/job_fields.h"
 
 namespace dkron::state {
 namespace {
-
-// features_test.cpp fails when store::JobDefinition gets a field that is not listed here.
-constexpr std::array kAddedJobFields{
-    JobField{"secrets", 5, true, [](const model::Job& job) { return !job.secrets.empty(); }},
-    JobField{"stop_on_failure", 7, false,
-             [](const model::Job& job) { return job.stop_on_failure; }},
-    JobField{"disable_after_failures", 7, false,
-             [](const model::Job& job) { return job.disable_after_failures != 0; }},
-    JobField{"expect_success_within", 7, false,
-             [](const model::Job& job) { return job.expect_success_within != Duration(0); }},
-    JobField{"wait_for_node", 7, false,
-             [](const model::Job& job) { return job.wait_for_node != Duration(0); }}};
 
 Requirement requirement_of_field(const JobField& field) {
   return {field.since, "the job field \"" + std::string(field.name) + "\""};
@@ -32,7 +22,15 @@ Result<void> check_supported(ClusterVersion version) {
 }
 
 std::span<const JobField> added_job_fields() {
-  return kAddedJobFields;
+  static const std::vector<JobField> added = [] {
+    std::vector<JobField> fields;
+    for (const model::JobField& row : model::job_fields()) {
+      if (row.since > kFirstClusterVersion && !row.has(model::kComputed))
+        fields.push_back({row.name, row.since, row.has(model::kReadByNodes), row.is_set});
+    }
+    return fields;
+  }();
+  return added;
 }
 
 Requirement requirement_to_save(const model::Job& job, std::span<const JobField> fields) {

@@ -1,5 +1,6 @@
 #include "domain/model/rows.h"
 
+#include "domain/model/jobs/job_messages.h"
 #include "domain/model/twin_messages.h"
 
 namespace dkron::model {
@@ -32,32 +33,14 @@ store::JobDefinition to_definition(const Job& job) {
   d.set_uid(job.uid);
   d.set_revision(job.revision);
   d.set_schedule_revision(job.schedule_revision);
-  d.set_name(job.name);
-  d.set_displayname(job.displayname);
-  d.set_timezone(job.timezone);
-  d.set_schedule(job.schedule);
-  d.set_owner(job.owner);
-  d.set_owner_email(job.owner_email);
-  d.set_disabled(job.disabled);
   if (job.tags) set_map(d.mutable_tags(), *job.tags);
   if (job.metadata) set_map(d.mutable_metadata(), *job.metadata);
-  d.set_retries(job.retries);
-  d.set_parent_job(job.parent_job);
   for (const auto& [name, config] : job.processors)
     set_map(&(*d.mutable_processors())[name], config);
-  d.set_concurrency(job.concurrency);
-  d.set_executor(job.executor);
   if (job.executor_config) set_map(d.mutable_executor_config(), *job.executor_config);
-  d.set_ephemeral(job.ephemeral);
   if (!job.expires_at.is_zero()) set_time(d.mutable_expires_at(), job.expires_at);
   if (!job.starts_at.is_zero()) set_time(d.mutable_starts_at(), job.starts_at);
-  d.set_dst_policy(job.dst_policy);
-  if (job.missed_runs) {
-    auto* missed = d.mutable_missed_runs();
-    missed->set_policy(static_cast<store::MissedRuns::Policy>(job.missed_runs->policy));
-    missed->set_window_ns(job.missed_runs->window.count());
-  }
-  set_plan(job, &d);
+  encode_settings(job, &d);
   return d;
 }
 
@@ -81,33 +64,13 @@ void read_definition(const store::JobDefinition& d, Job* job) {
   job->uid = d.uid();
   job->revision = d.revision();
   job->schedule_revision = d.schedule_revision();
-  job->name = d.name();
-  job->displayname = d.displayname();
-  job->timezone = d.timezone();
-  job->schedule = d.schedule();
-  job->owner = d.owner();
-  job->owner_email = d.owner_email();
-  job->disabled = d.disabled();
   if (d.has_tags()) job->tags = get_map(d.tags());
   if (d.has_metadata()) job->metadata = get_map(d.metadata());
-  job->retries = d.retries();
-  job->parent_job = d.parent_job();
   for (const auto& [name, config] : d.processors()) job->processors[name] = get_map(config);
-  job->concurrency = d.concurrency();
-  job->executor = d.executor();
   if (d.has_executor_config()) job->executor_config = get_map(d.executor_config());
-  job->ephemeral = d.ephemeral();
   job->expires_at = get_time(d.expires_at());
   job->starts_at = get_time(d.starts_at());
-  job->dst_policy = d.dst_policy();
-  if (d.has_missed_runs()) {
-    const auto policy = d.missed_runs().policy();  // One of a later version reads as the default.
-    job->missed_runs =
-        MissedRuns{store::MissedRuns::Policy_IsValid(policy) ? static_cast<MissedPolicy>(policy)
-                                                             : MissedPolicy::Latest,
-                   Duration(d.missed_runs().window_ns())};
-  }
-  read_plan(d, job);
+  decode_settings(d, job);
 }
 
 void read_state(const store::JobState& s, Job* job) {

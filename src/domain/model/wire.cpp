@@ -1,5 +1,6 @@
 #include "domain/model/wire.h"
 
+#include "domain/model/jobs/job_messages.h"
 #include "domain/model/twin_messages.h"
 
 #include <algorithm>
@@ -51,13 +52,6 @@ std::optional<StringMap> get_wire_map(const Wire& job, const WireMap& message,
 
 // The fields that the original does not know.
 void add_ours(const Job& job, Wire* message) {
-  message->set_dst_policy(job.dst_policy);
-  if (job.missed_runs) {
-    auto* missed = message->mutable_missed_runs();
-    missed->set_policy(static_cast<types::v1::MissedRuns::Policy>(job.missed_runs->policy));
-    missed->set_window_ns(job.missed_runs->window.count());
-  }
-  set_plan(job, message);
   message->set_uid(job.uid);
   message->set_revision(job.revision);
   message->set_schedule_revision(job.schedule_revision);
@@ -71,15 +65,6 @@ void add_ours(const Job& job, Wire* message) {
 }
 
 void read_ours(const Wire& message, Job* job) {
-  job->dst_policy = message.dst_policy();
-  if (message.has_missed_runs()) {
-    const auto policy = message.missed_runs().policy();  // A later version's is the default.
-    job->missed_runs =
-        MissedRuns{types::v1::MissedRuns::Policy_IsValid(policy) ? static_cast<MissedPolicy>(policy)
-                                                                 : MissedPolicy::Latest,
-                   Duration(message.missed_runs().window_ns())};
-  }
-  read_plan(message, job);
   job->uid = message.uid();
   job->revision = message.revision();
   job->schedule_revision = message.schedule_revision();
@@ -106,63 +91,41 @@ Instant get_wire_time(const Timestamp& message) {
 }
 
 void to_wire(const Job& job, Wire* message) {
-  message->set_name(job.name);
-  message->set_timezone(job.timezone);
-  message->set_schedule(job.schedule);
-  message->set_owner(job.owner);
-  message->set_owner_email(job.owner_email);
   message->set_success_count(job.success_count);
   message->set_error_count(job.error_count);
-  message->set_disabled(job.disabled);
   set_wire_map(message, message->mutable_tags(), "tags", job.tags);
-  message->set_retries(job.retries);
   for (const std::string& child : job.dependent_jobs) message->add_dependent_jobs(child);
-  message->set_parent_job(job.parent_job);
-  message->set_concurrency(job.concurrency);
-  message->set_executor(job.executor);
   set_wire_map(message, message->mutable_executor_config(), "executor_config", job.executor_config);
   message->set_status(job.status);
   set_wire_map(message, message->mutable_metadata(), "metadata", job.metadata);
   set_wire_time(message->mutable_next(), job.next);
-  message->set_displayname(job.displayname);
   set_nullable(message->mutable_last_success(), job.last_success);
   set_nullable(message->mutable_last_error(), job.last_error);
   for (const auto& [name, config] : job.processors)
     set_wire_map((*message->mutable_processors())[name].mutable_config(), config);
-  message->set_ephemeral(job.ephemeral);
   set_nullable(message->mutable_expires_at(), job.expires_at);
   set_nullable(message->mutable_starts_at(), job.starts_at);
+  encode_settings(job, message);
   add_ours(job, message);
 }
 
 Job from_wire(const Wire& message) {
   Job job;
-  job.name = message.name();
-  job.timezone = message.timezone();
-  job.schedule = message.schedule();
-  job.owner = message.owner();
-  job.owner_email = message.owner_email();
   job.success_count = message.success_count();
   job.error_count = message.error_count();
-  job.disabled = message.disabled();
   job.tags = get_wire_map(message, message.tags(), "tags");
-  job.retries = message.retries();
   job.dependent_jobs.assign(message.dependent_jobs().begin(), message.dependent_jobs().end());
-  job.parent_job = message.parent_job();
-  job.concurrency = message.concurrency();
-  job.executor = message.executor();
   job.executor_config = get_wire_map(message, message.executor_config(), "executor_config");
   job.status = message.status();
   job.metadata = get_wire_map(message, message.metadata(), "metadata");
   job.next = get_wire_time(message.next());
-  job.displayname = message.displayname();
   job.last_success = get_nullable(message.last_success());
   job.last_error = get_nullable(message.last_error());
   for (const auto& [name, config] : message.processors())
     job.processors[name] = get_wire_map(config.config());
-  job.ephemeral = message.ephemeral();
   job.expires_at = get_nullable(message.expires_at());
   job.starts_at = get_nullable(message.starts_at());
+  decode_settings(message, &job);
   read_ours(message, &job);
   return job;
 }

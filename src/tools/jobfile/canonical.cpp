@@ -4,13 +4,10 @@
 #include <utility>
 
 #include "domain/model/calendars/dates.h"
+#include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/tree.h"
-
-extern "C" {
-extern const char dkron_job_schema[], dkron_job_schema_end[];
-}
 
 namespace dkron::jobfile {
 namespace {
@@ -19,21 +16,7 @@ namespace {
 constexpr std::string_view kLeadingFields[] = {
     "name",       "displayname", "schedule", "timezone", "dst_policy", "only_on",        "not_on",
     "parent_job", "parents",     "disabled", "tags",     "executor",   "executor_config"};
-constexpr std::string_view kComputed[] = {"id",
-                                          "status",
-                                          "next",
-                                          "success_count",
-                                          "error_count",
-                                          "last_success",
-                                          "last_error",
-                                          "last_missed",
-                                          "dependent_jobs",
-                                          "consecutive_failures",
-                                          "disabled_reason",
-                                          "success_overdue"};
-constexpr std::string_view kDurationFields[] = {
-    "max_run_time", "late_after", "too_long_after",        "jitter",       "window",
-    "delay",        "max_delay",  "expect_success_within", "wait_for_node"};
+constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay"};
 
 codec::Node to_tree(const codec::JsonValue& value) {
   codec::Node node{.kind = value.kind()};
@@ -49,12 +32,16 @@ codec::Node to_tree(const codec::JsonValue& value) {
 void shorten_durations(codec::Node* map) {
   for (codec::Node& field : map->children) {
     if (field.key == "retry" || field.key == "missed_runs") shorten_durations(&field);
-    if (std::ranges::count(kDurationFields, field.key) > 0) field.text = short_duration(field.text);
+    const model::JobField* row = model::find_job_field(field.key);
+    if (row != nullptr ? row->type == model::FieldType::Interval
+                       : std::ranges::count(kNestedDurations, field.key) > 0)
+      field.text = short_duration(field.text);
   }
 }
 
 bool has_default_value(const codec::Node& field) {
-  if (field.key == "concurrency" && field.text == "allow") return true;
+  const model::JobField* row = model::find_job_field(field.key);
+  if (row != nullptr && !field.text.empty() && field.text == row->default_text) return true;
   if (field.kind == codec::ValueKind::String) return field.text.empty();
   return field.children.empty() &&
          (field.text.empty() || field.text == "false" || field.text == "0");
@@ -103,7 +90,7 @@ bool is_same_job(const model::Job& a, const model::Job& b) {
 codec::Node canonical_job(const model::Job& job) {
   codec::Node map = fields_with_values(job);
   std::erase_if(map.children, [](const codec::Node& field) {
-    return std::ranges::count(kComputed, field.key) > 0;
+    return field.key == "id" || model::find_job_field(field.key)->has(model::kComputed);
   });
   auto next = map.children.begin();
   for (const std::string_view name : kLeadingFields) {
@@ -167,10 +154,6 @@ std::string write_job_file(std::vector<FileEntry> entries, bool as_json) {
     out += to_yaml(entry.definition);
   }
   return out;
-}
-
-std::string_view job_file_schema() {
-  return {dkron_job_schema, dkron_job_schema_end};
 }
 
 }  // namespace dkron::jobfile

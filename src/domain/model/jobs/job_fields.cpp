@@ -9,69 +9,39 @@
 namespace dkron::model {
 namespace {
 
-// The fields that a client can set.
-constexpr std::string_view kSettableFields[] = {"name",
-                                                "displayname",
-                                                "timezone",
-                                                "schedule",
-                                                "owner",
-                                                "owner_email",
-                                                "disabled",
-                                                "tags",
-                                                "metadata",
-                                                "retries",
-                                                "parent_job",
-                                                "processors",
-                                                "concurrency",
-                                                "executor",
-                                                "executor_config",
-                                                "ephemeral",
-                                                "expires_at",
-                                                "starts_at",
-                                                "dst_policy",
-                                                "missed_runs",
-                                                "keep_executions",
-                                                "retry",
-                                                "retry_on",
-                                                "retry_node",
-                                                "max_run_time",
-                                                "notify_on",
-                                                "late_after",
-                                                "too_long_after",
-                                                "only_on",
-                                                "not_on",
-                                                "parents",
-                                                "parents_needed",
-                                                "jitter",
-                                                "on_parent",
-                                                "inputs",
-                                                "concurrency_scope",
-                                                "secrets",
-                                                "concurrency_key",
-                                                "stop_on_failure",
-                                                "disable_after_failures",
-                                                "expect_success_within",
-                                                "wait_for_node"};
-
-constexpr std::string_view kComputedFields[] = {
-    "success_count",        "error_count",     "last_success",   "last_error",
-    "last_missed",          "status",          "next",           "dependent_jobs",
-    "consecutive_failures", "disabled_reason", "success_overdue"};
+constexpr JobField kJobFields[] = {
+#define DK_JOB_SETTING(key, field, kind, version, bits, ...)       \
+  {.name = (key),                                                  \
+   .member = #field,                                               \
+   .type = FieldType::kind,                                        \
+   .since = (version),                                             \
+   .flags = (bits),                                                \
+   .is_set = [](const Job& job) { return is_nonzero(job.field); }, \
+   .description = __VA_ARGS__},
+#define DK_JOB_STATUS(key, field, kind, version, bits, ...) \
+  DK_JOB_SETTING(key, field, kind, version, (bits) | kComputed, __VA_ARGS__)
+#include "domain/model/jobs/job_fields.inc"
+};
 
 }  // namespace
 
-bool is_job_field(std::string_view name) {
-  return std::ranges::count(kSettableFields, name) + std::ranges::count(kComputedFields, name) > 0;
+std::span<const JobField> job_fields() {
+  return kJobFields;
+}
+
+const JobField* find_job_field(std::string_view name) {
+  const JobField* found = std::ranges::find(kJobFields, name, &JobField::name);
+  return found == std::end(kJobFields) ? nullptr : found;
 }
 
 std::string unknown_field_warning(std::string_view name) {
   std::size_t limit = name.size() <= 4 ? 2 : 3;
   std::string_view closest;
-  for (const std::string_view field : kSettableFields) {
-    const std::size_t distance = edit_distance(name, field);
-    if (distance >= limit) continue;
+  for (const JobField& field : kJobFields) {
+    const std::size_t distance = edit_distance(name, field.name);
+    if (distance >= limit || field.has(kComputed)) continue;
     limit = distance;
-    closest = field;
+    closest = field.name;
   }
   const std::string text = "unknown field " + go::quote(name) + " is ignored";
   return closest.empty() ? text : text + "; did you mean " + go::quote(closest) + "?";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
@@ -15,13 +16,9 @@ void append_yaml_scalar(std::string* out, const std::string& path, const codec::
   const std::string& text = node.text;
   // The values in a request body have no known type, so YAML's own rules apply.
   const bool is_untyped = node.is_plain && path.starts_with(".executor_config.body.");
-  static constexpr std::string_view kNumberFields[] = {
-      ".retries",      ".keep_executions", ".success_count",          ".error_count",
-      ".retry.factor", ".retry.jitter",    ".disable_after_failures", ".consecutive_failures"};
-  static constexpr std::string_view kBooleanFields[] = {".disabled", ".ephemeral",
-                                                        ".stop_on_failure", ".success_overdue"};
-  if (std::ranges::count(kBooleanFields, path) > 0 ||
-      (is_untyped && (text == "true" || text == "false")) ||
+  const JobField* field = path.empty() ? nullptr : find_job_field(std::string_view(path).substr(1));
+  const FieldType type = field == nullptr ? FieldType::Text : field->type;
+  if (type == FieldType::Boolean || (is_untyped && (text == "true" || text == "false")) ||
       (path.starts_with(".inputs.") && path.ends_with(".required"))) {
     const std::string word = ascii_lower(text);
     const bool is_true = word == "true" || word == "yes" || word == "on";
@@ -29,7 +26,8 @@ void append_yaml_scalar(std::string* out, const std::string& path, const codec::
       *out += is_true ? "true" : "false";
       return;
     }
-  } else if (is_untyped || std::ranges::count(kNumberFields, path) > 0) {
+  } else if (is_untyped || type == FieldType::Number || path == ".retry.factor" ||
+             path == ".retry.jitter") {
     std::size_t end = 0;
     const auto value = codec::read_json_value(text, &end);
     if (value && *value && (*value)->is(codec::ValueKind::Number) && end == text.size()) {

@@ -156,8 +156,8 @@ Result<void> read_executor_config(const JsonValue& value, std::string_view membe
   return {};
 }
 
-Result<void> read_processors(const JsonValue& value, std::string_view member,
-                             std::map<std::string, StringMap>* out) {
+Result<void> read(const JsonValue& value, std::string_view member,
+                  std::map<std::string, StringMap>* out) {
   if (value.is(ValueKind::Null)) return {};
   if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
   for (const auto& [key, entry] : fields_of(value)) {
@@ -169,7 +169,7 @@ Result<void> read_processors(const JsonValue& value, std::string_view member,
   return {};
 }
 
-Result<void> read_missed_runs(const JsonValue& value, std::optional<MissedRuns>* out) {
+Result<void> read(const JsonValue& value, std::string_view, std::optional<MissedRuns>* out) {
   if (value.is(ValueKind::Null)) return {};
   if (!value.is(ValueKind::Map)) return wrong_type("missed_runs", "an object", value);
   MissedRuns missed;
@@ -197,7 +197,7 @@ Result<void> read_missed_runs(const JsonValue& value, std::optional<MissedRuns>*
   return {};
 }
 
-Result<void> read_duration(const JsonValue& value, std::string_view member, Duration* out) {
+Result<void> read(const JsonValue& value, std::string_view member, Duration* out) {
   std::string text;
   if (auto done = read(value, member, &text); !done) return done;
   if (text.empty()) return {};
@@ -218,13 +218,13 @@ Result<void> read_percent(const JsonValue& value, std::string_view member, std::
   return {};
 }
 
-Result<void> read_pauses(const JsonValue& value, std::optional<RetryPauses>* out) {
+Result<void> read(const JsonValue& value, std::string_view, std::optional<RetryPauses>* out) {
   if (value.is(ValueKind::Null)) return {};
   if (!value.is(ValueKind::Map)) return wrong_type("retry", "an object", value);
   RetryPauses& pauses = out->emplace();
   for (const auto& [key, entry] : fields_of(value)) {
-    auto done = key == "delay"       ? read_duration(entry, "retry.delay", &pauses.delay)
-                : key == "max_delay" ? read_duration(entry, "retry.max_delay", &pauses.max_delay)
+    auto done = key == "delay"       ? read(entry, "retry.delay", &pauses.delay)
+                : key == "max_delay" ? read(entry, "retry.max_delay", &pauses.max_delay)
                 : key == "factor"    ? read_percent(entry, "retry.factor", &pauses.factor_percent)
                 : key == "jitter"    ? read_percent(entry, "retry.jitter", &pauses.jitter_percent)
                                      : Result<void>();
@@ -298,63 +298,25 @@ Result<void> check_names(const JsonValue& value, std::string_view member) {
   return {};
 }
 
-// What a member of that (lower-case) name is read into.
+Result<void> read(const JsonValue& value, std::string_view, JobSecrets* out) {
+  return read_job_secrets(value, out);
+}
+
+template <FieldType kType, class Value>
+Result<void> read_as(const JsonValue& value, std::string_view name, Value* out) {
+  if constexpr (kType == FieldType::Config) return read_executor_config(value, name, out);
+  if constexpr (kType == FieldType::Codes) return read_settings(value, name, out);
+  return read(value, name, out);
+}
+
+// `name` is in lower case. Computed fields are read too, so that their types are checked.
 Result<void> read_member(Job* job, Job* computed, std::string_view name, const JsonValue& value) {
-  if (name == "name") return read(value, name, &job->name);
-  if (name == "displayname") return read(value, name, &job->displayname);
-  if (name == "timezone") return read(value, name, &job->timezone);
-  if (name == "schedule") return read(value, name, &job->schedule);
-  if (name == "owner") return read(value, name, &job->owner);
-  if (name == "owner_email") return read(value, name, &job->owner_email);
-  if (name == "disabled") return read(value, name, &job->disabled);
-  if (name == "tags") return read(value, name, &job->tags);
-  if (name == "metadata") return read(value, name, &job->metadata);
-  if (name == "retries") return read(value, name, &job->retries);
-  if (name == "parent_job") return read(value, name, &job->parent_job);
-  if (name == "processors") return read_processors(value, name, &job->processors);
-  if (name == "concurrency") return read(value, name, &job->concurrency);
-  if (name == "executor") return read(value, name, &job->executor);
-  if (name == "executor_config") return read_executor_config(value, name, &job->executor_config);
-  if (name == "ephemeral") return read(value, name, &job->ephemeral);
-  if (name == "expires_at") return read(value, name, &job->expires_at);
-  if (name == "starts_at") return read(value, name, &job->starts_at);
-  if (name == "dst_policy") return read(value, name, &job->dst_policy);
-  if (name == "missed_runs") return read_missed_runs(value, &job->missed_runs);
-  if (name == "keep_executions") return read(value, name, &job->keep_executions);
-  if (name == "retry") return read_pauses(value, &job->retry_pauses);
-  if (name == "retry_on") return read_settings(value, name, &job->retry_on);
-  if (name == "retry_node") return read(value, name, &job->retry_node);
-  if (name == "max_run_time") return read_duration(value, name, &job->max_run_time);
-  if (name == "notify_on") return read(value, name, &job->notify_on);
-  if (name == "late_after") return read_duration(value, name, &job->late_after);
-  if (name == "too_long_after") return read_duration(value, name, &job->too_long_after);
-  if (name == "only_on") return read(value, name, &job->only_on);
-  if (name == "not_on") return read(value, name, &job->not_on);
-  if (name == "parents") return read(value, name, &job->parents);
-  if (name == "parents_needed") return read(value, name, &job->parents_needed);
-  if (name == "jitter") return read_duration(value, name, &job->jitter);
-  if (name == "on_parent") return read(value, name, &job->on_parent);
-  if (name == "inputs") return read(value, name, &job->inputs);
-  if (name == "secrets") return read_job_secrets(value, &job->secrets);
-  if (name == "concurrency_scope") return read(value, name, &job->concurrency_scope);
-  if (name == "concurrency_key") return read(value, name, &job->concurrency_key);
-  if (name == "stop_on_failure") return read(value, name, &job->stop_on_failure);
-  if (name == "disable_after_failures") return read(value, name, &job->disable_after_failures);
-  if (name == "expect_success_within")
-    return read_duration(value, name, &job->expect_success_within);
-  if (name == "wait_for_node") return read_duration(value, name, &job->wait_for_node);
-  // Computed members are read too, so that their types are checked alike.
-  if (name == "success_count") return read(value, name, &computed->success_count);
-  if (name == "error_count") return read(value, name, &computed->error_count);
-  if (name == "last_success") return read(value, name, &computed->last_success);
-  if (name == "last_error") return read(value, name, &computed->last_error);
-  if (name == "last_missed") return read(value, name, &computed->last_missed);
-  if (name == "consecutive_failures") return read(value, name, &computed->consecutive_failures);
-  if (name == "disabled_reason") return read(value, name, &computed->disabled_reason);
-  if (name == "success_overdue") return read(value, name, &computed->is_success_overdue);
-  if (name == "status") return read(value, name, &computed->status);
-  if (name == "next") return read(value, name, &computed->next);
   if (name == "dependent_jobs") return check_names(value, name);
+#define DK_JOB_SETTING(key, field, type, ...) \
+  if (name == (key)) return read_as<FieldType::type>(value, name, &job->field);
+#define DK_JOB_STATUS(key, field, ...) \
+  if (name == (key)) return read(value, name, &computed->field);
+#include "domain/model/jobs/job_fields.inc"
   return {};
 }
 
@@ -421,7 +383,7 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     const bool is_short = key.raw().size() <= kNameLimitBytes;
     const std::string name = utf8(is_short ? ascii_lower(key.text())
                                            : std::string(key.raw().substr(1, kNameLimitBytes)));
-    if (!is_job_field(name)) {
+    if (find_job_field(name) == nullptr) {
       if (name != "id") ignored->add_unknown(name);  // The ID repeats the name.
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);

@@ -1,5 +1,6 @@
 #include <charconv>
 
+#include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
 
@@ -21,7 +22,7 @@ void append_time(std::string* out, Instant t) {
   *out += '"';
 }
 
-void append_nullable_time(std::string* out, Instant t) {
+void append_value(std::string* out, Instant t) {
   if (t.is_zero()) {
     *out += "null";
   } else {
@@ -53,7 +54,7 @@ void append_map(std::string* out, const StringMap& map) {
 }
 
 // Empty maps read back as null (spec rest-api 3.1).
-void append_optional_map(std::string* out, const std::optional<StringMap>& map) {
+void append_value(std::string* out, const std::optional<StringMap>& map) {
   if (!map || map->empty()) {
     *out += "null";
   } else {
@@ -61,10 +62,10 @@ void append_optional_map(std::string* out, const std::optional<StringMap>& map) 
   }
 }
 
-void append_processors(std::string* out, const Job& job) {
+void append_value(std::string* out, const std::map<std::string, StringMap>& processors) {
   *out += '{';
   bool first = true;
-  for (const auto& [name, config] : job.processors) {
+  for (const auto& [name, config] : processors) {
     if (!first) *out += ',';
     first = false;
     append_json_string(out, name);
@@ -74,7 +75,7 @@ void append_processors(std::string* out, const Job& job) {
   *out += '}';
 }
 
-void append_names(std::string* out, const std::vector<std::string>& names) {
+void append_value(std::string* out, const std::vector<std::string>& names) {
   if (names.empty()) {
     *out += "null";
     return;
@@ -111,8 +112,8 @@ void append_inputs(std::string* out, const RunInputs& inputs) {
   *out += '}';
 }
 
-void append_secrets(std::string* out, const JobSecrets& secrets) {
-  *out += ",\"secrets\":{";
+void append_value(std::string* out, const JobSecrets& secrets) {
+  *out += '{';
   for (const auto& [field, references] :
        {std::pair("\"env\":", &secrets.env), std::pair("\"config\":", &secrets.config)}) {
     if (references->empty()) continue;
@@ -123,9 +124,8 @@ void append_secrets(std::string* out, const JobSecrets& secrets) {
   *out += '}';
 }
 
-void append_declared(std::string* out, const DeclaredInputs& declared) {
+void append_value(std::string* out, const DeclaredInputs& declared) {
   char separator = '{';
-  *out += ",\"inputs\":";
   for (const auto& [name, input] : declared) {
     *out += separator;
     append_json_string(out, name);
@@ -137,7 +137,7 @@ void append_declared(std::string* out, const DeclaredInputs& declared) {
     }
     if (!input.options.empty()) {
       *out += ",\"options\":";
-      append_names(out, input.options);
+      append_value(out, input.options);
     }
     *out += '}';
     separator = ',';
@@ -145,70 +145,36 @@ void append_declared(std::string* out, const DeclaredInputs& declared) {
   *out += '}';
 }
 
-void append_our_members(std::string* out, const Job& job) {
-  const auto names = [out](std::string_view member, const std::vector<std::string>& list) {
-    if (list.empty()) return;
-    *out += ",\"" + std::string(member) + "\":";
-    append_names(out, list);
-  };
-  const auto text = [out](std::string_view member, std::string_view value) {
-    if (value.empty()) return;
-    *out += ",\"" + std::string(member) + "\":";
+void append_value(std::string* out, const std::optional<MissedRuns>& missed) {
+  *out += "{\"policy\":\"";
+  *out += to_string(missed->policy);
+  *out += "\",\"window\":\"" + format_duration(missed->window) + "\"}";
+}
+
+void append_value(std::string* out, const std::optional<RetryPauses>& pauses) {
+  *out += "{\"delay\":\"" + format_duration(pauses->delay) + "\",\"factor\":";
+  append_hundredths(out, pauses->factor_percent);
+  *out += ",\"max_delay\":\"" + format_duration(pauses->max_delay) + "\",\"jitter\":";
+  append_hundredths(out, pauses->jitter_percent);
+  *out += '}';
+}
+
+template <FieldType kType, class Value>
+void append_field(std::string* out, std::string_view prefix, const Value& value) {
+  *out += prefix;
+  if constexpr (kType == FieldType::Text) {
     append_json_string(out, value);
-  };
-  const auto duration = [out](std::string_view member, Duration length) {
-    if (length == Duration(0)) return;
-    *out += ",\"" + std::string(member) + "\":\"" + format_duration(length) + '"';
-  };
-  if (!job.last_missed.is_zero()) {
-    *out += ",\"last_missed\":";
-    append_time(out, job.last_missed);
-  }
-  text("dst_policy", job.dst_policy);
-  if (job.missed_runs) {
-    *out += ",\"missed_runs\":{\"policy\":\"";
-    *out += to_string(job.missed_runs->policy);
-    *out += "\",\"window\":\"";
-    *out += format_duration(job.missed_runs->window);
-    *out += "\"}";
-  }
-  if (job.retry_pauses) {
-    const RetryPauses& pauses = *job.retry_pauses;
-    *out += ",\"retry\":{\"delay\":\"" + format_duration(pauses.delay) + "\",\"factor\":";
-    append_hundredths(out, pauses.factor_percent);
-    *out += ",\"max_delay\":\"" + format_duration(pauses.max_delay) + "\",\"jitter\":";
-    append_hundredths(out, pauses.jitter_percent);
-    *out += '}';
-  }
-  names("retry_on", job.retry_on);
-  text("retry_node", job.retry_node);
-  duration("max_run_time", job.max_run_time);
-  names("notify_on", job.notify_on);
-  duration("late_after", job.late_after);
-  duration("too_long_after", job.too_long_after);
-  names("only_on", job.only_on);
-  names("not_on", job.not_on);
-  duration("jitter", job.jitter);
-  names("parents", job.parents);
-  text("parents_needed", job.parents_needed);
-  text("on_parent", job.on_parent);
-  if (!job.inputs.empty()) append_declared(out, job.inputs);
-  if (!job.secrets.empty()) append_secrets(out, job.secrets);
-  text("concurrency_scope", job.concurrency_scope);
-  text("concurrency_key", job.concurrency_key);
-  const auto number = [out](std::string_view member, std::uint32_t value) {
-    if (value == 0) return;
-    *out += ",\"" + std::string(member) + "\":";
+  } else if constexpr (kType == FieldType::Boolean) {
+    *out += value ? "true" : "false";
+  } else if constexpr (kType == FieldType::Number) {
     append_number(out, value);
-  };
-  number("keep_executions", job.keep_executions);
-  if (job.stop_on_failure) *out += ",\"stop_on_failure\":true";
-  number("disable_after_failures", job.disable_after_failures);
-  duration("expect_success_within", job.expect_success_within);
-  duration("wait_for_node", job.wait_for_node);
-  number("consecutive_failures", job.consecutive_failures);
-  text("disabled_reason", job.disabled_reason);
-  if (job.is_success_overdue) *out += ",\"success_overdue\":true";
+  } else if constexpr (kType == FieldType::Interval) {
+    *out += '"' + format_duration(value) + '"';
+  } else if constexpr (kType == FieldType::Timestamp) {
+    append_time(out, value);
+  } else {
+    append_value(out, value);
+  }
 }
 
 void append_execution_head(std::string* out, const Execution& e, const TimeZone& zone) {
@@ -322,50 +288,12 @@ void append_json_string(std::string* out, std::string_view text) {
 }
 
 void append_job(std::string* out, const Job& job) {
-  const auto text = [&](std::string_view key, std::string_view value) {
-    *out += key;
-    append_json_string(out, value);
-  };
-  text("{\"id\":", job.name);
-  text(",\"name\":", job.name);
-  text(",\"displayname\":", job.displayname);
-  text(",\"timezone\":", job.timezone);
-  text(",\"schedule\":", job.schedule);
-  text(",\"owner\":", job.owner);
-  text(",\"owner_email\":", job.owner_email);
-  *out += ",\"success_count\":";
-  append_number(out, job.success_count);
-  *out += ",\"error_count\":";
-  append_number(out, job.error_count);
-  *out += ",\"last_success\":";
-  append_nullable_time(out, job.last_success);
-  *out += ",\"last_error\":";
-  append_nullable_time(out, job.last_error);
-  *out += job.disabled ? ",\"disabled\":true" : ",\"disabled\":false";
-  *out += ",\"tags\":";
-  append_optional_map(out, job.tags);
-  *out += ",\"metadata\":";
-  append_optional_map(out, job.metadata);
-  *out += ",\"retries\":";
-  append_number(out, job.retries);
-  *out += ",\"dependent_jobs\":";
-  append_names(out, job.dependent_jobs);
-  text(",\"parent_job\":", job.parent_job);
-  *out += ",\"processors\":";
-  append_processors(out, job);
-  text(",\"concurrency\":", job.concurrency);
-  text(",\"executor\":", job.executor);
-  *out += ",\"executor_config\":";
-  append_optional_map(out, job.executor_config);
-  text(",\"status\":", job.status);
-  *out += ",\"next\":";
-  append_time(out, job.next);
-  *out += job.ephemeral ? ",\"ephemeral\":true" : ",\"ephemeral\":false";
-  *out += ",\"starts_at\":";
-  append_nullable_time(out, job.starts_at);
-  *out += ",\"expires_at\":";
-  append_nullable_time(out, job.expires_at);
-  append_our_members(out, job);
+  append_field<FieldType::Text>(out, "{\"id\":", job.name);
+#define DK_JOB_SETTING(key, field, type, since, flags, ...)     \
+  if ((kAlwaysWritten & (flags)) != 0 || is_nonzero(job.field)) \
+    append_field<FieldType::type>(out, ",\"" key "\":", job.field);
+#define DK_JOB_STATUS DK_JOB_SETTING
+#include "domain/model/jobs/job_fields.inc"
   *out += '}';
 }
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "domain/config/secrets.h"
+#include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 
 namespace dkron::cli {
@@ -32,57 +33,12 @@ constexpr std::array kPublicEndpoints{Endpoint{"version.json", "/v1"},
                                       Endpoint{"config.json", "/v1/agent/config"}};
 
 // An allow-list, so that a field that is added to jobs later stays out of the archive.
-constexpr auto kPublicJobFields = std::to_array<std::string_view>({"name",
-                                                                   "schedule",
-                                                                   "timezone",
-                                                                   "dst_policy",
-                                                                   "jitter",
-                                                                   "missed_runs",
-                                                                   "only_on",
-                                                                   "not_on",
-                                                                   "starts_at",
-                                                                   "expires_at",
-                                                                   "disabled",
-                                                                   "ephemeral",
-                                                                   "tags",
-                                                                   "executor",
-                                                                   "concurrency",
-                                                                   "concurrency_scope",
-                                                                   "concurrency_key",
-                                                                   "retries",
-                                                                   "retry",
-                                                                   "retry_on",
-                                                                   "retry_node",
-                                                                   "max_run_time",
-                                                                   "notify_on",
-                                                                   "late_after",
-                                                                   "too_long_after",
-                                                                   "keep_executions",
-                                                                   "stop_on_failure",
-                                                                   "disable_after_failures",
-                                                                   "expect_success_within",
-                                                                   "wait_for_node",
-                                                                   "consecutive_failures",
-                                                                   "disabled_reason",
-                                                                   "success_overdue",
-                                                                   "parent_job",
-                                                                   "parents",
-                                                                   "parents_needed",
-                                                                   "on_parent",
-                                                                   "dependent_jobs",
-                                                                   "status",
-                                                                   "next",
-                                                                   "success_count",
-                                                                   "error_count",
-                                                                   "last_success",
-                                                                   "last_error",
-                                                                   "last_missed"});
-
 json::object public_job_fields(const json::value& job) {
   json::object kept;
   if (!job.is_object()) return kept;
-  for (const std::string_view name : kPublicJobFields) {
-    if (const json::value* value = job.get_object().if_contains(name)) kept[name] = *value;
+  for (const model::JobField& field : model::job_fields()) {
+    const json::value* value = job.get_object().if_contains(field.name);
+    if (value != nullptr && field.has(model::kNotSensitive)) kept[field.name] = *value;
   }
   return kept;
 }

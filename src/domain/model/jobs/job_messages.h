@@ -1,0 +1,111 @@
+// Copies a job's settings to and from store::JobDefinition and types::v1::Job.
+//
+// It covers every row of the field table whose type has the same shape in both messages. Times,
+// maps and processors differ, so rows.cpp and wire.cpp convert those. Thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "domain/model/jobs/job_fields.h"
+#include "domain/model/twin_messages.h"
+
+namespace dkron::model {
+
+void encode_field(const std::vector<std::string>& list, auto* message) {
+  message->Assign(list.begin(), list.end());
+}
+void decode_field(const auto& message, std::vector<std::string>* list) {
+  list->assign(message.begin(), message.end());
+}
+
+void encode_field(const std::optional<MissedRuns>& missed, auto* message) {
+  message->set_policy(static_cast<decltype(message->policy())>(missed->policy));
+  message->set_window_ns(missed->window.count());
+}
+// A policy from a later version reads as the default.
+void decode_field(const auto& message, std::optional<MissedRuns>* missed) {
+  missed->emplace().window = Duration(message.window_ns());
+  if (message.Policy_IsValid(message.policy()))
+    (*missed)->policy = static_cast<MissedPolicy>(message.policy());
+}
+
+void encode_field(const std::optional<RetryPauses>& pauses, auto* message) {
+  message->set_delay_ns(pauses->delay.count());
+  message->set_factor_percent(pauses->factor_percent);
+  message->set_max_delay_ns(pauses->max_delay.count());
+  message->set_jitter_percent(pauses->jitter_percent);
+}
+void decode_field(const auto& message, std::optional<RetryPauses>* pauses) {
+  *pauses = get_pauses(message);
+}
+
+void encode_field(const DeclaredInputs& declared, auto* message) {
+  for (const auto& [name, input] : declared) {
+    auto& entry = (*message)[name];
+    entry.set_is_required(input.is_required);
+    if (input.default_value) entry.set_default_value(*input.default_value);
+    encode_field(input.options, entry.mutable_options());
+  }
+}
+void decode_field(const auto& message, DeclaredInputs* declared) {
+  for (const auto& [name, entry] : message) {
+    DeclaredInput& input = (*declared)[name];
+    input.is_required = entry.is_required();
+    if (entry.has_default_value()) input.default_value = entry.default_value();
+    decode_field(entry.options(), &input.options);
+  }
+}
+
+void encode_field(const JobSecrets& secrets, auto* message) {
+  message->mutable_env()->insert(secrets.env.begin(), secrets.env.end());
+  message->mutable_config()->insert(secrets.config.begin(), secrets.config.end());
+}
+void decode_field(const auto& message, JobSecrets* secrets) {
+  secrets->env.insert(message.env().begin(), message.env().end());
+  secrets->config.insert(message.config().begin(), message.config().end());
+}
+
+enum class ProtoShape : std::uint8_t { Scalar, Nanoseconds, Repeated, Message, Different };
+
+constexpr ProtoShape shape_of(FieldType type) {
+  using enum FieldType;
+  if (type == Text || type == Boolean || type == Number) return ProtoShape::Scalar;
+  if (type == List || type == Codes || type == Inputs) return ProtoShape::Repeated;
+  if (type == CatchUp || type == Backoff || type == Secrets) return ProtoShape::Message;
+  return type == Interval ? ProtoShape::Nanoseconds : ProtoShape::Different;
+}
+
+// `job` is a Job. Its type is deduced so that only the branch for a row's type has to compile.
+void encode_settings(const auto& job, auto* message) {
+#define DK_JOB_SETTING(key, field, type, ...)                                                      \
+  if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
+    message->set_##field(job.field);                                                               \
+  } else if constexpr (kShape == ProtoShape::Nanoseconds) {                                        \
+    message->set_##field##_ns(job.field.count());                                                  \
+  } else if constexpr (kShape != ProtoShape::Different) {                                          \
+    if (is_nonzero(job.field)) encode_field(job.field, message->mutable_##field());                \
+  }
+#define DK_JOB_STATUS(...)
+#include "domain/model/jobs/job_fields.inc"
+}
+
+// `job` points to a Job that has no settings yet.
+void decode_settings(const auto& message, auto* job) {
+#define DK_JOB_SETTING(key, field, type, ...)                                                      \
+  if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
+    job->field = message.field();                                                                  \
+  } else if constexpr (kShape == ProtoShape::Nanoseconds) {                                        \
+    job->field = Duration(message.field##_ns());                                                   \
+  } else if constexpr (kShape == ProtoShape::Repeated) {                                           \
+    decode_field(message.field(), &job->field);                                                    \
+  } else if constexpr (kShape == ProtoShape::Message) {                                            \
+    if (message.has_##field()) decode_field(message.field(), &job->field);                         \
+  }
+#define DK_JOB_STATUS(...)
+#include "domain/model/jobs/job_fields.inc"
+}
+
+}  // namespace dkron::model
