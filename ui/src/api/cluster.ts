@@ -1,33 +1,11 @@
 // Cluster health, the scheduler pause, recovery and fencing: response types and queries.
 import { useQuery } from '@tanstack/react-query';
 import { get, getAnyway } from './client';
-import type { Job, Readiness } from './types';
+import type { Job, Readiness, Schemas } from './types';
 
-export interface ClusterHealth {
-  status: 'healthy' | 'degraded' | 'no_leader';
-  failure_tolerance: number;
-  scheduler_paused: boolean;
-  drained_nodes: string[];
-  issues: string[];
-  warnings: string[];
-}
-
-/** A job with scheduled times that have no outcome yet. */
-export interface DueJob {
-  name: string;
-  first_due: string;
-  due_count: number;
-  count_is_minimum: boolean;
-  runs: number; // How many its missed-run policy launches.
-  one_off: boolean;
-}
-
-export interface SchedulerStatus {
-  paused: boolean;
-  since?: string;
-  by?: string;
-  due_jobs?: DueJob[];
-}
+export type ClusterHealth = Schemas['ClusterHealth'];
+export type DueJob = Schemas['DueJob'];
+export type SchedulerStatus = Schemas['Scheduler'];
 
 export interface RecoveryStatus {
   node: string;
@@ -37,17 +15,16 @@ export interface RecoveryStatus {
   last_error: string;
 }
 
-export interface RecoveryPlan {
-  id: string;
-  recovery_epoch: string;
-  overruled_epoch: string; // Not "0" if the plan undoes a recovery.
-  chosen: { node: string; news_at: string; mends: string };
-  others: { node: string; lacks: number; alone: number; damage: string; recovery_epoch: string }[];
-  lost: { id: string }[];
-  forced: { commands: string[]; by_people: boolean }[];
-  stale_seconds?: number;
-  outlook: { due_jobs: DueJob[]; due_total: number; running: { job: string; node: string }[] } | null;
-}
+type Plan = Schemas['RecoveryPlan'];
+export type RecoveryPlan = Pick<
+  Plan,
+  'id' | 'recovery_epoch' | 'overruled_epoch' | 'stale_seconds' | 'outlook'
+> & {
+  chosen: Pick<Plan['chosen'], 'node' | 'news_at' | 'mends'>;
+  others: Pick<Plan['others'][number], 'node' | 'lacks' | 'alone' | 'damage' | 'recovery_epoch'>[];
+  lost: Pick<Plan['lost'][number], 'id'>[];
+  forced: Pick<Plan['forced'][number], 'commands' | 'by_people'>[];
+};
 
 export interface JobDifference {
   name: string;

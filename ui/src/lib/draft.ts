@@ -46,7 +46,7 @@ export const EXAMPLE_JOB: Draft = {
 };
 
 /** What becomes of a run that is due while another one goes on. */
-export const CONCURRENCY: [string, string][] = [
+export const CONCURRENCY: [Job['concurrency'], string][] = [
   ['allow', 'Allow: both run'],
   ['forbid', 'Forbid: skip the new run'],
   ['queue', 'Queue: the new run waits'],
@@ -64,7 +64,7 @@ export const respectText = ({ concurrency }: { concurrency: string }): string =>
       ? 'and cancel the active run'
       : '';
 
-export const withConcurrency = (concurrency: string): Partial<Draft> =>
+export const withConcurrency = (concurrency: Job['concurrency']): Partial<Draft> =>
   countsOthers(concurrency)
     ? { concurrency }
     : { concurrency, concurrency_scope: undefined, concurrency_key: undefined };
@@ -95,7 +95,7 @@ export function withNews(draft: Draft, words: string[]): Partial<Draft> {
   const usual = newsOf({ metadata: draft.metadata });
   const isUsual = words.length === usual.length && usual.every((word) => words.includes(word));
   return {
-    notify_on: isUsual ? undefined : words.length > 0 ? words : ['none'],
+    notify_on: isUsual ? undefined : words.length > 0 ? (words as Job['notify_on']) : ['none'],
     late_after: words.includes('late') ? draft.late_after || '5m' : undefined,
     too_long_after: words.includes('too_long') ? draft.too_long_after || '1h' : undefined,
   };

@@ -14,7 +14,7 @@ test('the reason is a sentence without the prefix', () => {
 });
 
 test('writes are unavailable without a leader and on a fenced server', () => {
-  const ready = { status: 'not ready', leader: '', raft_state: 'follower' };
+  const ready = { status: 'not ready', leader: '', raft_state: 'follower' } as const;
   const fenced = { ...ready, raft_state: 'fenced' };
   expect(whyNoWrites(undefined)).toBe('');
   expect(whyNoWrites({ ...ready, leader: 's1' })).toBe('');

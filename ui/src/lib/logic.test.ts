@@ -67,7 +67,7 @@ test('the state of a job is the most urgent thing known about it', () => {
       reason: 'overload',
       group: null,
       blocked_by: null,
-    },
+    } as const,
   };
   expect(jobState(late, { now })).toBe('late');
   expect(jobState(late, { now, isRunning: true })).toBe('running');

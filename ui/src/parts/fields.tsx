@@ -111,11 +111,11 @@ export function TextField({
   );
 }
 
-export function Select(props: {
+export function Select<Value extends string>(props: {
   label: string;
-  value: string;
-  onChange: (value: string) => void;
-  options: [string, string][];
+  value: Value;
+  onChange: (value: NoInfer<Value>) => void;
+  options: [Value, string][];
   hint?: ReactNode;
   error?: string;
   focus?: boolean;
@@ -128,7 +128,7 @@ export function Select(props: {
           {...ids}
           data-focus={props.focus || undefined}
           value={props.value}
-          onChange={(event) => props.onChange(event.target.value)}
+          onChange={(event) => props.onChange(event.target.value as Value)}
         >
           {props.options.map(([value, text]) => (
             <option key={value} value={value}>

@@ -151,7 +151,7 @@ function What({ job }: { job: Job }) {
           <Pairs
             key={name}
             title={`Processor ${name}`}
-            pairs={Object.keys(config).length ? config : { settings: 'none' }}
+            pairs={config && Object.keys(config).length ? config : { settings: 'none' }}
           />
         ))}
       </dl>
