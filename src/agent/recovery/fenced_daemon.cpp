@@ -6,6 +6,7 @@
 #include "agent/metrics/instruments.h"
 #include "coordination/recover/state_source.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "storage/raft/identity.h"
 
 namespace dkron::agent {
@@ -43,28 +44,26 @@ Result<void> FencedDaemon::open() {
 
 Result<void> FencedDaemon::open_state() {
   const Path& data = core_.config().data_dir;
-  const auto stored = raft::read_identity(data / "raft", core_.config().node_name);
-  if (!stored) return fail(stored.error());
-  if (!*stored) return fail(ErrorCode::Corrupt, (data / "identity.json").string() + " is missing");
+  DK_ASSIGN(const auto stored, raft::read_identity(data / "raft", core_.config().node_name));
+  if (!stored) return fail(ErrorCode::Corrupt, (data / "identity.json").string() + " is missing");
   const auto log = raft::read_log_despite_damage(data / "raft", data / "recovery.reading");
   if (!log) return fail(log.error());
   auto copy = recover::copy_held_state(data, *log);
   if (!copy) {
     log::warning("recovery: Could not replay the log on a copy; the latest changes are not shown",
                  {{"error", copy.error()}});
-    auto store = store::Store::open(data / "store");
-    if (!store) return fail(store.error());
-    copy = recover::StateCopy{nullptr, std::move(*store)};
+    DK_ASSIGN(auto store, store::Store::open(data / "store"));
+    copy = recover::StateCopy{nullptr, std::move(store)};
   }
   state_ = std::move(*copy);
   configuration_ = log->configuration;
   own_.node_name = core_.config().node_name;
   own_.last_term = log->last_term();
   own_.last_index = log->last_index();
-  own_.cluster_id = (*stored)->identity.cluster_id;
-  own_.recovery_epoch = (*stored)->identity.recovery_epoch;
+  own_.cluster_id = stored->identity.cluster_id;
+  own_.recovery_epoch = stored->identity.recovery_epoch;
   own_.address = core_.addresses().rpc();
-  if (auto loaded = core_.security().load(state_.store->reader()); !loaded) return loaded;
+  DK_TRY(core_.security().load(state_.store->reader()));
   return state::load_index(state_.store->reader(), &index_);
 }
 

@@ -68,16 +68,13 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
                                const Order& order, const store::Recovery& record, Report* report) {
   const Path target = prepared_state(order.data_directory);
   if (!found.database.empty()) {
-    auto copied = store::copy_offline(found.database, target / "db");
-    if (!copied) return fail(copied.error());
+    DK_TRY(store::copy_offline(found.database, target / "db"));
   }
   auto store = store::Store::open(target);
   if (!store) return fail(store.error());
-  auto machine = state::Machine::open(**store, [](state::Changes, std::uint64_t) {});
-  if (!machine) return fail(machine.error());
-  const auto replayed = replay(**machine, log, report->kept_index);
-  if (!replayed) return fail(replayed.error());
-  report->replayed_entries = *replayed;
+  DK_ASSIGN(auto machine, state::Machine::open(**store, [](state::Changes, std::uint64_t) {}));
+  DK_ASSIGN(const auto replayed, replay(*machine, log, report->kept_index));
+  report->replayed_entries = replayed;
   store::RecordRecoveryCommand command;
   *command.mutable_recovery() = record;
   std::vector<raft::Command> commands{state::make_command(state::Kind::RecordRecovery, command)};
@@ -86,9 +83,8 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   std::vector<raft::CommandView> views;
   for (const raft::Command& one : commands)
     views.push_back({one.kind, one.version, 0, one.payload});
-  auto applied = (*machine)->apply(first_index_of(*report), views);
-  if (!applied) return fail(applied.error());
-  return (*machine)->take_snapshot();
+  DK_TRY(machine->apply(first_index_of(*report), views));
+  return machine->take_snapshot();
 }
 
 Result<std::uint64_t> kept_index(const Order& order, const raft::LogContents& log,
@@ -117,8 +113,8 @@ Result<void> check_not_mounted(const Path& data) {
 }
 
 Result<void> begin(const Path& data) {
-  if (auto checked = check_not_mounted(data); !checked) return checked;
-  if (auto removed = discard(making(data)); !removed) return removed;
+  DK_TRY(check_not_mounted(data));
+  DK_TRY(discard(making(data)));
   return make_directories(making(data));
 }
 
@@ -135,18 +131,16 @@ Result<void> check_losses(const Order& order, const raft::LogContents& log, std:
 // Gives the manifest of the new state, and fills what it tells into the report.
 Result<std::string> carry_over(const Order& order, const raft::LogContents& log, const Clock& clock,
                                Report* report) {
-  const auto found = find_state(order.data_directory, log);
-  if (!found) return fail(found.error());
-  const std::uint64_t held = std::max(log.last_index(), found->applied_index);
-  if (auto checked = check_losses(order, log, held); !checked) return fail(checked.error());
+  DK_ASSIGN(const auto found, find_state(order.data_directory, log));
+  const std::uint64_t held = std::max(log.last_index(), found.applied_index);
+  DK_TRY(check_losses(order, log, held));
   DK_TRY(check_log_unchanged(order, held));
-  const auto kept = kept_index(order, log, found->applied_index);
-  if (!kept) return fail(kept.error());
-  report->kept_index = *kept;
+  DK_ASSIGN(const auto kept, kept_index(order, log, found.applied_index));
+  report->kept_index = kept;
   report->epoch = epoch_after(std::max(report->old_identity.recovery_epoch, order.overruled_epoch),
-                              *kept, system_random().next());
-  report->certain_index = std::max(log.certain_index, found->applied_index);
-  return make_state(*found, log, order, record_of(order, *report, clock.wall()), report);
+                              kept, system_random().next());
+  report->certain_index = std::max(log.certain_index, found.applied_index);
+  return make_state(found, log, order, record_of(order, *report, clock.wall()), report);
 }
 
 Result<void> make_log(const Order& order, const Report& report, std::string manifest) {
@@ -158,12 +152,10 @@ Result<void> make_log(const Order& order, const Report& report, std::string mani
   snapshot.configuration = {{raft::server_id(order.node_name), order.node_name,
                              order.address.empty() ? kAnyAddress : order.address, true}};
   snapshot.manifest = std::move(manifest);
-  auto written = raft::write_fresh_log(directory, report.new_term, snapshot);
-  if (!written) return written;
-  auto again = raft::read_log(directory, order.data_directory / "recovery.reading");
-  if (!again) return fail(again.error());
-  const bool is_whole = again->term == report.new_term && again->last_index() == snapshot.index &&
-                        again->snapshot && again->snapshot->manifest == snapshot.manifest;
+  DK_TRY(raft::write_fresh_log(directory, report.new_term, snapshot));
+  DK_ASSIGN(auto again, raft::read_log(directory, order.data_directory / "recovery.reading"));
+  const bool is_whole = again.term == report.new_term && again.last_index() == snapshot.index &&
+                        again.snapshot && again.snapshot->manifest == snapshot.manifest;
   if (!is_whole)
     return fail(ErrorCode::Corrupt,
                 "cannot verify the new Raft log: the data read back differs from the data written. "
@@ -201,33 +193,28 @@ Error with_advice(Error error, const Path& data) {
 
 Result<Report> make_all(Order order, const Clock& clock) {
   const Path& data = order.data_directory;
-  auto stored = raft::read_identity(data / "raft");
-  if (!stored) return fail(stored.error());
-  auto log = raft::read_log_despite_damage(data / "raft", data / "recovery.reading");
-  if (!log) return fail(log.error());
-  if (!*stored || (*stored)->is_founding || log->is_empty()) {
+  DK_ASSIGN(auto stored, raft::read_identity(data / "raft"));
+  DK_ASSIGN(auto log, raft::read_log_despite_damage(data / "raft", data / "recovery.reading"));
+  if (!stored || stored->is_founding || log.is_empty()) {
     return fail(ErrorCode::InvalidArgument,
                 "refused to recover cluster with no initial state, this is probably an operator "
                 "error");
   }
-  const auto fence = read_fence(data);
-  if (!fence) return fail(fence.error());
-  if (*fence) overrule(**fence, &order);
-  if (auto begun = begin(data); !begun) return fail(begun.error());
+  DK_ASSIGN(const auto fence, read_fence(data));
+  if (fence) overrule(*fence, &order);
+  DK_TRY(begin(data));
   Report report;
-  report.old_identity = (*stored)->identity;
-  report.old_configuration = log->configuration;
-  report.last_index = log->last_index();
-  report.last_term = log->last_term();
+  report.old_identity = stored->identity;
+  report.old_configuration = log.configuration;
+  report.last_index = log.last_index();
+  report.last_term = log.last_term();
   report.digest = digest_of(report.old_identity, order.peers);
-  report.new_term = term_after(std::max(log->term, report.last_term));
-  auto manifest = carry_over(order, *log, clock, &report);
-  if (!manifest) return fail(manifest.error());
-  if (auto made = make_log(order, report, std::move(*manifest)); !made) return fail(made.error());
+  report.new_term = term_after(std::max(log.term, report.last_term));
+  DK_ASSIGN(auto manifest, carry_over(order, log, clock, &report));
+  DK_TRY(make_log(order, report, std::move(manifest)));
   LeftBehind left = left_behind_by(order, report);
-  if (*fence) left.previous_address = (*fence)->own_address;
-  if (auto noted = note_left_behind(making(data) / "raft", left); !noted)
-    return fail(noted.error());
+  if (fence) left.previous_address = fence->own_address;
+  DK_TRY(note_left_behind(making(data) / "raft", left));
   return report;
 }
 
@@ -262,7 +249,7 @@ Path prepared_state(const Path& data) {
 }
 
 Result<void> give_up(const Path& data) {
-  if (auto removed = discard(data / "recovery.reading"); !removed) return removed;
+  DK_TRY(discard(data / "recovery.reading"));
   return discard(making(data));
 }
 
@@ -274,9 +261,9 @@ Result<Report> prepare(const Order& order, const Clock& clock) {
 }
 
 Result<void> prepare_empty(const Path& data, const JoinTarget& target) {
-  if (auto begun = begin(data); !begun) return begun;
+  DK_TRY(begin(data));
   for (const char* part : {"raft", "store"}) {
-    if (auto made = make_directories(making(data) / part); !made) return made;
+    DK_TRY(make_directories(making(data) / part));
   }
   return write_join_mark(making(data), target);
 }
@@ -284,15 +271,14 @@ Result<void> prepare_empty(const Path& data, const JoinTarget& target) {
 Result<Path> reset(const Path& data, const std::string& gossip_address, std::uint64_t min_epoch) {
   const auto stored = raft::read_identity(data / "raft");
   const std::uint64_t cluster_id = stored && *stored ? (*stored)->identity.cluster_id : 0;
-  if (auto prepared = prepare_empty(data, {gossip_address, cluster_id, min_epoch}); !prepared)
-    return fail(prepared.error());
-  if (auto decided = decide(data); !decided) return fail(decided.error());
+  DK_TRY(prepare_empty(data, {gossip_address, cluster_id, min_epoch}));
+  DK_TRY(decide(data));
   return finish(data);
 }
 
 Result<void> decide(const Path& data) {
-  if (auto removed = discard(ready(data)); !removed) return removed;
-  if (auto moved = relocate(making(data), ready(data)); !moved) return moved;
+  DK_TRY(discard(ready(data)));
+  DK_TRY(relocate(making(data), ready(data)));
   return fsync_directory(data);
 }
 
@@ -319,25 +305,24 @@ Result<Path> finish(const Path& data) {
   if (!name) {
     const std::string fresh =
         kBackupPrefix + std::to_string(system_clock().wall().unix_nanos() / 1'000'000);
-    if (auto written = write_file_durably(plan, fresh); !written) return fail(written.error());
+    DK_TRY(write_file_durably(plan, fresh));
     name = fresh;
   }
   const Path backup = data / *name;
-  if (auto made = make_directories(backup); !made) return fail(made.error());
+  DK_TRY(make_directories(backup));
   // A server that begins empty has no identity, and its mark is the last to move.
   const bool begins_empty = std::filesystem::exists(ready(data) / kJoinsOnly, error);
   for (const std::string part : {"raft", "store", "identity.json", kJoinsOnly}) {
     const bool is_new_there = !std::filesystem::exists(ready(data) / part, error);
     if (is_new_there && !(begins_empty && part == "identity.json")) continue;
-    if (auto moved = relocate(data / part, backup / part); !moved) return fail(moved.error());
-    auto put_away = relocate(backup / "raft" / "peers.json", backup / "peers.json.done");
-    if (!put_away) return fail(put_away.error());
-    if (auto synced = fsync_directory(backup); !synced) return fail(synced.error());
-    if (auto moved = relocate(ready(data) / part, data / part); !moved) return fail(moved.error());
-    if (auto synced = fsync_directory(data); !synced) return fail(synced.error());
+    DK_TRY(relocate(data / part, backup / part));
+    DK_TRY(relocate(backup / "raft" / "peers.json", backup / "peers.json.done"));
+    DK_TRY(fsync_directory(backup));
+    DK_TRY(relocate(ready(data) / part, data / part));
+    DK_TRY(fsync_directory(data));
   }
-  if (auto removed = discard(ready(data)); !removed) return fail(removed.error());
-  if (auto synced = fsync_directory(data); !synced) return fail(synced.error());
+  DK_TRY(discard(ready(data)));
+  DK_TRY(fsync_directory(data));
   if (!std::filesystem::is_empty(backup, error)) return backup;
   std::filesystem::remove(backup, error);
   return Path();

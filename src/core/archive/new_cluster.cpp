@@ -30,11 +30,10 @@ constexpr const char* kAnyAddress = "127.0.0.1:6868";
 class Replay {
  public:
   static Result<std::unique_ptr<Replay>> open(const Path& directory) {
-    auto store = store::Store::open(directory);
-    if (!store) return fail(store.error());
-    auto machine = state::Machine::open(**store, [](const state::Changes&, std::uint64_t) {});
-    if (!machine) return fail(machine.error());
-    return std::unique_ptr<Replay>(new Replay(std::move(*store), std::move(*machine)));
+    DK_ASSIGN(auto store, store::Store::open(directory));
+    DK_ASSIGN(auto machine,
+              state::Machine::open(*store, [](const state::Changes&, std::uint64_t) {}));
+    return std::unique_ptr<Replay>(new Replay(std::move(store), std::move(machine)));
   }
 
   // The log goes on behind the archive's, since the fences of runs come from it and must grow.
@@ -44,10 +43,10 @@ class Replay {
   Result<std::string> apply(Kind kind, const Message& message) {
     const raft::Command command = state::make_command(kind, message);
     const raft::CommandView view{command.kind, command.version, 0, command.payload};
-    auto outcomes = machine_->apply(std::max(machine_->applied_index(), begin_) + 1, {&view, 1});
-    if (!outcomes) return fail(outcomes.error());
+    DK_ASSIGN(auto outcomes,
+              machine_->apply(std::max(machine_->applied_index(), begin_) + 1, {&view, 1}));
     machine_->publish();
-    raft::Outcome& outcome = outcomes->front();
+    raft::Outcome& outcome = outcomes.front();
     if (outcome.code != ErrorCode::Ok) return fail(outcome.code, std::move(outcome.message));
     return std::move(outcome.payload);
   }
@@ -55,14 +54,13 @@ class Replay {
   Result<void> restore(const Path& archive, Instant now) {
     store::BeginRestoreCommand begin;
     begin.set_id(kRestoreId);
-    if (auto begun = apply(Kind::BeginRestore, begin); !begun) return fail(begun.error());
-    auto pages = send_pages(archive);
-    if (!pages) return fail(pages.error());
-    if (auto settled = settle(now); !settled) return settled;
-    if (auto checked = check(); !checked) return checked;
+    DK_TRY(apply(Kind::BeginRestore, begin));
+    DK_ASSIGN(auto pages, send_pages(archive));
+    DK_TRY(settle(now));
+    DK_TRY(check());
     store::FinishRestoreCommand finish;
     finish.set_id(kRestoreId);
-    finish.set_pages(*pages);
+    finish.set_pages(pages);
     model::set_time(finish.mutable_decided_until(), now);
     const auto finished = apply(Kind::FinishRestore, finish);
     return finished ? Result<void>() : fail(finished.error());
@@ -70,31 +68,29 @@ class Replay {
 
   Result<void> disable_jobs(Instant now) {
     std::vector<std::string> names;
-    auto visited = state::visit_jobs(store_->reader(), [&names](const model::Job& job) {
+    DK_TRY(state::visit_jobs(store_->reader(), [&names](const model::Job& job) {
       if (!job.disabled) names.push_back(job.name);
       return true;
-    });
-    if (!visited) return visited;
+    }));
     store::ToggleJobCommand command;
     command.set_wish(store::ToggleJobCommand::DISABLE);
     model::set_time(command.mutable_now(), now);
     for (std::string& name : names) {
       command.set_name(std::move(name));
-      if (auto done = apply(Kind::ToggleJob, command); !done) return fail(done.error());
+      DK_TRY(apply(Kind::ToggleJob, command));
     }
     return {};
   }
 
   // The snapshot that the log begins with.
   Result<raft::LoggedSnapshot> snapshot(const std::string& node_name) {
-    auto manifest = machine_->take_snapshot();
-    if (!manifest) return fail(manifest.error());
+    DK_ASSIGN(auto manifest, machine_->take_snapshot());
     raft::LoggedSnapshot snapshot;
     snapshot.index = machine_->applied_index();
     snapshot.term = kTerm;
     snapshot.configuration_index = snapshot.index;
     snapshot.configuration = {{raft::server_id(node_name), node_name, kAnyAddress, true}};
-    snapshot.manifest = std::move(*manifest);
+    snapshot.manifest = std::move(manifest);
     return snapshot;
   }
 
@@ -103,16 +99,14 @@ class Replay {
       : store_(std::move(store)), machine_(std::move(machine)) {}
 
   Result<std::uint64_t> send_pages(const Path& archive) {
-    auto pages = Pages::open(archive);
-    if (!pages) return fail(pages.error());
+    DK_ASSIGN(auto pages, Pages::open(archive));
     store::RestoreRowsCommand command;
     command.set_id(kRestoreId);
     while (true) {
-      const auto found = pages->next(command.mutable_rows());
-      if (!found) return fail(found.error());
-      if (!*found) return command.page();
+      DK_ASSIGN(const auto found, pages.next(command.mutable_rows()));
+      if (!found) return command.page();
       command.set_page(command.page() + 1);
-      if (auto applied = apply(Kind::RestoreRows, command); !applied) return fail(applied.error());
+      DK_TRY(apply(Kind::RestoreRows, command));
     }
   }
 
@@ -122,22 +116,19 @@ class Replay {
     model::set_time(command.mutable_now(), now);
     store::ProgressAnswer answer;
     while (!answer.is_done()) {
-      auto applied = apply(Kind::SettleRestore, command);
-      if (!applied) return fail(applied.error());
-      if (!answer.ParseFromString(*applied))
+      DK_ASSIGN(auto applied, apply(Kind::SettleRestore, command));
+      if (!answer.ParseFromString(applied))
         return fail(ErrorCode::Internal, "cannot decode the result of a restore step");
     }
     return {};
   }
 
   Result<void> check() {
-    const auto restore = state::read_restore(store_->reader());
-    if (!restore) return fail(restore.error());
-    const store::GenerationReader beside(store_->reader(), restore->generation());
-    const auto report = state::check_state(beside, TimeZone::local());
-    if (!report) return fail(report.error());
-    if (report->problems.empty()) return {};
-    return fail(ErrorCode::Corrupt, "the snapshot cannot be restored: " + report->problems.front());
+    DK_ASSIGN(const auto restore, state::read_restore(store_->reader()));
+    const store::GenerationReader beside(store_->reader(), restore.generation());
+    DK_ASSIGN(const auto report, state::check_state(beside, TimeZone::local()));
+    if (report.problems.empty()) return {};
+    return fail(ErrorCode::Corrupt, "the snapshot cannot be restored: " + report.problems.front());
   }
 
   const std::unique_ptr<store::Store> store_;
@@ -161,23 +152,18 @@ Result<store::SetClusterVersionCommand> read_archived_version(const Path& archiv
 
 Result<void> fill(const Path& archive, const Path& directory, const raft::Identity& identity,
                   Instant now, Jobs jobs) {
-  auto replay = Replay::open(directory / "store");
-  if (!replay) return fail(replay.error());
-  const auto pages = Pages::open(archive);
-  if (!pages) return fail(pages.error());
-  (*replay)->begin_behind(pages->meta().index);
+  DK_ASSIGN(auto replay, Replay::open(directory / "store"));
+  DK_ASSIGN(const auto pages, Pages::open(archive));
+  replay->begin_behind(pages.meta().index);
   store::InitClusterCommand init;
   init.set_cluster_id(identity.cluster_id);
-  if (auto begun = (*replay)->apply(Kind::InitCluster, init); !begun) return fail(begun.error());
+  DK_TRY(replay->apply(Kind::InitCluster, init));
   DK_ASSIGN(const auto version, read_archived_version(archive));
-  DK_TRY((*replay)->apply(Kind::SetClusterVersion, version));
-  if (auto restored = (*replay)->restore(archive, now); !restored) return restored;
-  auto disabled = jobs == Jobs::Disabled ? (*replay)->disable_jobs(now) : Result<void>();
-  if (!disabled) return disabled;
-  const auto snapshot = (*replay)->snapshot(identity.node_name);
-  if (!snapshot) return fail(snapshot.error());
-  if (auto written = raft::write_fresh_log(directory / "raft", kTerm, *snapshot); !written)
-    return written;
+  DK_TRY(replay->apply(Kind::SetClusterVersion, version));
+  DK_TRY(replay->restore(archive, now));
+  DK_TRY(jobs == Jobs::Disabled ? replay->disable_jobs(now) : Result<void>());
+  DK_ASSIGN(const auto snapshot, replay->snapshot(identity.node_name));
+  DK_TRY(raft::write_fresh_log(directory / "raft", kTerm, snapshot));
   return raft::write_identity(directory / "raft", {identity, false});
 }
 
@@ -185,11 +171,9 @@ Result<void> fill(const Path& archive, const Path& directory, const raft::Identi
 
 Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
                                    const std::string& node_name, const Clock& clock, Jobs jobs) {
-  if (auto made = make_directories(directory); !made) return fail(made.error());
+  DK_TRY(make_directories(directory));
   const raft::Identity identity = raft::new_identity(node_name, 0);
-  if (auto filled = fill(archive, directory, identity, clock.wall(), jobs); !filled) {
-    return fail(filled.error());
-  }
+  DK_TRY(fill(archive, directory, identity, clock.wall(), jobs));
   return identity.cluster_id;
 }
 

@@ -48,7 +48,7 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
     Contents::Kind& kind = contents.kinds[state::find_row_kind(row.key)->prefix];
     ++kind.rows;
     kind.bytes += row.key.size() + row.value.size();
-    if (auto visited = visit(row); !visited) return fail(visited.error());
+    DK_TRY(visit(row));
   }
   if (contents.kinds["j/"].rows != contents.meta.jobs ||
       contents.kinds["x/"].rows != contents.meta.executions) {
@@ -58,25 +58,21 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
 }
 
 Result<Verified> verify_all(const Source& source, const Path& parent, Depth depth) {
-  const auto scratch = Scratch::make(parent);
-  if (!scratch) return fail(scratch.error());
-  auto store = store::Store::open((*scratch)->path());
-  if (!store) return fail(store.error());
+  DK_ASSIGN(const auto scratch, Scratch::make(parent));
+  DK_ASSIGN(auto store, store::Store::open(scratch->path()));
   std::size_t loaded = 0;
-  auto contents = read_all(source, [&](const Row& row) -> Result<void> {
-    (*store)->batch().put(row.key, row.value);
-    loaded += row.key.size() + row.value.size();
-    if (loaded < kLoadBytes) return {};
-    loaded = 0;
-    return (*store)->commit();
-  });
-  if (!contents) return fail(contents.error());
-  if (auto committed = (*store)->commit(); !committed) return fail(committed.error());
-  auto report = state::check_state((*store)->reader(), TimeZone::local());
-  if (!report) return fail(report.error());
-  Verified verified{std::move(*contents), std::move(*report)};
+  DK_ASSIGN(auto contents, read_all(source, [&](const Row& row) -> Result<void> {
+              store->batch().put(row.key, row.value);
+              loaded += row.key.size() + row.value.size();
+              if (loaded < kLoadBytes) return {};
+              loaded = 0;
+              return store->commit();
+            }));
+  DK_TRY(store->commit());
+  DK_ASSIGN(auto report, state::check_state(store->reader(), TimeZone::local()));
+  Verified verified{std::move(contents), std::move(report)};
   if (depth == Depth::Invariants && verified.report.problems.empty()) {
-    DK_ASSIGN(verified.violations, state::check_invariants((*store)->reader()));
+    DK_ASSIGN(verified.violations, state::check_invariants(store->reader()));
   }
   return verified;
 }

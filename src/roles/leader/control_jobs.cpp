@@ -7,6 +7,7 @@
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/rows.h"
 #include "extensions/executor/secret_settings.h"
+#include "lib/base/try.h"
 #include "roles/leader/control.h"
 #include "roles/leader/executor_warnings.h"
 
@@ -47,7 +48,7 @@ bool has_run_history(const model::Job& job) {
 }  // namespace
 
 Result<void> LeaderControl::validate(const model::Job& job) const {
-  if (auto valid = model::validate(job, services_.runner.server_zone); !valid) return valid;
+  DK_TRY(model::validate(job, services_.runner.server_zone));
   return executor::check_job_settings(services_.executors, job);
 }
 
@@ -130,10 +131,10 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
     Commands commands;
     for (model::Job& job : all) {
       const auto known = stored.find(job.name);
-      auto command = make_set_command(
-          std::move(job), known == stored.end() ? nullptr : &known->second, is_restore, by);
-      if (!command) return fail(command.error());
-      commands.push_back(std::move(*command));
+      DK_ASSIGN(auto command,
+                make_set_command(std::move(job), known == stored.end() ? nullptr : &known->second,
+                                 is_restore, by));
+      commands.push_back(std::move(command));
     }
     return commands;
   };
@@ -153,11 +154,10 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
       [jobs = std::move(jobs), known](const store::Reader& reader) -> Result<Found> {
         Found found{jobs, {}};
         for (model::Job& job : found.jobs) {
-          if (auto read = state::read_days(reader, &job); !read) return fail(read.error());
+          DK_TRY(state::read_days(reader, &job));
         }
-        auto stored = find_jobs(reader, known);
-        if (!stored) return fail(stored.error());
-        found.stored = std::move(*stored);
+        DK_ASSIGN(auto stored, find_jobs(reader, known));
+        found.stored = std::move(stored);
         return found;
       },
       [make, callback = std::move(callback)](Result<Found> found) {

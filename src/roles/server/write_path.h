@@ -1,9 +1,8 @@
 // WritePath: the way of a client's write from any server to the leader's proposal.
 //
-//   a client -----------------------> version check -> forwarding -> the leader, if it is remote
+//   a client -----------------------> version check -> forwarding -> a remote leader
 //                                                          |
-//   another server -> caller check -> version check -------+-> timing -> this server's
-//   LeaderControl
+//   another server -> caller check -> version check -------+-> timing -> LeaderControl
 //
 // Main loop's thread.
 #pragma once

@@ -10,6 +10,7 @@
 #include "domain/config/config.h"
 #include "lib/base/file.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/codec/json_fields.h"
 #include "tools/cli/credentials.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/tree.h"
@@ -88,6 +89,12 @@ std::string text_of(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   if (value == nullptr || value->is_null()) return "";
   return value->is_string() ? std::string(value->as_string()) : json::serialize(*value);
+}
+
+const json::array& array_in(const json::object& object, std::string_view name) {
+  static const json::array kNone;
+  const json::array* list = codec::find_array(&object, name);
+  return list != nullptr ? *list : kNone;
 }
 
 Instant instant_of(const json::object& object, std::string_view name) {

@@ -47,6 +47,8 @@ std::string text_of(const json::object& object, std::string_view name);  // "" w
 Instant instant_of(const json::object& object, std::string_view name);   // Zero when absent.
 std::string time_of(const json::object& object, std::string_view name);  // "-" when absent.
 bool is_true(const json::object& object, std::string_view name);
+// Empty if the field is missing or is not a list.
+const json::array& array_in(const json::object& object, std::string_view name);
 
 Result<std::string> read_input(const std::string& file);  // "-": standard input.
 // "1 job", "2 jobs". The plural of `noun` must be regular.

@@ -5,18 +5,15 @@
 #include <utility>
 
 #include "lib/base/error.h"
-#include "lib/base/task_loop.h"
+#include "lib/base/run_on_worker.h"
 
 namespace dkron::recover {
 
 template <class Work, class Done>
 void compute_on_worker(Workers& workers, TaskLoop& loop, Work work, Done done) {
   const auto callback = std::make_shared<Done>(std::move(done));
-  const bool is_accepted =
-      workers.try_post([work = std::move(work), callback, post = loop.poster()] {
-        post([callback, result = work()]() mutable { (*callback)(std::move(result)); });
-      });
-  if (!is_accepted)
+  if (!run_on_worker(workers, loop, std::move(work),
+                     [callback](auto result) { (*callback)(std::move(result)); }))
     (*callback)(fail(ErrorCode::Overloaded, "too many requests are waiting; retry later"));
 }
 

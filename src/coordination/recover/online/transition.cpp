@@ -1,22 +1,21 @@
 #include "coordination/recover/online/transition.h"
 
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
 namespace {
 
 Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path& data,
                                    const std::string& rpc_address) {
-  const auto report = prepare(order_for(request, data, rpc_address), system_clock());
-  if (!report) return fail(report.error());
-  if (auto decided = decide(data); !decided) return decided;
-  const auto backup = finish(data);
-  if (!backup) return fail(backup.error());
+  DK_ASSIGN(const auto report, prepare(order_for(request, data, rpc_address), system_clock()));
+  DK_TRY(decide(data));
+  DK_ASSIGN(const auto backup, finish(data));
   log::warning("recovery: Recovered the cluster from this server's data",
-               {{"last_index", report->last_index},
-                {"certain_index", report->certain_index},
-                {"recovery_epoch", report->epoch},
-                {"backup", backup->string()}});
+               {{"last_index", report.last_index},
+                {"certain_index", report.certain_index},
+                {"recovery_epoch", report.epoch},
+                {"backup", backup.string()}});
   return {};
 }
 
@@ -37,10 +36,9 @@ Result<void> carry_out(const Transition& transition, const Path& data_directory,
     return recover_from_own_data(*order, data_directory, rpc_address);
   const auto* wanted = std::get_if<Reset>(&transition);
   if (wanted == nullptr) return {};
-  const auto backup = reset(data_directory, wanted->gossip_address, wanted->fence.epoch);
-  if (!backup) return fail(backup.error());
+  DK_ASSIGN(const auto backup, reset(data_directory, wanted->gossip_address, wanted->fence.epoch));
   log::warning("recovery: Reset this server; it will resync from the recovered cluster",
-               {{"backup", backup->string()}});
+               {{"backup", backup.string()}});
   return {};
 }
 

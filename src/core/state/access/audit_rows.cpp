@@ -5,6 +5,7 @@
 
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -74,17 +75,15 @@ bool has_audit_record(const store::AuditState& state, const store::AuditRecord& 
 Result<std::vector<store::AuditRecord>> list_audit(const store::Reader& reader,
                                                    const store::AuditBatch& pending,
                                                    const AuditQuery& query) {
-  const auto row = reader.get(kAuditStateKey);
-  if (!row) return fail(row.error());
+  DK_ASSIGN(const auto row, reader.get(kAuditStateKey));
   store::AuditState state;
-  bool is_intact = state.ParseFromString(row->value_or(""));
+  bool is_intact = state.ParseFromString(row.value_or(""));
   NewestRecords newest(query);
   for (const store::AuditRecord& record : pending.records()) {
     if (!has_audit_record(state, record)) newest.offer(record);
   }
-  const auto recoveries = read_recoveries(reader);
-  if (!recoveries) return fail(recoveries.error());
-  for (const store::Recovery& recovery : recoveries->list())
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  for (const store::Recovery& recovery : recoveries.list())
     newest.offer(record_of_recovery(recovery));
   const auto visit = [&](std::string_view, std::string_view value) {
     store::AuditBatch batch;
@@ -95,8 +94,7 @@ Result<std::vector<store::AuditRecord>> list_audit(const store::Reader& reader,
   };
   for (std::size_t series = 0; series < auth::kAuditRecordsKept.size() && is_intact; ++series) {
     const std::string prefix = audit_series_prefix(series);
-    if (auto scanned = reader.scan(prefix, store::keys::end_of(prefix), visit); !scanned)
-      return fail(scanned.error());
+    DK_TRY(reader.scan(prefix, store::keys::end_of(prefix), visit));
   }
   if (!is_intact) return fail(ErrorCode::Corrupt, "a row of the audit log cannot be decoded");
   return newest.take();

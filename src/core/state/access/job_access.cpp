@@ -6,6 +6,7 @@
 
 #include "core/state/views.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -15,12 +16,10 @@ using auth::Capability;
 
 Result<bool> may_write_key_holders(const store::Reader& reader, const auth::Principal& principal,
                                    const std::string& key) {
-  const auto holders = read_keyed_jobs(reader, key);
-  if (!holders) return fail(holders.error());
-  for (const std::uint64_t uid : holders->uids()) {
-    const auto name = reader.get(store::keys::name_of(uid));
-    if (!name) return fail(name.error());
-    if (*name && !auth::may(principal, Capability::Write, **name)) return false;
+  DK_ASSIGN(const auto holders, read_keyed_jobs(reader, key));
+  for (const std::uint64_t uid : holders.uids()) {
+    DK_ASSIGN(const auto name, reader.get(store::keys::name_of(uid)));
+    if (name && !auth::may(principal, Capability::Write, *name)) return false;
   }
   return true;
 }
@@ -50,9 +49,8 @@ Result<void> authorize_save(const store::Reader& reader, const auth::Grant& gran
                             const model::Job& job) {
   if (auto allowed = grant.check_definition(job); !allowed || !needs_store(grant, job))
     return allowed;
-  const auto found = find_job(reader, job.name);
-  if (!found) return fail(found.error());
-  const model::Job stored = found->value_or(model::Job());
+  DK_ASSIGN(const auto found, find_job(reader, job.name));
+  const model::Job stored = found.value_or(model::Job());
   const std::vector<std::string> earlier_parents = stored.all_parents();
   for (const std::string& parent : job.all_parents()) {
     if (std::ranges::count(earlier_parents, parent) == 0 &&
@@ -75,11 +73,10 @@ bool needs_store(const auth::Grant& grant, const model::RunInputsPtr& inputs) {
 Result<void> authorize_inputs(const store::Reader& reader, const auth::Grant& grant,
                               const std::string& job, const model::RunInputsPtr& inputs) {
   if (!needs_store(grant, inputs)) return {};
-  const auto stored = find_job(reader, job);
-  if (!stored) return fail(stored.error());
-  if (!*stored) return fail(ErrorCode::NotFound, "job " + job + " not found");
-  if (!(*stored)->inputs.empty()) return model::check_run((*stored)->inputs, inputs);
-  if (grant.check_definition(**stored)) return {};
+  DK_ASSIGN(const auto stored, find_job(reader, job));
+  if (!stored) return fail(ErrorCode::NotFound, "job " + job + " not found");
+  if (!stored->inputs.empty()) return model::check_run(stored->inputs, inputs);
+  if (grant.check_definition(*stored)) return {};
   return auth::deny(grant.principal(), "may pass only the inputs that job " + go::quote(job) +
                                            " declares, and it declares none");
 }

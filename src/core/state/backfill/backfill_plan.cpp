@@ -10,6 +10,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 
 namespace dkron::state {
 namespace {
@@ -97,30 +98,26 @@ bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobV
 Result<void> keep_missed_times(const store::Reader& reader, const model::Job& job,
                                BackfillPlan* plan) {
   const std::uint64_t uid = job.uid;
-  const auto versions = list_versions(reader, job.name);
-  if (!versions) return fail(versions.error());
-  const auto ledger = list_ledger(reader, uid, 0, UINT64_MAX);
-  if (!ledger) return fail(ledger.error());
-  const auto backfilled = list_backfilled_runs(reader, uid);
-  if (!backfilled) return fail(backfilled.error());
-  const auto runs = list_runs(reader, uid);
-  if (!runs) return fail(runs.error());
+  DK_ASSIGN(const auto versions, list_versions(reader, job.name));
+  DK_ASSIGN(const auto ledger, list_ledger(reader, uid, 0, UINT64_MAX));
+  DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
+  DK_ASSIGN(const auto runs, list_runs(reader, uid));
   std::set<Instant> have_run;
-  for (const RunRecord& run : *runs) {
+  for (const RunRecord& run : runs) {
     if (run.has_node) have_run.insert(run.scheduled_at);
   }
   std::size_t unrecorded = 0;
-  auto row = ledger->rows.rbegin();
+  auto row = ledger.rows.rbegin();
   std::vector<Instant> missed;
   for (const Instant time : plan->times) {
-    while (row != ledger->rows.rend() && get_time(row->last()) < time) ++row;
-    const auto earlier = backfilled->find(time);
+    while (row != ledger.rows.rend() && get_time(row->last()) < time) ++row;
+    const auto earlier = backfilled.find(time);
     if (have_run.contains(time) ||
-        (earlier != backfilled->end() && earlier->second.result() != "cancelled"))
+        (earlier != backfilled.end() && earlier->second.result() != "cancelled"))
       continue;
-    const bool has_row = row != ledger->rows.rend() && time >= get_time(row->first());
+    const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
     if (has_row ? row->reason() == store::LedgerRow::RESTORED
-                : !was_disabled_at(time, job, *versions)) {
+                : !was_disabled_at(time, job, versions)) {
       ++unrecorded;
     } else if (!has_row || lacks_run(*row)) {
       missed.push_back(time);
@@ -139,14 +136,13 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
 Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now) {
-  if (auto valid = check_backfill_request(job, request); !valid) return fail(valid.error());
+  DK_TRY(check_backfill_request(job, request));
   const auto schedule = model::parse_schedule(job, server_zone);
   if (!schedule) return invalid(schedule.error().message);
   if (schedule->kind() == cron::Schedule::Kind::Manually)
     return invalid("job " + job.name + " has no scheduled times; use `dkron job run`");
-  auto times = list_times(job, *schedule, request, now);
-  if (!times) return fail(times.error());
-  BackfillPlan plan{std::move(*times), {}};
+  DK_ASSIGN(auto times, list_times(job, *schedule, request, now));
+  BackfillPlan plan{std::move(times), {}};
   const std::size_t undecided = std::erase_if(
       plan.times, [&job](Instant time) { return !job.next.is_zero() && time >= job.next; });
   if (undecided > 0) {
@@ -154,7 +150,7 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                             format_rfc3339(job.next) + " on, which the scheduler may still run");
   }
   if (request.missed_only()) {
-    if (auto kept = keep_missed_times(reader, job, &plan); !kept) return fail(kept.error());
+    DK_TRY(keep_missed_times(reader, job, &plan));
   }
   if (!job.dependent_jobs.empty())
     plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");

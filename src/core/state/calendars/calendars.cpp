@@ -4,6 +4,7 @@
 
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -39,11 +40,10 @@ void set_contents(const CalendarChange& change, store::Calendar* calendar) {
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
                                                      const std::string& name) {
-  const auto row = reader.get(keys::calendar(name));
-  if (!row) return fail(row.error());
-  if (!*row) return std::nullopt;
+  DK_ASSIGN(const auto row, reader.get(keys::calendar(name)));
+  if (!row) return std::nullopt;
   store::Calendar calendar;
-  if (!calendar.ParseFromString(**row)) return unreadable(name);
+  if (!calendar.ParseFromString(*row)) return unreadable(name);
   return calendar;
 }
 
@@ -52,7 +52,7 @@ Result<void> visit_calendars(
     const std::function<void(const std::string& name, const store::Calendar&)>& visit) {
   const std::string prefix = keys::calendar("");
   std::string damaged;
-  auto scanned =
+  DK_TRY(
       reader.scan(prefix, keys::end_of(prefix), [&](std::string_view key, std::string_view value) {
         const std::string name(key.substr(prefix.size()));
         store::Calendar calendar;
@@ -62,8 +62,7 @@ Result<void> visit_calendars(
         }
         visit(name, calendar);
         return true;
-      });
-  if (!scanned) return scanned;
+      }));
   if (!damaged.empty()) return unreadable(damaged);
   return {};
 }
@@ -93,11 +92,10 @@ Result<void> read_days(const store::Reader& reader, model::Job* job, const Calen
         all = all.with(change->days.value_or(cron::Days()));
         continue;
       }
-      const auto calendar = find_calendar(reader, name);
-      if (!calendar) return fail(calendar.error());
-      if (!*calendar) continue;
-      all = all.with(get_days(**calendar));
-      job->calendars_revision = std::max(job->calendars_revision, (*calendar)->revision());
+      DK_ASSIGN(const auto calendar, find_calendar(reader, name));
+      if (!calendar) continue;
+      all = all.with(get_days(*calendar));
+      job->calendars_revision = std::max(job->calendars_revision, calendar->revision());
     }
     return all;
   };
@@ -132,9 +130,8 @@ Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
   set_contents(change, command.mutable_calendar());
   set_time(command.mutable_calendar()->mutable_changed_at(), now);
   command.mutable_calendar()->set_changed_by(change.by);
-  const auto stored = find_calendar(reader, change.name);
-  if (!stored) return fail(stored.error());
-  if (!*stored || (*stored)->jobs() == 0) return command;
+  DK_ASSIGN(const auto stored, find_calendar(reader, change.name));
+  if (!stored || stored->jobs() == 0) return command;
   Result<void> read;
   auto visited = visit_jobs(reader, [&](model::Job job) {
     if (!uses_calendar(job, change.name)) return true;

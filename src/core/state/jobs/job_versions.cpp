@@ -8,6 +8,7 @@
 
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -45,12 +46,10 @@ bool is_same_definition(const store::JobDefinition& a, const store::JobDefinitio
 Result<void> keep_version(const store::JobDefinition& old, store::Batch* batch) {
   const std::string rows = keys::versions_of(old.uid());
   std::vector<std::pair<std::string, std::size_t>> kept;  // Oldest first, with their sizes.
-  auto scanned =
-      batch->scan(rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
-        kept.emplace_back(key, value.size());
-        return true;
-      });
-  if (!scanned) return scanned;
+  DK_TRY(batch->scan(rows, keys::end_of(rows), [&](std::string_view key, std::string_view value) {
+    kept.emplace_back(key, value.size());
+    return true;
+  }));
   const std::string row = to_row_bytes(old);
   std::size_t bytes = row.size();
   std::size_t count = 1;
@@ -68,14 +67,12 @@ Result<void> keep_version(const store::JobDefinition& old, store::Batch* batch) 
 Result<std::vector<JobVersion>> list_versions(const store::Reader& reader,
                                               const std::string& name) {
   std::vector<JobVersion> versions;
-  auto row = reader.get(keys::definition(name));
-  if (!row) return fail(row.error());
-  if (!*row) return versions;
-  auto newest = read_version(**row);
-  if (!newest) return fail(newest.error());
-  const std::string rows = keys::versions_of(newest->job.uid);
+  DK_ASSIGN(auto row, reader.get(keys::definition(name)));
+  if (!row) return versions;
+  DK_ASSIGN(auto newest, read_version(*row));
+  const std::string rows = keys::versions_of(newest.job.uid);
   std::optional<Error> failure;
-  auto scanned = reader.scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view old) {
+  DK_TRY(reader.scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view old) {
     auto version = read_version(old);
     if (!version) {
       failure = version.error();
@@ -83,10 +80,9 @@ Result<std::vector<JobVersion>> list_versions(const store::Reader& reader,
     }
     versions.push_back(std::move(*version));
     return true;
-  });
-  if (!scanned) return fail(scanned.error());
+  }));
   if (failure) return fail(*failure);
-  versions.push_back(std::move(*newest));
+  versions.push_back(std::move(newest));
   std::reverse(versions.begin(), versions.end());
   return versions;
 }

@@ -2,6 +2,7 @@
 #include <boost/json.hpp>
 
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "roles/api/access/routes.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/warnings.h"
@@ -16,11 +17,9 @@ struct PolicyRequest {
 
 // The body is {"Name", "Rules"} with the rules as a string or an object, or the rules themselves.
 Result<PolicyRequest> read_policy_request(const Exchange& exchange) {
-  const auto body = decode_saved_text(exchange.request().body);
-  if (!body) return fail(body.error());
-  const auto fields = read_json_fields(*body, {"name", "rules", "builtin", "path", "job"});
-  if (!fields) return fail(fields.error());
-  auto name = string_field(*fields, "name");
+  DK_ASSIGN(const auto body, decode_saved_text(exchange.request().body));
+  DK_ASSIGN(const auto fields, read_json_fields(body, {"name", "rules", "builtin", "path", "job"}));
+  auto name = string_field(fields, "name");
   if (!name) return fail(name.error());
   if (!exchange.parameters().empty()) {
     if (!name->empty() && *name != exchange.parameter(0))
@@ -28,9 +27,9 @@ Result<PolicyRequest> read_policy_request(const Exchange& exchange) {
     name = exchange.parameter(0);
   }
   if (name->empty()) return invalid("the policy has no name; send it to /v1/acl/policies/NAME");
-  const auto rules = fields->find("rules");
-  const bool is_bare = fields->contains("path") || fields->contains("job");
-  if (rules == fields->end() || is_bare) return PolicyRequest{std::move(*name), *body};
+  const auto rules = fields.find("rules");
+  const bool is_bare = fields.contains("path") || fields.contains("job");
+  if (rules == fields.end() || is_bare) return PolicyRequest{std::move(*name), body};
   return PolicyRequest{std::move(*name), rules->second.text()};
 }
 

@@ -14,6 +14,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/routes.h"
 
@@ -38,9 +39,8 @@ Result<bool> read_backfill_flag(const JsonFields& fields, const std::string& nam
 
 Result<void> read_backfill_time(const JsonFields& fields, const std::string& name,
                                 store::Time* time) {
-  const auto text = string_field(fields, name);
-  if (!text) return fail(text.error());
-  const auto parsed = parse_rfc3339(*text);
+  DK_ASSIGN(const auto text, string_field(fields, name));
+  const auto parsed = parse_rfc3339(text);
   if (!parsed) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
   model::set_time(time, *parsed);
   return {};
@@ -62,21 +62,16 @@ Result<BackfillBody> read_backfill_body(const net::Request& request) {
     if (parameter.name != "by" && parameter.name != "pretty")
       return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
   }
-  const auto fields =
-      read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run"});
-  if (!fields) return fail(fields.error());
+  DK_ASSIGN(const auto fields,
+            read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run"}));
   BackfillBody body;
-  if (auto read = read_backfill_time(*fields, "from", body.request.mutable_from()); !read)
-    return fail(read.error());
-  if (auto read = read_backfill_time(*fields, "to", body.request.mutable_to()); !read)
-    return fail(read.error());
-  const auto missed_only = read_backfill_flag(*fields, "missed_only");
-  if (!missed_only) return fail(missed_only.error());
-  const auto is_dry_run = read_backfill_flag(*fields, "dry_run");
-  if (!is_dry_run) return fail(is_dry_run.error());
-  body.request.set_missed_only(*missed_only);
-  body.request.set_parallel(read_backfill_parallel(*fields));
-  body.is_dry_run = *is_dry_run;
+  DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from()));
+  DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to()));
+  DK_ASSIGN(const auto missed_only, read_backfill_flag(fields, "missed_only"));
+  DK_ASSIGN(const auto is_dry_run, read_backfill_flag(fields, "dry_run"));
+  body.request.set_missed_only(missed_only);
+  body.request.set_parallel(read_backfill_parallel(fields));
+  body.is_dry_run = is_dry_run;
   return body;
 }
 
@@ -109,16 +104,14 @@ std::string backfill_json_head(const std::string& job, const store::BackfillRequ
 
 Result<std::string> backfill_preview_json(const store::Reader& reader, const std::string& name,
                                           const store::BackfillRequest& request, Instant now) {
-  const auto job = state::require_job(reader, name);
-  if (!job) return fail(job.error());
-  const auto plan = state::plan_backfill(reader, *job, request, TimeZone::local(), now);
-  if (!plan) return fail(plan.error());
+  DK_ASSIGN(const auto job, state::require_job(reader, name));
+  DK_ASSIGN(const auto plan, state::plan_backfill(reader, job, request, TimeZone::local(), now));
   std::vector<std::string> times;
-  times.reserve(plan->times.size());
-  for (const Instant time : plan->times) times.push_back(format_rfc3339(time));
+  times.reserve(plan.times.size());
+  for (const Instant time : plan.times) times.push_back(format_rfc3339(time));
   std::string body = backfill_json_head(name, request, times.size());
   append_backfill_texts(&body, "times", times);
-  append_backfill_texts(&body, "warnings", plan->warnings);
+  append_backfill_texts(&body, "warnings", plan.warnings);
   return body + "}";
 }
 
@@ -135,14 +128,11 @@ Result<std::string> backfill_waits_for(const store::Reader& reader, const model:
 
 Result<std::string> backfill_json(const store::Reader& reader, const std::string& name,
                                   Instant now) {
-  const auto job = state::require_job(reader, name);
-  if (!job) return fail(job.error());
-  const auto found = state::find_backfill(reader, job->uid);
-  if (!found) return fail(found.error());
-  if (!*found) return fail(ErrorCode::NotFound, "job " + name + " has no backfill");
-  const store::Backfill& backfill = **found;
-  const auto waits_for = backfill_waits_for(reader, *job, backfill, now);
-  if (!waits_for) return fail(waits_for.error());
+  DK_ASSIGN(const auto job, state::require_job(reader, name));
+  DK_ASSIGN(const auto found, state::find_backfill(reader, job.uid));
+  if (!found) return fail(ErrorCode::NotFound, "job " + name + " has no backfill");
+  const store::Backfill& backfill = *found;
+  DK_ASSIGN(const auto waits_for, backfill_waits_for(reader, job, backfill, now));
   std::string body = backfill_json_head(name, backfill.request(), backfill.total());
   model::append_json_member(&body, "id", std::to_string(backfill.id()));
   model::append_json_member(&body, "status",
@@ -163,7 +153,7 @@ Result<std::string> backfill_json(const store::Reader& reader, const std::string
     body += ",\"finished_at\":null";
   }
   model::append_json_member(&body, "cancelled_by", backfill.canceled_by());
-  model::append_json_member(&body, "waiting_for", *waits_for);
+  model::append_json_member(&body, "waiting_for", waits_for);
   append_backfill_texts(&body, "warnings", backfill.warnings());
   return body + "}";
 }

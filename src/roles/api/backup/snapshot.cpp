@@ -10,6 +10,7 @@
 
 #include "coordination/recover/committed_state.h"
 #include "core/archive/verify.h"
+#include "lib/base/try.h"
 #include "roles/api/routes.h"
 
 namespace dkron::api {
@@ -37,14 +38,12 @@ Result<UniqueFd> make_nameless_file(const Path& directory) {
 Result<std::shared_ptr<const net::FileBody>> write_archive(const store::Reader& state,
                                                            archive::Meta meta,
                                                            const Path& directory) {
-  auto file = make_nameless_file(directory);
-  if (!file) return fail(file.error());
-  auto written = archive::write(state, std::move(meta), file->get(), "snapshot");
-  if (!written) return fail(written.error());
+  DK_ASSIGN(auto file, make_nameless_file(directory));
+  DK_TRY(archive::write(state, std::move(meta), file.get(), "snapshot"));
   struct stat status {};
-  if (::fstat(file->get(), &status) != 0) return fail_errno("snapshot", errno);
+  if (::fstat(file.get(), &status) != 0) return fail_errno("snapshot", errno);
   return std::make_shared<const net::FileBody>(
-      net::FileBody{std::move(*file), static_cast<std::uint64_t>(status.st_size)});
+      net::FileBody{std::move(file), static_cast<std::uint64_t>(status.st_size)});
 }
 
 json::array to_array(const std::vector<std::string>& lines) {

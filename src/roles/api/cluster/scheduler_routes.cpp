@@ -10,6 +10,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -62,14 +63,13 @@ Result<std::vector<std::string>> read_missed_values(const net::Request& request)
 }
 
 Result<bool> read_skips_missed(const net::Request& request) {
-  const auto values = read_missed_values(request);
-  if (!values) return fail(values.error());
-  for (const std::string& value : *values) {
+  DK_ASSIGN(const auto values, read_missed_values(request));
+  for (const std::string& value : values) {
     if (value != "policy" && value != "skip")
       return invalid("missed must be \"policy\" or \"skip\", not " + go::quote(value));
-    if (value != values->front()) return invalid("missed is given twice with different values");
+    if (value != values.front()) return invalid("missed is given twice with different values");
   }
-  return !values->empty() && values->front() == "skip";
+  return !values.empty() && values.front() == "skip";
 }
 
 struct SchedulerStatus {
@@ -79,15 +79,14 @@ struct SchedulerStatus {
 
 Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
   const auto reader = services.store.snapshot();
-  auto pause = state::read_scheduler_pause(*reader);
-  if (!pause) return fail(pause.error());
-  if (!*pause) return SchedulerStatus{};
-  auto due_jobs = runner::list_due_jobs(*reader, services.clock.wall(), TimeZone::local());
-  if (!due_jobs) return fail(due_jobs.error());
-  std::erase_if(*due_jobs, [&grant](const runner::DueJob& job) {
+  DK_ASSIGN(auto pause, state::read_scheduler_pause(*reader));
+  if (!pause) return SchedulerStatus{};
+  DK_ASSIGN(auto due_jobs,
+            runner::list_due_jobs(*reader, services.clock.wall(), TimeZone::local()));
+  std::erase_if(due_jobs, [&grant](const runner::DueJob& job) {
     return !grant.allows(auth::Capability::Read, job.name);
   });
-  return SchedulerStatus{std::move(*pause), std::move(*due_jobs)};
+  return SchedulerStatus{std::move(pause), std::move(due_jobs)};
 }
 
 void submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,

@@ -6,6 +6,7 @@
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "migration.pb.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/json_fields.h"
@@ -35,11 +36,10 @@ Result<void> read_import_executions(const codec::JsonValue& list,
                                     store::ImportHistoryCommand* command) {
   if (!list.is(codec::ValueKind::List)) return invalid("executions must be a list");
   for (const auto& entry : list) {
-    auto execution = model::read_exported_execution(entry.value);
-    if (!execution) return fail(execution.error());
+    DK_ASSIGN(auto execution, model::read_exported_execution(entry.value));
     store::ImportedExecution* added = command->add_executions();
-    *added->mutable_row() = model::to_row(*execution);
-    added->set_output(std::move(execution->output));
+    *added->mutable_row() = model::to_row(execution);
+    added->set_output(std::move(execution.output));
     // The leader refuses the command, so the rest need not take memory.
     if (static_cast<std::size_t>(command->executions_size()) > model::kImportedExecutionsLimit)
       break;
@@ -65,9 +65,8 @@ Result<void> read_import_field(const std::string& name, const codec::JsonValue& 
     if (!value.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");
     command->set_adds_to_counters(value.raw() == "true");
   } else {
-    const auto time = model::read_exported_time(value, name);
-    if (!time) return fail(time.error());
-    if (!time->is_zero()) model::set_time(import_time_field(name, command), *time);
+    DK_ASSIGN(const auto time, model::read_exported_time(value, name));
+    if (!time.is_zero()) model::set_time(import_time_field(name, command), time);
   }
   return {};
 }
@@ -75,15 +74,15 @@ Result<void> read_import_field(const std::string& name, const codec::JsonValue& 
 Result<store::ImportHistoryCommand> read_import_command(const Exchange& exchange) {
   const std::string& body = exchange.request().body;
   if (model::has_malformed_characters(body)) return invalid("the request is not valid UTF-8");
-  const auto fields =
+  DK_ASSIGN(
+      const auto fields,
       read_json_fields(body, {"success_count", "error_count", "last_success", "last_error",
-                              "status", "next", "executions", "add_to_counters", "enable_after"});
-  if (!fields) return fail(fields.error());
+                              "status", "next", "executions", "add_to_counters", "enable_after"}));
   store::ImportHistoryCommand command;
-  if (auto valid = model::validate_name(exchange.parameter(0)); !valid) return fail(valid.error());
+  DK_TRY(model::validate_name(exchange.parameter(0)));
   command.set_name(exchange.parameter(0));
-  for (const auto& [name, value] : *fields) {
-    if (auto read = read_import_field(name, value, &command); !read) return fail(read.error());
+  for (const auto& [name, value] : fields) {
+    DK_TRY(read_import_field(name, value, &command));
   }
   return command;
 }
@@ -91,7 +90,7 @@ Result<store::ImportHistoryCommand> read_import_command(const Exchange& exchange
 // Adds the warnings of a save, or fails as the save would.
 Result<void> try_definition(const Services& services, model::Job job,
                             std::vector<std::string>* warnings) {
-  if (auto valid = services.jobs.validate(job); !valid) return valid;
+  DK_TRY(services.jobs.validate(job));
   if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
     return invalid("the job is larger than 256 KiB");
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/state/views.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/runs/routes.h"
 
@@ -33,14 +34,12 @@ Result<void> check_filters(const Exchange& exchange) {
 // Of the jobs that are meant, those with a run under way.
 Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::JobIndex& index,
                                         const store::Reader& reader, Instant now) {
-  if (auto checked = check_filters(exchange); !checked) return fail(checked.error());
-  const auto meant = find_jobs(exchange, index, reader, now, auth::Capability::Cancel);
-  if (!meant) return fail(meant.error());
-  const auto busy = state::find_busy_jobs(reader, exchange.query("node"));
-  if (!busy) return fail(busy.error());
+  DK_TRY(check_filters(exchange));
+  DK_ASSIGN(const auto meant, find_jobs(exchange, index, reader, now, auth::Capability::Cancel));
+  DK_ASSIGN(const auto busy, state::find_busy_jobs(reader, exchange.query("node")));
   std::set<std::string> found;
-  for (const state::JobRef& job : meant->jobs) {
-    if (busy->contains(job.name)) found.insert(job.name);
+  for (const state::JobRef& job : meant.jobs) {
+    if (busy.contains(job.name)) found.insert(job.name);
   }
   return found;
 }

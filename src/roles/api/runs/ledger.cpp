@@ -8,6 +8,7 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/explain_child.h"
 #include "roles/api/runs/ledger_entries.h"
@@ -198,12 +199,10 @@ bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
 Result<std::string> no_target_cause(const store::Reader& reader, const model::Job& job,
                                     const LedgerRow& row, Instant at) {
   if (row.reason() != LedgerRow::NO_TARGET) return std::string();
-  auto executions = state::list_executions(reader, job, UINT32_MAX);
-  if (!executions) return fail(executions.error());
-  for (model::Execution& execution : *executions) {
+  DK_ASSIGN(auto executions, state::list_executions(reader, job, UINT32_MAX));
+  for (model::Execution& execution : executions) {
     if (execution.scheduled_at != at || !execution.node_name.empty()) continue;
-    if (auto read = state::read_output(reader, job.uid, &execution); !read)
-      return fail(read.error());
+    DK_TRY(state::read_output(reader, job.uid, &execution));
     const std::size_t start = execution.output.find('(');
     if (start == std::string::npos) break;
     return " At that time: " +
@@ -220,32 +219,27 @@ void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
 
 Result<std::string> explanation_json(const store::Reader& reader, const auth::Principal& caller,
                                      const model::Job& job, Instant at, Instant now) {
-  auto found = find_ledger_entry(reader, job, at, now);
-  if (!found) return fail(found.error());
-  const auto scheduler = state::read_scheduler(reader);
-  if (!scheduler) return fail(scheduler.error());
-  std::optional<LedgerEntry>& entry = *found;
+  DK_ASSIGN(auto found, find_ledger_entry(reader, job, at, now));
+  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
+  std::optional<LedgerEntry>& entry = found;
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
   Result<std::string> text;
   if (entry) {
     hide_blocker(caller, &entry->row);
-    const auto recoveries = state::read_recoveries(reader);
-    if (!recoveries) return fail(recoveries.error());
-    const auto cause = no_target_cause(reader, job, entry->row, at);
-    if (!cause) return cause;
-    text = explain(*entry, at, *scheduler) + *cause + recovery_caveat(*entry, at, *recoveries);
+    DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
+    DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
+    text = explain(*entry, at, scheduler) + cause + recovery_caveat(*entry, at, recoveries);
   } else if (job.is_child() && at <= now) {
     text = explain_child(reader, caller, job, at);
   } else {
     text = explain_unrecorded(at, job, now);
   }
   if (!text) return text;
-  const auto backfilled = find_backfill_entry(reader, job, at);
-  if (!backfilled) return fail(backfilled.error());
-  if (*backfilled) {
+  DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
+  if (backfilled) {
     *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
-            std::to_string((*backfilled)->row.group()) + ".";
-    if (!entry) entry = *backfilled;
+            std::to_string(backfilled->row.group()) + ".";
+    if (!entry) entry = backfilled;
   }
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");

@@ -34,12 +34,6 @@ Result<json::object> to_object(const std::string& body) {
   return std::move(value->get_object());
 }
 
-const json::array& array_in(const json::object& object, std::string_view name) {
-  static const json::array kNone;
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_array() ? value->get_array() : kNone;
-}
-
 std::string difference_text(const json::object& job, const std::string& server) {
   const std::string kind = text_of(job, "difference");
   if (kind == "only_on_fenced") return "only on " + server;

@@ -23,15 +23,10 @@ std::string text_or_dash(const json::object& object, std::string_view name) {
   return text.empty() ? "-" : text;
 }
 
-json::array list_in_status(const json::object& health, std::string_view name) {
-  const json::value* value = health.if_contains(name);
-  return value != nullptr && value->is_array() ? value->as_array() : json::array();
-}
-
 std::string status_notes(const json::object& health, std::string_view name,
                          const std::string& label) {
   std::string text;
-  for (const json::value& note : list_in_status(health, name)) {
+  for (const json::value& note : array_in(health, name)) {
     if (note.is_string()) text += label + std::string(note.as_string()) + "\n";
   }
   return text;
@@ -39,7 +34,7 @@ std::string status_notes(const json::object& health, std::string_view name,
 
 std::string status_report(const json::object& health) {
   std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : list_in_status(health, "servers")) {
+  for (const json::value& value : array_in(health, "servers")) {
     const json::object* server = value.if_object();
     if (server == nullptr) continue;
     rows.push_back({text_of(*server, "name"), text_of(*server, "status"), text_of(*server, "voter"),

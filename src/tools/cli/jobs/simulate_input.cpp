@@ -35,10 +35,6 @@ Result<json::array> fetch_objects(const ApiClient& client, const std::string& pa
 }
 
 // Zero if the field is absent.
-Instant instant_in(const json::object& object, std::string_view name) {
-  return parse_rfc3339(text_of(object, name)).value_or(Instant());
-}
-
 Result<void> add_calendars_of_cluster(const ApiClient& client, simulate::Scenario* scenario) {
   const auto calendars = fetch_objects(client, "/v1/calendars");
   if (!calendars) return fail(calendars.error());
@@ -94,7 +90,7 @@ Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* sc
       return fail(ErrorCode::Corrupt,
                   "job " + text_of(value.as_object(), "name") + ": " + job.error().message);
     }
-    job->next = instant_in(value.as_object(), "next");
+    job->next = instant_of(value.as_object(), "next");
     uses_calendars = uses_calendars || !job->only_on.empty() || !job->not_on.empty();
     if (!has_warned && contradicts_zone(*job, scenario->server_zone)) {
       has_warned = true;
@@ -118,8 +114,8 @@ Result<std::optional<Duration>> observe_duration(const ApiClient& client, const 
   std::vector<Duration> durations;
   for (const json::value& value : *executions) {
     const json::object& execution = value.as_object();
-    const Instant started_at = instant_in(execution, "started_at");
-    const Instant finished_at = instant_in(execution, "finished_at");
+    const Instant started_at = instant_of(execution, "started_at");
+    const Instant finished_at = instant_of(execution, "finished_at");
     // An execution that never began has the same time in both fields.
     if (!started_at.is_zero() && finished_at > started_at && !is_true(execution, "lost"))
       durations.push_back(finished_at - started_at);
