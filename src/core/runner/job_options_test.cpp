@@ -101,6 +101,21 @@ TEST_F(JobOptionsTest, a_run_without_a_node_counts_as_a_failure) {
   EXPECT_TRUE(summary.disabled);
 }
 
+TEST_F(JobOptionsTest, the_failure_limit_records_the_times_that_were_waiting_from_version_9) {
+  job_.set_stop_on_failure(true);
+  job_.set_wait_for_node_ns(Duration(seconds(25)).count());
+  leader_.nodes.dead.insert("n1");
+  bench_.raise_version(8);
+  start();
+  pass_until(100);
+  EXPECT_EQ(rows(), Texts{"10+1 no target"});
+  bench_.raise_version(9);
+  save(job_);
+  pass_until(200);
+  EXPECT_EQ(rows().back(), "120+1 edited");
+  EXPECT_EQ(model::get_time(bench_.ledger("a").front().last()), at(kStart + 135));
+}
+
 TEST_F(JobOptionsTest, a_missing_success_is_reported_once_for_each_period_without_one) {
   job_.set_expect_success_within_ns(Duration(seconds(25)).count());
   start();

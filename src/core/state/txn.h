@@ -100,6 +100,8 @@ class Txn {
   // Jobs that have reached their failure limit. They are disabled when the command is otherwise
   // complete, because its rules hold copies of their definitions.
   std::vector<std::uint64_t>& failing_jobs() { return failing_jobs_; }
+  // The leader's time of the result that the current command records; zero if it records none.
+  Instant& result_time() { return result_time_; }
 
  private:
   store::Batch& batch_;
@@ -109,6 +111,7 @@ class Txn {
   OpenGroups open_groups_;
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;
+  Instant result_time_;
 };
 
 }  // namespace dkron::state

@@ -352,6 +352,7 @@ Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definitio
 
 Result<void> store_result(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
                           store::JobState* state) {
+  txn.result_time() = get_time(command.now());
   const std::string key =
       keys::execution(command.uid(), command.group(), command.node(), command.attempt());
   DK_ASSIGN(auto present, txn.batch().get(key));

@@ -1,7 +1,6 @@
 // The job options that watch a job's results: the failure limit and expect_success_within.
 //
-// Jobs without these options get no new fields in their rows, so the rules need no check of the
-// cluster version.
+// Jobs without these options get no new fields in their rows.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -45,7 +44,10 @@ void count_run(Txn& txn, const store::JobDefinition& definition, const store::Op
   const std::uint32_t limit = failure_limit_of(definition);
   if (limit == 0 || definition.disabled() || is_canceled_by_user(group)) return;
   state->set_consecutive_failures(state->consecutive_failures() + 1);
-  if (state->consecutive_failures() >= limit) txn.failing_jobs().push_back(definition.uid());
+  if (state->consecutive_failures() < limit) return;
+  txn.failing_jobs().push_back(definition.uid());
+  // A cancellation carries no time, so the run's launch is the latest that is known.
+  if (txn.result_time().is_zero()) txn.result_time() = Instant::from_unix_nanos(group.group());
 }
 
 void count_success(const store::JobDefinition& definition, store::JobState* state) {
@@ -64,6 +66,7 @@ void adopt_failure_options(const store::JobDefinition& before, const store::JobD
 }
 
 Result<void> disable_failing_jobs(Txn& txn) {
+  const Instant now = std::exchange(txn.result_time(), {});
   for (const std::uint64_t uid : std::exchange(txn.failing_jobs(), {})) {
     DK_ASSIGN(auto found, txn.find_job(uid));
     if (!found || found->definition.disabled()) continue;
@@ -72,6 +75,9 @@ Result<void> disable_failing_jobs(Txn& txn) {
     const std::uint32_t failures = state.consecutive_failures();
     state.set_disabled_reason(
         failures == 1 ? "a run failed" : std::to_string(failures) + " consecutive runs failed");
+    // Times that are due get an outcome, as they do when a user disables the job.
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= 9) DK_TRY(record_overdue(txn, {}, now, definition, &state));
     state.clear_next();
     definition.set_disabled(true);
     definition.set_revision(txn.index());
