@@ -19,6 +19,8 @@ using scheduler::Step;
 
 namespace {
 
+constexpr std::uint32_t kRecountLimit = 60;
+
 store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
   switch (reason) {
     case scheduler::MissReason::OutsideWindow: return store::LedgerRow::OUTSIDE_WINDOW;
@@ -94,7 +96,6 @@ Launcher::Launcher(Services services, GroupIds& groups, Duration recheck)
 std::size_t Launcher::start(const Decided& decided) {
   decided_.until = decided.until;
   add_decided(decided.jobs);
-  started_at_ = services_.clock.wall();
   std::size_t overdue = 0;
   services_.index.visit([this, &overdue, now = services_.clock.wall()](const auto& job) {
     scheduler_.set(job.uid, job.next);
@@ -120,6 +121,7 @@ void Launcher::stop() {
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
+  catch_up_.clear();
   in_hand_.clear();
   held_.clear();
   loading_.clear();
@@ -143,6 +145,7 @@ void Launcher::on_change(const state::JobChanged& change) {
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
   held_.erase(change.uid);
+  catch_up_.forget(change.uid);
   scheduler_.remove(change.uid);
 }
 
@@ -151,7 +154,6 @@ void Launcher::on_change(const state::SchedulerChanged& change) {
   pauses_ = change.state;
   if (pauses_.has_pause() || !scheduler_.is_running()) return;
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
-  started_at_ = services_.clock.wall();
   services_.index.visit([this](const state::JobSummary& job) {
     if (!in_hand_.contains(job.uid)) scheduler_.set(job.uid, job.next);
   });
@@ -200,8 +202,9 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
         in_hand_.erase(uids[i]);
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         add_commands(summary, planned->second, &commands, &pending);
+        planned->second.conflicts.reset();
         // The time zone may be installed before the job is due again.
-        if (planned->second.is_estimate) cache_.erase(planned);
+        if (planned->second.is_estimate || loading_.contains(uids[i])) cache_.erase(planned);
       } else {
         unknown.push_back(uids[i]);
       }
@@ -247,16 +250,22 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     pending->push_back(Pending{summary.uid});
     return;
   }
-  const auto plan = steps_of(summary, planned, now);
-  if (!plan) return put_off(summary.uid, now + kNodePollInterval);
-  const std::vector<Step>& steps = *plan;
+  auto plan = steps_of(summary, planned, now);
+  if (!plan) {
+    catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
+    return put_off(summary.uid, now + kNodePollInterval);
+  }
+  std::vector<Step>& steps = *plan;
   if (steps.empty()) {
     held_.erase(summary.uid);
     return put_off(summary.uid, Instant());  // Resuming schedules every job again.
   }
+  // A launch that waits is planned again and again, so a long miss before it is recorded first.
+  if (steps.back().is_launch && CatchUp::applies_to(*planned.job) &&
+      std::ranges::max(steps, {}, &Step::count).count > kRecountLimit)
+    steps.pop_back();
   const Step& last = steps.back();
-  if (must_wait_its_turn(summary, *planned.job, last))
-    return put_off(summary.uid, Instant());  // The end of the run before it changes the job.
+  if (last.is_launch && waits_for_conflicts(summary, planned, last, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
@@ -278,6 +287,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       commands->push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
       entry.targets = targets;
+      entry.time = step.first;
+      entry.proposed_at = now;
+      if (!planned.job->concurrency_key.empty()) launching_.insert(summary.uid);
     } else {
       commands->push_back(miss_command(summary, step, now));
     }
@@ -285,14 +297,40 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   }
 }
 
-// With policy `all` each instant of a time without a leader gets its run, also of a job whose runs
-// may not overlap: one after the other.
-bool Launcher::must_wait_its_turn(const state::JobSummary& summary, const model::Job& job,
-                                  const Step& step) const {
-  const bool is_backlog = step.late || state::find_pause(pauses_, step.first) != nullptr;
-  return step.is_launch && is_backlog && step.first < started_at_ && summary.is_running &&
-         job.missed().policy == model::MissedPolicy::All &&
-         (job.concurrency == "forbid" || job.concurrency == "queue");
+// If it returns true, it has arranged for the job to be planned again.
+bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
+                                   const Step& launch, Instant now) {
+  const model::Job& job = *planned.job;
+  if (!CatchUp::applies_to(job)) return false;
+  if (state::find_pause(pauses_, launch.first) != nullptr) catch_up_.add_backlog(job, launch.first);
+  const std::optional<Instant> limit = catch_up_.wait_limit(job, launch, now);
+  if (!limit) return false;
+  if (summary.is_running) {
+    put_off(job.uid, *limit);  // The end of the run changes the job.
+  } else if (!planned.conflicts) {
+    load({job.uid});
+  } else if (is_blocked(job, *planned.conflicts)) {
+    put_off(job.uid, now + kNodePollInterval);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool Launcher::is_blocked(const model::Job& job, const Conflicts& conflicts) const {
+  if (conflicts.is_everywhere) return true;
+  // Another job with the same key may have been launched since the conflicts were read.
+  for (const auto& [uid, version] : conflicts.versions) {
+    state::JobSummary other;
+    if (launching_.contains(uid) ||
+        (services_.index.find(uid, &other) && other.is_running && other.version > version))
+      return true;
+  }
+  if (conflicts.nodes.empty()) return false;
+  const auto matching = other_nodes(services_.nodes, services_.random, job);
+  return !matching.empty() && std::ranges::all_of(matching, [&](const state::RunTarget& target) {
+    return conflicts.nodes.contains(target.node);
+  });
 }
 
 Instant Launcher::decided_until(std::uint64_t uid) const {
@@ -342,7 +380,10 @@ void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending>
   services_.propose(
       std::move(commands),
       [this, pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        for (const Pending& p : pending) admission_.unreserve(p.targets);
+        for (const Pending& p : pending) {
+          admission_.unreserve(p.targets);
+          launching_.erase(p.uid);
+        }
         on_outcome(pending, outcomes);
       },
       false);
@@ -371,6 +412,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       store::LaunchAnswer answer;
       if (answer.ParseFromString((*outcomes)[i].payload) && answer.launched()) {
         (p.late ? services_.counters.late : services_.counters.launched).add();
+        catch_up_.on_launched(p.uid, p.time, p.proposed_at);
       }
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/runner/admission.h"
+#include "core/runner/catch_up.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/planned_jobs.h"
 #include "core/runner/replay_pace.h"
@@ -81,6 +82,8 @@ class Launcher {
     bool is_launch = false;
     bool late = false;
     Admission::Targets targets{};
+    Instant time{};
+    Instant proposed_at{};
   };
 
   void on_due(const std::vector<scheduler::Due>& due);
@@ -96,8 +99,9 @@ class Launcher {
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
-  bool must_wait_its_turn(const state::JobSummary& summary, const model::Job& job,
-                          const scheduler::Step& step) const;
+  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
+                           const scheduler::Step& launch, Instant now);
+  bool is_blocked(const model::Job& job, const Conflicts& conflicts) const;
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);
@@ -110,6 +114,8 @@ class Launcher {
   scheduler::Scheduler scheduler_;
   Admission admission_;
   ReplayPace replays_;
+  CatchUp catch_up_;
+  std::unordered_set<std::uint64_t> launching_;  // Jobs with a concurrency key, until the commit.
   std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
   // Were held back since their last outcome; with their tickets.
@@ -125,7 +131,6 @@ class Launcher {
   Decided decided_;
   Duration reports_awaited_until_{0};  // Steady time.
   store::SchedulerState pauses_;
-  Instant started_at_;
   JobWalk renewal_;  // After the wall clock went far back.
   std::unique_ptr<Timer> room_timer_;
   std::unique_ptr<Timer> retry_timer_;

@@ -187,7 +187,7 @@ TEST(Launcher, replays_one_behind_the_other_what_must_not_overlap) {
   for (int run = 0; run < 3; ++run) {
     SCOPED_TRACE(run);
     leader.loop.pass(seconds(1));
-    if (run == 0) leader.work();  // Reads the job.
+    leader.work();  // Reads the job and its conflicts.
     ASSERT_EQ(leader.proposals.size(), 1U);
     const Proposal proposal = std::move(leader.proposals.front());
     leader.proposals.pop_front();

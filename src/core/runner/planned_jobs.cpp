@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/runner/catch_up.h"
 #include "core/scheduler/plan.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
@@ -43,6 +44,8 @@ std::vector<Planned> load_planned(const store::Reader& reader,
     if (!schedule) continue;
     loaded.push_back(
         {std::make_shared<const model::Job>(std::move(**job)), std::move(*schedule), is_estimate});
+    if (Planned& planned = loaded.back(); CatchUp::applies_to(*planned.job))
+      planned.conflicts = read_conflicts(reader, *planned.job).value_or(Conflicts{true});
   }
   return loaded;
 }

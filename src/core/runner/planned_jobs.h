@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/runner/conflicts.h"
 #include "core/state/changes.h"
 #include "domain/model/jobs/job.h"
 #include "storage/raft/node.h"
@@ -18,6 +19,8 @@ struct Planned {
   cron::Schedule schedule;
   // This host lacks the job's time zone, so its times can only be recorded as missed.
   bool is_estimate = false;
+  // Only for a job that CatchUp applies to, and only until the launcher has planned it once.
+  std::optional<Conflicts> conflicts{};
 };
 
 // For worker threads. It reads no job state, and so sets only `next` of those fields. Leaves out

@@ -1,0 +1,44 @@
+#include "core/runner/catch_up.h"
+
+#include <algorithm>
+
+#include "lib/base/assert.h"
+
+namespace dkron::runner {
+
+bool CatchUp::applies_to(const model::Job& job) {
+  return job.missed().policy == model::MissedPolicy::All &&
+         (job.concurrency == "forbid" || job.concurrency == "queue");
+}
+
+void CatchUp::add_backlog(const model::Job& job, Instant until) {
+  if (!applies_to(job)) return;
+  Instant& known = jobs_[job.uid].backlog_until;
+  known = std::max(known, until);
+}
+
+std::optional<Instant> CatchUp::wait_limit(const model::Job& job, const scheduler::Step& launch,
+                                           Instant now) {
+  DK_ASSERT(launch.is_launch);
+  if (!applies_to(job)) return std::nullopt;
+  const auto found = jobs_.find(job.uid);
+  const Progress progress = found == jobs_.end() ? Progress() : found->second;
+  const bool is_backlog = launch.first <= progress.backlog_until;
+  if (is_backlog && progress.delay > Duration(0)) return Instant();
+  const Instant expected = launch.first + progress.delay;
+  const bool is_next_due = !launch.next.is_zero() && launch.next + progress.delay <= now;
+  if (is_backlog || is_next_due || now - expected > scheduler::kOnTime) {
+    add_backlog(job, now);
+    return Instant();
+  }
+  return now < expected ? std::optional(expected) : std::nullopt;
+}
+
+void CatchUp::on_launched(std::uint64_t uid, Instant time, Instant now) {
+  const auto found = jobs_.find(uid);
+  if (found == jobs_.end()) return;
+  found->second.delay = now - time;
+  if (now - time < kCaughtUp) jobs_.erase(found);
+}
+
+}  // namespace dkron::runner
