@@ -32,7 +32,8 @@ void Client::act(state::Control& control) {
 }
 
 void Client::set_job(state::Control& control, std::size_t number) {
-  model::Job job = any_job(number);
+  model::Job job = random_job(random_, {number, "write-" + std::to_string(writes_.size()),
+                                        clock_.wall(), witness_.cluster_version()});
   const std::size_t i = writes_.size();
   writes_.push_back({job.displayname, Told::Nothing});
   state::WriteOptions options;
@@ -50,88 +51,16 @@ Client::Told Client::told_by(const Result<model::Job>& answer) {
   return answer.error().code == ErrorCode::OutcomeUnknown ? Told::Unknown : Told::Refused;
 }
 
-model::Job Client::any_job(std::size_t number) {
-  model::Job job;
-  job.name = name_of(number);
-  job.displayname = "write-" + std::to_string(writes_.size());
-  job.owner = job.displayname;
-  job.schedule = any_schedule();
-  job.executor = "shell";
-  job.retries = static_cast<std::uint32_t>(random_.below(4));
-  static const char* const kPolicies[] = {"allow", "allow", "forbid", "forbid", "queue", "replace"};
-  job.concurrency = kPolicies[random_.below(std::size(kPolicies))];
-  const bool is_exclusive = job.concurrency == "forbid" || job.concurrency == "queue";
-  if (is_exclusive && random_.below(3) == 0) job.concurrency_scope = "node";
-  if (is_exclusive && random_.below(2) == 0)
-    job.concurrency_key = random_.below(2) == 0 ? "one" : "two";
-  if (random_.below(6) == 0)
-    job.max_run_time = any_duration(random_, milliseconds(100), seconds(5));
-  if (random_.below(6) == 0) {
-    job.notify_on = {"too_long"};
-    job.too_long_after = any_duration(random_, milliseconds(100), seconds(5));
-  }
-  if (random_.below(6) == 0) job.retry_pauses = model::RetryPauses{seconds(1), 300, seconds(4), 50};
-  if (random_.below(6) == 0) job.retry_on = {"lost"};
-  if (random_.below(4) == 0) job.retry_node = "other";
-  job.ephemeral = random_.below(20) == 0;
-  job.disabled = random_.below(15) == 0;
-  if (number > 0 && random_.below(5) == 0) job.parent_job = name_of(random_.below(number));
-  if (job.parent_job.empty() && number > 1 && random_.below(8) == 0) {
-    job.parents = {name_of(number - 1), name_of(number - 2)};
-    job.parents_needed = random_.below(2) == 0 ? "any" : "all";
-  }
-  if (job.is_child() && random_.below(3) == 0)
-    job.on_parent = random_.below(2) == 0 ? "failure" : "always";
-  if (random_.below(6) == 0) job.jitter = seconds(random_.below(20));
-  if (random_.below(8) == 0) job.timezone = "Europe/Berlin";
-  if (random_.below(10) == 0)
-    job.keep_executions = 1 + static_cast<std::uint32_t>(random_.below(20));
-  const Instant now = clock_.wall();
-  if (random_.below(8) == 0)
-    job.starts_at = now + any_duration(random_, seconds(0), minutes(2)) - minutes(1);
-  if (random_.below(8) == 0)
-    job.expires_at = now + minutes(1) + any_duration(random_, seconds(0), minutes(5));
-  const std::uint64_t on = random_.below(10);
-  if (on < 2) job.tags = model::StringMap{{"on", on == 0 ? "all" : "none"}};
-  if (random_.below(3) != 0) {
-    const auto policy = static_cast<model::MissedPolicy>(random_.below(3));
-    job.missed_runs = model::MissedRuns{policy, any_duration(random_, seconds(0), minutes(5))};
-  }
-  return job;
-}
-
-std::string Client::any_schedule() {
-  static const char* const kFields[] = {"* * * * * *",     "*/2 * * * * *", "*/5 * * * * *",
-                                        "7,8,9 * * * * *", "0 * * * * *",   "30 */2 * * * *",
-                                        "0 0 3 * * *",     "@hourly"};
-  switch (random_.below(12)) {
-    case 0: return "@manually";
-    case 1:
-      return "@at " +
-             format_rfc3339(
-                 (clock_.wall() + any_duration(random_, seconds(1), minutes(2))).floor_seconds());
-    case 2: {
-      const Instant at =
-          clock_.wall() + any_duration(random_, seconds(0), minutes(2)) - seconds(20);
-      return "@after " + format_rfc3339(at.floor_seconds()) + " <PT1M>";
-    }
-    case 3:
-    case 4:
-    case 5: return "@every " + std::to_string(1 + random_.below(20)) + "s";
-    default: return kFields[random_.below(std::size(kFields))];
-  }
-}
-
-void Client::check_answers(const Witness& witness) const {
+void Client::check_answers() const {
   for (const Write& write : writes_) {
-    const bool is_there = witness.has_written(write.mark);
+    const bool is_there = witness_.has_written(write.mark);
     if (write.told == Told::Done && !is_there)
       fail_simulation(write.mark + " was confirmed and is not in the log");
     if (write.told == Told::Refused && is_there)
       fail_simulation(write.mark + " was refused and yet took effect");
   }
   for (const Run& run : runs_) {
-    if (!witness.has_opened(run.group))
+    if (!witness_.has_opened(run.group))
       fail_simulation("a manual run was confirmed and never opened");
   }
 }

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "random_job.h"
 #include "sim_server.h"
 #include "witness.h"
 
@@ -15,14 +16,14 @@ namespace dkron::sim {
 
 class Client {
  public:
-  Client(Random& random, const Clock& clock, std::size_t jobs)
-      : random_(random), clock_(clock), jobs_(jobs) {}
+  Client(Random& random, const Clock& clock, const Witness& witness, std::size_t jobs)
+      : random_(random), clock_(clock), witness_(witness), jobs_(jobs) {}
 
   // One random request to that server.
   void act(state::Control& control);
   // A random definition under the name of job `number`.
   void set_job(state::Control& control, std::size_t number);
-  void check_answers(const Witness& witness) const;
+  void check_answers() const;
   std::uint64_t requests() const { return writes_.size() + runs_.size(); }
 
  private:
@@ -34,14 +35,12 @@ class Client {
   struct Run {
     std::int64_t group = 0;
   };
-  std::string any_name() { return name_of(random_.below(jobs_)); }
-  static std::string name_of(std::size_t number) { return "job" + std::to_string(number); }
-  model::Job any_job(std::size_t number);
-  std::string any_schedule();
+  std::string any_name() { return job_name(random_.below(jobs_)); }
   static Told told_by(const Result<model::Job>& answer);
 
   Random& random_;
   const Clock& clock_;
+  const Witness& witness_;
   const std::size_t jobs_;
   std::vector<Write> writes_;
   std::vector<Run> runs_;

@@ -84,7 +84,8 @@ void Fleet::order(const std::string& name, rpc::RunRequest request,
   const bool is_for_this_disk = request.launch->journal == node.journal;
   const bool is_new =
       node.ordered_in.try_emplace(key, is_for_this_disk ? node.machine->boot() : 0).second;
-  const bool is_scheduled = !request.launch->scheduled_at.is_zero() && key.attempt == 1;
+  const bool is_scheduled =
+      !request.launch->scheduled_at.is_zero() && key.attempt == 1 && !is_backfill(key.group);
   const node::NodeRuns& runs = node.program->own->runs();
   // The dispatch for a deleted job has no executor, so nothing can be reattached after a crash.
   if (request.job.executor.empty() && !runs.is_known(key)) node.ordered_in[key] = 0;

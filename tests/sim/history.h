@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <vector>
 
+#include "report.h"
 #include "storage/raft/node.h"
 
 namespace dkron::sim {
@@ -15,6 +17,13 @@ struct Entry {
   std::vector<raft::Command> commands;
   std::vector<raft::Outcome> outcomes;  // Of the witness; every server must agree.
 };
+
+template <class Message>
+Message decode(const std::string& payload) {
+  Message message;
+  if (!message.ParseFromString(payload)) fail_simulation("a committed command cannot be decoded");
+  return message;
+}
 
 std::vector<raft::CommandView> views_of(const Entry& entry);
 bool same_outcomes(const std::vector<raft::Outcome>& a, const std::vector<raft::Outcome>& b);

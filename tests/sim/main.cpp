@@ -20,6 +20,7 @@
 #include "bootstrap_simulation.h"
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
+#include "random_job.h"
 #include "report.h"
 #include "simulation.h"
 
@@ -122,6 +123,7 @@ void run(std::uint64_t seed, const Wish& wish, Summary* total) {
 }
 
 int run_all(const Wish& wish) {
+  check_job_generators();
   Summary total;
   if (wish.seed != 0) {
     run(wish.seed, wish, &total);

@@ -1,5 +1,7 @@
 #include "scenario.h"
 
+#include "core/runner/admission.h"
+
 namespace dkron::sim {
 
 Scenario draw_scenario(Random& random) {
@@ -9,7 +11,7 @@ Scenario draw_scenario(Random& random) {
   s.servers = sizes[random.below(8)];
   s.nodes = 1 + random.below(3);
   s.jobs = 2 + random.below(20);
-  s.spare = maybe() ? 4'000 : 5 + random.below(40);
+  s.spare = maybe() ? runner::Admission::kPlaces : 5 + random.below(40);
   s.snapshot_threshold_entries = maybe() ? 10 + random.below(300) : 8192;
   s.trailing_entries = maybe() ? 1 + random.below(60) : 10240;
   s.crashes = maybe();
@@ -27,6 +29,13 @@ Scenario draw_scenario(Random& random) {
   s.busy_workers = maybe();
   s.stalls = maybe();
   s.edits = maybe() || maybe();
+  // With few spare slots the cluster always looks busy, and backfills wait for it.
+  s.backfills = random.below(4) != 0 && s.spare == runner::Admission::kPlaces;
+  s.pauses = maybe();
+  s.drains = maybe();
+  s.restores = maybe();
+  s.absent_nodes = maybe();
+  s.starts_at_version_1 = random.below(6) == 0;
   return s;
 }
 

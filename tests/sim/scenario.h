@@ -30,6 +30,12 @@ struct Scenario {
   bool busy_workers = false;
   bool stalls = false;
   bool edits = false;
+  bool backfills = false;
+  bool pauses = false;
+  bool drains = false;
+  bool restores = false;
+  bool absent_nodes = false;
+  bool starts_at_version_1 = false;
 
   // Two may take themselves for the leader.
   bool has_elections() const { return crashes || transfers || partitions || stalls; }

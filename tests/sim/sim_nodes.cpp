@@ -27,6 +27,12 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
       return nodes_.select(tags);
     }
     bool is_alive(const std::string& node) const override { return nodes_.is_alive(node); }
+    bool is_drained(const std::string& node) const override {
+      return nodes_.peers().is_drained(node);
+    }
+    bool matches_drained_node(const model::Job& job) const override {
+      return nodes_.peers().matches_drained_node(job.tags);
+    }
     std::uint64_t journal_of(const std::string& node) const override {
       return nodes_.journal_of(node);
     }
@@ -61,23 +67,29 @@ void SimNodes::believe(const std::string& node, bool alive) {
   gossip::Member member;
   member.name = node;
   member.status = alive ? gossip::MemberStatus::Alive : gossip::MemberStatus::Failed;
-  member.meta = gossip::encode_tags({{"role", "dkron"},
-                                     {"region", "global"},
-                                     {"rpc_addr", node},
-                                     {std::string(cluster::kLedgerTag), std::to_string(journal)}});
+  member.meta = gossip::encode_tags(
+      {{"role", "dkron"},
+       {"region", "global"},
+       {"rpc_addr", node},
+       {"pool", "main"},
+       {"host", node},
+       {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
+       {std::string(cluster::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);
   remote_->on_peer_change(node);
 }
 
 std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags) {
-  const std::string on = tags && tags->contains("on") ? tags->at("on") : "";
-  if (on == "none") return {};
-  std::vector<state::RunTarget> alive;
-  for (const auto& [name, peer] : peers_.all()) {
-    if (peer.is_alive()) alive.push_back({name, peer.journal});
-  }
-  if (on == "all" || alive.empty()) return alive;
-  return {alive[world_.random.below(alive.size())]};
+  std::vector<state::RunTarget> targets;
+  for (const std::string& node : peers_.select(tags, world_.random))
+    targets.push_back({node, journal_of(node)});
+  return targets;
+}
+
+void SimNodes::on_change(const state::DrainChanged& change) {
+  std::set<std::string> names;
+  for (const store::DrainedNode& node : change.nodes.list()) names.insert(node.name());
+  peers_.set_drained(std::move(names));
 }
 
 std::uint64_t SimNodes::journal_of(const std::string& node) const {

@@ -35,7 +35,8 @@ class SimNodes {
   // For Leader::Services::make_nodes.
   std::unique_ptr<runner::Nodes> attach(leader::RemoteRuns& remote);
 
-  // The tag `on` says where a job runs: `all`, `none`; without it on one node.
+  void on_change(const state::DrainChanged& change);
+
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags);
   std::uint64_t journal_of(const std::string& node) const;
   bool is_alive(const std::string& node) const { return peers_.is_alive(node); }

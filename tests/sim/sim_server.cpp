@@ -28,7 +28,7 @@ SimServer::SimServer(Environment environment)
                                          env_.fleet, env_.name,   loop_.poster()};
   nodes_ = std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare,
                                       std::bind_front(&Witness::on_dispatch, &env_.witness));
-  auto machine = state::Machine::open(env_.store, [this](state::Changes changes, std::uint64_t) {
+  auto machine = state::Machine::open(*store_, [this](state::Changes changes, std::uint64_t) {
     loop_.post([this, changes = std::make_shared<state::Changes>(std::move(changes))] {
       on_changes(*changes);
     });
@@ -43,7 +43,7 @@ SimServer::SimServer(Environment environment)
   leader_->add_duty({.stop = [this] { nodes_->stop(); }});
   // Some leaders raise the cluster version, so that the apply rules of both versions are used.
   leader_->add_duty({[this] {
-    if (env_.random.below(3) != 0) return;
+    if (env_.may_keep_version && env_.random.below(3) != 0) return;
     store::SetClusterVersionCommand command;
     command.set_version(state::kMaxClusterVersion);
     raft_->propose(
@@ -96,7 +96,8 @@ void SimServer::stall(bool main, bool raft, Duration pause) {
 }
 
 void SimServer::load_index() {
-  if (auto loaded = state::load_index(env_.store.reader(), &index_); !loaded) {
+  nodes_->on_change(state::DrainChanged{must(state::read_drained_nodes(store_->reader()))});
+  if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) {
     fail_simulation("the index cannot be loaded: " + loaded.error().message);
   }
 }
@@ -109,7 +110,7 @@ leader::Leader::Services SimServer::leader_services() {
           .random = env_.random,
           .server_zone = TimeZone::utc(),
           .node_name = env_.name,
-          .store = env_.store,
+          .store = *store_,
           .index = index_,
           .raft = *raft_,
           .propose =

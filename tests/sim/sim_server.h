@@ -12,6 +12,7 @@
 #include "roles/leader/leader.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
+#include "sim_store.h"
 #include "storage/store/memory_store.h"
 #include "watched_machine.h"
 
@@ -36,6 +37,7 @@ class SimServer final : public Headquarters {
     std::uint64_t snapshot_threshold_entries = 0;
     std::uint64_t trailing_entries = 0;
     std::function<SimRaft*(const std::string& name)> find_peer;
+    bool may_keep_version = false;
   };
   explicit SimServer(Environment environment);
   ~SimServer() override;
@@ -66,6 +68,7 @@ class SimServer final : public Headquarters {
   void load_index();
 
   Environment env_;
+  std::unique_ptr<store::Store> store_ = open_store(env_.store);
   SimLoop loop_;
   SimWorkers workers_;
   telemetry::Metrics metrics_;

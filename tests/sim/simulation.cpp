@@ -16,7 +16,15 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled)
       // A former leader's launches may come on top of a new one's.
       fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
              scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
-      client_(random_, node_clock_, scenario_.jobs) {
+      client_(random_, node_clock_, witness_, scenario_.jobs),
+      administrator_(
+          {random_, node_clock_, scenario_, witness_, fleet_.names(), [this]() -> state::Control* {
+             SimServer* leader = find_office();
+             return leader != nullptr ? &leader->control() : nullptr;
+           }}) {
+  fleet_.is_backfill = [this](std::int64_t group) {
+    return witness_.promises().is_backfill(group);
+  };
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
   fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {
     witness_.on_used({key.uid, key.group, node, key.attempt, fence});
@@ -58,7 +66,8 @@ void Simulation::start_server(Seat& seat) {
                                      [this](const std::string& name) -> SimRaft* {
                                        SimServer* server = find_server(name);
                                        return server != nullptr ? &server->raft() : nullptr;
-                                     }};
+                                     },
+                                     scenario_.starts_at_version_1};
   seat.server = std::make_unique<SimServer>(std::move(environment));
 }
 
@@ -114,6 +123,21 @@ void Simulation::be_client() {
   time_.after(pause, [this] { be_client(); });
 }
 
+void Simulation::administer() {
+  if (!is_troubled_) return;
+  administrator_.act();
+  time_.after(any_duration(random_, milliseconds(1), seconds(10)), [this] { administer(); });
+}
+
+// Backfills that share a concurrency key run one time after another, which can take long.
+void Simulation::wait_for_backfills() {
+  const Duration deadline = time_.now() + hours(1);
+  while (const auto backfill = witness_.promises().find_unfinished_backfill()) {
+    if (time_.now() > deadline) fail_simulation("a backfill never ends: " + *backfill);
+    time_.run_until(time_.now() + seconds(10));
+  }
+}
+
 // ---- The history
 
 Summary Simulation::run() {
@@ -123,17 +147,25 @@ Summary Simulation::run() {
     time_.run_until(time_.now() + seconds(1));
     if (time_.now() > minutes(2)) fail_simulation("no cluster comes about");
   }
+  administrator_.create_calendars();
+  time_.run_until(time_.now() + seconds(1));
   for (std::size_t i = 0; i < scenario_.jobs; ++i) client_.set_job(find_office()->control(), i);
   be_client();
+  administer();
   make_trouble();
   time_.run_until(troubled_);
   end_troubles();
-  time_.run_until(time_.now() + minutes(3));
+  for (int i = 0; i < 6; ++i) {
+    administrator_.end_maintenance();
+    time_.run_until(time_.now() + seconds(30));
+  }
   SimServer* office = find_office();
   if (office == nullptr) fail_simulation("nobody leads although all is well");
   if (!is_group_complete()) fail_simulation("the group does not become whole");
   witness_.check_nothing_overdue(office->clock().wall(), seconds(5));
+  witness_.promises().check_deadlines(office->clock().wall());
   disable_jobs();
+  wait_for_backfills();
   time_.run_until(time_.now() + minutes(4));
   check_end();
   summarise();
@@ -149,6 +181,9 @@ void Simulation::summarise() {
   summary_.skips = witness_.skips();
   summary_.misses = witness_.misses();
   summary_.refusals = witness_.refusals();
+  summary_.catch_ups = witness_.promises().catch_ups();
+  summary_.backfill_runs = witness_.promises().backfill_runs();
+  summary_.restores = witness_.promises().restores();
   summary_.runs = fleet_.started();
   summary_.moves = witness_.moves();
   summary_.lost = fleet_.lost();
@@ -176,7 +211,8 @@ void Simulation::disable_jobs() {
 void Simulation::check_end() {
   witness_.check_nothing_open();
   witness_.check_ledgers();
-  client_.check_answers(witness_);
+  witness_.promises().check_nothing_queued();
+  client_.check_answers();
   if (!fleet_.is_idle()) fail_simulation("a node still has a run or a result that nobody takes");
   for (const auto& seat : seats_) {
     if (seat->server->machine().applied_index() != witness_.last_index()) {
@@ -184,7 +220,7 @@ void Simulation::check_end() {
                       std::to_string(seat->server->machine().applied_index()));
     }
     witness_.check_replica(seat->name, seat->store);
-    check_index(*seat->server, seat->store);
+    check_index(*seat->server);
   }
   witness_.check_replay();
 }
@@ -200,9 +236,9 @@ std::vector<state::JobSummary> all_of(const state::JobIndex& index) {
 }  // namespace
 
 // The index in memory says what the store says.
-void Simulation::check_index(const SimServer& server, const store::MemoryStore& store) const {
+void Simulation::check_index(const SimServer& server) const {
   state::JobIndex fresh;
-  if (auto loaded = state::load_index(store.reader(), &fresh); !loaded)
+  if (auto loaded = state::load_index(witness_.reader(), &fresh); !loaded)
     fail_simulation("the index cannot be loaded");
   // One after the other: an index is locked while it is visited.
   for (const state::JobSummary& known : all_of(server.index())) {

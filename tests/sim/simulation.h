@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "administrator.h"
 #include "client.h"
 #include "scenario.h"
 #include "sim_server.h"
@@ -48,10 +49,12 @@ class Simulation {
   SimServer* find_office() const;
   SimServer* find_server(const std::string& name) const;
   void be_client();
+  void administer();
+  void wait_for_backfills();
   void summarise();
   void disable_jobs();
   void check_end();
-  void check_index(const SimServer& server, const store::MemoryStore& store) const;
+  void check_index(const SimServer& server) const;
 
   // operator.cpp
   void keep_group();
@@ -83,6 +86,7 @@ class Simulation {
   SimClock node_clock_;
   Fleet fleet_;
   Client client_;
+  Administrator administrator_;
   std::vector<std::unique_ptr<Seat>> seats_;
   std::uint64_t lives_ = 0;
   bool is_troubled_ = true;

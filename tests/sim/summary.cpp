@@ -12,6 +12,9 @@ Summary& Summary::operator+=(const Summary& o) {
   misses += o.misses;
   refusals += o.refusals;
   runs += o.runs;
+  catch_ups += o.catch_ups;
+  backfill_runs += o.backfill_runs;
+  restores += o.restores;
   moves += o.moves;
   lost += o.lost;
   most_waiting = std::max(most_waiting, o.most_waiting);
@@ -37,6 +40,9 @@ std::string describe(const Summary& s) {
   add(s.misses, "misses");
   add(s.refusals, "refused");
   add(s.runs, "runs");
+  add(s.catch_ups, "catch-up runs");
+  add(s.backfill_runs, "backfill runs");
+  add(s.restores, "restores");
   add(s.moves, "moved");
   add(s.lost, "lost");
   add(s.most_waiting, "waiting at most");

@@ -165,6 +165,12 @@ void Simulation::trouble_nodes(std::size_t node) {
     const Duration pace = any(SimMachine::kUsualPace);
     fleet_.machine(node).set_speed(pace, any(SimMachine::kUsualLatency));
   }
+  if (scenario_.absent_nodes && fleet_.is_up(node) && random_.below(20) == 0) {
+    fleet_.crash(node, Fleet::Loss::Program);
+    time_.after(any_duration(random_, seconds(10), seconds(100)), [this, node] {
+      if (!fleet_.is_up(node)) fleet_.start(node);
+    });
+  }
   if (!scenario_.node_crashes) return;
   const std::uint64_t when = random_.below(6);
   if (when == 0) crash_node(node);

@@ -5,6 +5,7 @@
 #include "core/state/commands.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "random_job.h"
 #include "report.h"
 #include "storage/store/keys.h"
 #include "trace.h"
@@ -17,13 +18,6 @@ using model::get_time;
 namespace {
 
 constexpr Duration kOnTime = seconds(5);
-
-template <class Message>
-Message decode(const std::string& payload) {
-  Message message;
-  if (!message.ParseFromString(payload)) fail_simulation("a committed command cannot be decoded");
-  return message;
-}
 
 // What comes behind an instant; written anew here, so as not to trust scheduler/plan.
 Instant behind(const cron::Schedule& schedule, Instant t) {
@@ -61,7 +55,7 @@ std::set<std::string> open_nodes(const store::OpenGroup& run) {
 
 Witness::Witness(const SimTime& time) : time_(time) {
   machine_ = must(state::Machine::open(
-      store_, [this](state::Changes changes, std::uint64_t) { changes_ = std::move(changes); }));
+      *state_, [this](state::Changes changes, std::uint64_t) { changes_ = std::move(changes); }));
 }
 
 std::string Witness::say(const Watched& w) const {
@@ -74,13 +68,15 @@ void Witness::read_entry(const Entry& entry) {
   if (!traced_.empty()) trace_entry(entry);
   edits_.clear();
   admitted_.clear();
+  results_.clear();
   // First what was decided about due instants: a decision that stands behind an edit was refused.
   for (std::size_t i = 0; i < entry.commands.size(); ++i)
     read_command(entry.commands[i], entry.outcomes[i]);
+  promises_.check_entry(entry, changes_);
   std::set<std::uint64_t> touched;
   for (const state::Change& change : changes_) {
     if (const auto* opened = std::get_if<state::AttemptOpened>(&change)) {
-      groups_.insert(opened->group);
+      if (groups_.insert(opened->group).second) admitted_[opened->job->uid] = opened->group;
       opened_.emplace(opened->job->uid, opened->group, opened->node, opened->attempt,
                       opened->fence);
     } else if (const auto* moved = std::get_if<state::AttemptMoved>(&change)) {
@@ -93,7 +89,13 @@ void Witness::read_entry(const Entry& entry) {
       jobs_.erase(deleted->uid);
     } else if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
       touched.insert(changed->summary.uid);
+    } else if (std::holds_alternative<state::StateReplaced>(change)) {
+      on_restore();
     }
+  }
+  for (const state::Change& change : changes_) {
+    if (const auto* disabled = std::get_if<state::JobAutoDisabled>(&change))
+      on_auto_disabled(*disabled);
   }
   for (const auto& [name, edits] : edits_) reload(name, edits);
   for (const std::uint64_t uid : touched) {
@@ -101,6 +103,26 @@ void Witness::read_entry(const Entry& entry) {
     if (entry.index % 16 == 0) check_counters(uid);
   }
   for (const auto& [uid, group] : admitted_) check_alone(uid, group);
+}
+
+void Witness::on_restore() {
+  jobs_.clear();
+  edits_.clear();
+  admitted_.clear();
+  must(state::visit_jobs(reader(), [this](const model::Job& job) {
+    Watched& w = jobs_[job.uid];
+    w.job = must(state::require_job(reader(), job.name));
+    w.schedule = must(model::parse_schedule(w.job, TimeZone::utc()));
+    w.next = job.next;
+    w.newest = job.last_instant;
+    return true;
+  }));
+}
+
+// Reaching the failure limit is an edit like any other, so it must not lose a due time.
+void Witness::on_auto_disabled(const state::JobAutoDisabled& disabled) {
+  auto& edits = edits_[disabled.job_name];
+  edits.insert(edits.begin(), Edit{results_[disabled.uid], Instant(), false, false, true});
 }
 
 void Witness::trace_entry(const Entry& entry) const {
@@ -131,6 +153,11 @@ void Witness::read_command(const raft::Command& command, const raft::Outcome& ou
                    outcome);
       break;
     }
+    case state::Kind::Done: {
+      const auto done = decode<store::DoneCommand>(command.payload);
+      results_.try_emplace(done.uid(), get_time(done.now()));
+      break;
+    }
     case state::Kind::SetNext:
       on_set_next(decode<store::SetNextCommand>(command.payload), outcome);
       break;
@@ -151,6 +178,7 @@ void Witness::on_launch(const store::LaunchCommand& command, const raft::Outcome
     admitted_[command.uid()] = command.group();
   } else {
     ++skips_;
+    results_.try_emplace(command.uid(), get_time(command.now()));
   }
   const Instant instant = get_time(command.instant());
   advance(command.uid(), instant, instant, 1, false, get_time(command.next()));
@@ -208,10 +236,16 @@ void Witness::advance(std::uint64_t uid, Instant first, Instant last, std::uint3
 // Policies are read when an instant is planned, so an edit needs a while to take effect.
 void Witness::check_policy(const Watched& w, const store::MissCommand& command) const {
   if (time_.now() - w.edited_at < seconds(30)) return;
+  if (command.reason() == store::LedgerRow::PAUSED ||
+      command.reason() == store::LedgerRow::RESTORED)
+    return;  // Promises checks these.
   const Instant now = get_time(command.now());
+  const bool skips_after_wait =
+      w.job.wait_for_node > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
   const Duration window = w.schedule->kind() == cron::Schedule::Kind::After
                               ? w.schedule->grace()
-                              : std::max(w.job.missed().window, kOnTime);
+                              : std::max(skips_after_wait ? Duration(0) : w.job.missed().window,
+                                         w.job.wait_for_node + kOnTime);
   const bool is_outside = now - get_time(command.last()) > window;
   if (command.reason() == store::LedgerRow::OUTSIDE_WINDOW) {
     if (!is_outside) fail_simulation("an instant inside the window counts as outside: " + say(w));
@@ -247,7 +281,7 @@ void Witness::on_set_next(const store::SetNextCommand& command, const raft::Outc
 }
 
 void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
-  auto job = must(state::find_job(store_.reader(), name));
+  auto job = must(state::find_job(reader(), name));
   if (!job) return;  // Deleted in the same entry.
   Watched& w = jobs_[job->uid];
   const bool is_new = w.job.uid == 0;
@@ -270,7 +304,8 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
         if (earlier.clock_went_back && w.newest - earlier.now > state::kClockBack)
           forget_future(&w, earlier.now);
       }
-      if (w.newest - edit->now > state::kClockBack) forget_future(&w, edit->now);
+      if (!edit->is_automatic && w.newest - edit->now > state::kClockBack)
+        forget_future(&w, edit->now);
     }
     w.next = job->next;
     w.newest = job->last_instant;
@@ -309,6 +344,7 @@ bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Inst
   return before.schedule && before.next == before.schedule->next_after(now) &&
          before.job.schedule == job.schedule && before.job.timezone == job.timezone &&
          before.job.dst_policy == job.dst_policy && before.job.starts_at == job.starts_at &&
+         before.job.only_on == job.only_on && before.job.not_on == job.not_on &&
          !before.job.disabled && !before.job.is_child();
 }
 
@@ -352,7 +388,7 @@ void Witness::check_edit_lost_nothing(const Watched& before, Instant now) {
   if (before.next.is_zero() || !before.schedule) return;
   for (Instant t = before.next; !t.is_zero() && t <= now; t = behind(*before.schedule, t)) {
     if (t <= before.newest) continue;
-    const auto row = must(state::find_outcome(store_.reader(), before.job.uid, t));
+    const auto row = must(state::find_outcome(reader(), before.job.uid, t));
     if (!row)
       fail_simulation("an edit at " + text(now) + " lost the instant " + text(t) + ": " +
                       say(before));
@@ -380,16 +416,16 @@ void Witness::on_used(const Attempt& attempt) {
 }
 
 void Witness::check_open_runs(std::uint64_t uid) const {
-  const auto bytes = must(store_.reader().get(keys::state(uid)));
+  const auto bytes = must(reader().get(keys::state(uid)));
   if (!bytes) return;
   const auto state = decode<store::JobState>(*bytes);
   std::uint32_t open = 0;
   const std::string groups = keys::groups_of(uid);
-  const auto scanned = store_.reader().scan(groups, keys::end_of(groups),
-                                            [&open](std::string_view, std::string_view) {
-                                              ++open;
-                                              return true;
-                                            });
+  const auto scanned =
+      reader().scan(groups, keys::end_of(groups), [&open](std::string_view, std::string_view) {
+        ++open;
+        return true;
+      });
   if (!scanned) fail_simulation("the witness cannot scan");
   if (state.open_groups() != open) {
     fail_simulation("job " + state.name() + " counts " + std::to_string(state.open_groups()) +
@@ -397,15 +433,16 @@ void Witness::check_open_runs(std::uint64_t uid) const {
   }
 }
 
-// A run that has just begun by schedule has beside it none that its job keeps out, but for those
+// A run that has just begun has beside it none that its job keeps out, but for those
 // that people start.
 void Witness::check_alone(std::uint64_t uid, std::int64_t group) const {
   const auto watched = jobs_.find(uid);
   if (watched == jobs_.end()) return;
   const model::Job& job = watched->second.job;
   const bool is_exclusive = job.concurrency == "forbid" || job.concurrency == "queue";
-  const auto row = must(store_.reader().get(keys::group(uid, group)));
+  const auto row = must(reader().get(keys::group(uid, group)));
   if (!is_exclusive || !row || edits_.count(job.name) != 0) return;
+  if (decode<store::OpenGroup>(*row).kind() == store::OpenGroup::MANUAL) return;
   const std::set<std::string> nodes = open_nodes(decode<store::OpenGroup>(*row));
   for (const auto& [other_uid, other] : jobs_) {
     const bool shares_key =
@@ -413,8 +450,8 @@ void Witness::check_alone(std::uint64_t uid, std::int64_t group) const {
     if ((other_uid != uid && !shares_key) || edits_.count(other.job.name) != 0) continue;
     const bool by_node = job.concurrency_scope == "node" && other.job.concurrency_scope == "node";
     const std::string rows = keys::groups_of(other_uid);
-    const auto scanned = store_.reader().scan(
-        rows, keys::end_of(rows), [&](std::string_view, std::string_view value) {
+    const auto scanned =
+        reader().scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view value) {
           const auto run = decode<store::OpenGroup>(std::string(value));
           const bool is_itself = other_uid == uid && run.group() == group;
           if (is_itself || run.kind() == store::OpenGroup::MANUAL) return true;
@@ -432,11 +469,11 @@ void Witness::check_alone(std::uint64_t uid, std::int64_t group) const {
 }
 
 void Witness::check_counters(std::uint64_t uid) const {
-  const auto bytes = must(store_.reader().get(keys::state(uid)));
+  const auto bytes = must(reader().get(keys::state(uid)));
   if (!bytes) return;
   const auto state = decode<store::JobState>(*bytes);
-  const std::uint32_t executions = count_rows(store_.reader(), keys::executions_of(uid));
-  const std::uint32_t ledger = count_rows(store_.reader(), keys::ledger_of(uid));
+  const std::uint32_t executions = count_rows(reader(), keys::executions_of(uid));
+  const std::uint32_t ledger = count_rows(reader(), keys::ledger_of(uid));
   if (state.execution_count() != executions || state.ledger_rows() != ledger) {
     fail_simulation("job " + state.name() + " counts " + std::to_string(state.execution_count()) +
                     " executions and " + std::to_string(state.ledger_rows()) +
@@ -445,7 +482,7 @@ void Witness::check_counters(std::uint64_t uid) const {
   }
   const std::string rows = keys::executions_of(uid);
   const auto scanned =
-      store_.reader().scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view value) {
+      reader().scan(rows, keys::end_of(rows), [&](std::string_view, std::string_view value) {
         if (decode<store::Execution>(std::string(value)).group() < state.oldest_group()) {
           fail_simulation("job " + state.name() + " has an execution older than its oldest group");
         }
@@ -467,14 +504,15 @@ void Witness::check_nothing_overdue(Instant now, Duration tolerance) const {
     // Its replays go one behind the other, each as long as it takes.
     const bool may_replay = w.job.missed().policy == model::MissedPolicy::All &&
                             (w.job.concurrency == "forbid" || w.job.concurrency == "queue");
-    if (!may_replay && !w.next.is_zero() && now - w.next > tolerance) {
+    if (!may_replay && !w.next.is_zero() &&
+        now - w.next > tolerance + (can_find_node(w.job) ? Duration(0) : w.job.wait_for_node)) {
       fail_simulation("an instant has no outcome at " + text(now) + ": " + say(w));
     }
   }
 }
 
 void Witness::check_nothing_open() const {
-  const auto work = must(state::list_open_work(store_.reader()));
+  const auto work = must(state::list_open_work(reader()));
   for (const store::OpenGroup& group : work.groups) {
     fail_simulation("a run stays open for ever: " + group.ShortDebugString());
   }
@@ -485,7 +523,7 @@ void Witness::check_nothing_open() const {
     fail_simulation("children are never started: " + follow_up.ShortDebugString());
   }
   const auto scanned =
-      store_.reader().scan("s/", keys::end_of("s/"), [](std::string_view, std::string_view value) {
+      reader().scan("s/", keys::end_of("s/"), [](std::string_view, std::string_view value) {
         const auto state = decode<store::JobState>(std::string(value));
         if (state.is_queued()) fail_simulation("a run waits for ever: " + state.ShortDebugString());
         return true;
@@ -501,7 +539,7 @@ void Witness::check_ledgers() const {
 }
 
 void Witness::check_ledger(const Watched& w) const {
-  const auto page = must(state::list_ledger(store_.reader(), w.job.uid, 0, UINT64_MAX));
+  const auto page = must(state::list_ledger(reader(), w.job.uid, 0, UINT64_MAX));
   if (page.rows.empty()) return;
   for (std::size_t i = 0; i + 1 < page.rows.size(); ++i) {
     if (get_time(page.rows[i].first()) <= get_time(page.rows[i + 1].last())) {
@@ -514,7 +552,7 @@ void Witness::check_ledger(const Watched& w) const {
     if (cover.last < oldest) continue;
     for (const Instant t : {cover.first, cover.last}) {
       if (t < oldest) continue;
-      if (!must(state::find_outcome(store_.reader(), w.job.uid, t))) {
+      if (!must(state::find_outcome(reader(), w.job.uid, t))) {
         fail_simulation("the ledger does not tell of " + text(t) + ": " + say(w));
       }
     }
@@ -533,7 +571,8 @@ void Witness::check_replica(const std::string& name, const store::MemoryStore& s
 
 void Witness::check_replay() const {
   store::MemoryStore again;
-  auto machine = must(state::Machine::open(again, [](state::Changes, std::uint64_t) {}));
+  const auto opened = open_store(again);
+  auto machine = must(state::Machine::open(*opened, [](state::Changes, std::uint64_t) {}));
   for (const Entry& entry : entries_) {
     if (!same_outcomes(must(machine->apply(entry.index, views_of(entry))), entry.outcomes)) {
       fail_simulation("entry " + std::to_string(entry.index) +

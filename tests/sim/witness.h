@@ -24,7 +24,9 @@
 
 #include "core/state/machine.h"
 #include "history.h"
+#include "promises.h"
 #include "sim_disk.h"
+#include "sim_store.h"
 #include "storage/store/memory_store.h"
 #include "store.pb.h"
 
@@ -74,6 +76,9 @@ class Witness {
   void check_replica(const std::string& name, const store::MemoryStore& store) const;
   void check_replay() const;
   const store::MemoryStore& store() const { return store_; }
+  const store::Reader& reader() const { return state_->reader(); }
+  const Promises& promises() const { return promises_; }
+  std::uint64_t cluster_version() const { return machine_->cluster_version(); }
 
   std::uint64_t launches() const { return launches_; }
   std::uint64_t skips() const { return skips_; }
@@ -106,11 +111,14 @@ class Witness {
     Instant next;
     bool is_set_next = false;
     bool clock_went_back = false;
+    bool is_automatic = false;
   };
 
   void define(const std::string& server, std::uint64_t before, std::uint64_t index,
               std::span<const raft::CommandView> commands);
   void read_entry(const Entry& entry);
+  void on_restore();
+  void on_auto_disabled(const state::JobAutoDisabled& disabled);
   void on_move(const state::AttemptMoved& moved);
   void trace_entry(const Entry& entry) const;
   void read_command(const raft::Command& command, const raft::Outcome& outcome);
@@ -142,11 +150,14 @@ class Witness {
   std::map<std::uint64_t, std::string> leaders_;   // By term.
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> stored_;  // By index and term.
   store::MemoryStore store_;
+  std::unique_ptr<store::Store> state_ = open_store(store_);
+  Promises promises_{time_, reader()};
   std::unique_ptr<state::Machine> machine_;
   state::Changes changes_;
   std::map<std::uint64_t, Watched> jobs_;
   std::map<std::string, std::vector<Edit>> edits_;  // Of the entry under examination.
   std::map<std::uint64_t, std::int64_t> admitted_;  // Jobs that took a slot in it, with their run.
+  std::map<std::uint64_t, Instant> results_;        // The time of each job's first result in it.
   std::set<std::uint64_t> requests_;
   std::set<std::string> written_;
   std::set<std::int64_t> groups_;

@@ -1,6 +1,7 @@
 // What the witness knows of consensus: one history, and who may lead.
 #include <algorithm>
 
+#include "core/state/invariants.h"
 #include "lib/base/checksum.h"
 #include "report.h"
 #include "witness.h"
@@ -86,6 +87,8 @@ void Witness::define(const std::string& server, std::uint64_t before, std::uint6
   entry.outcomes = std::move(*outcomes);
   changes_.clear();
   machine_->publish();
+  for (const std::string& violation : must(state::check_invariants(reader(), before)))
+    fail_simulation("after entry " + std::to_string(index) + ": " + violation);
   read_entry(entry);
 }
 

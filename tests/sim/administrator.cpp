@@ -1,0 +1,117 @@
+#include "administrator.h"
+
+#include "backfill.pb.h"
+#include "core/state/subject.h"
+#include "domain/model/rows.h"
+#include "random_job.h"
+#include "report.h"
+#include "storage/store/row_bytes.h"
+
+namespace dkron::sim {
+
+using state::make_write;
+
+void Administrator::create_calendars() {
+  const auto today = static_cast<std::int32_t>(env_.clock.wall().unix_seconds() / 86'400);
+  const auto create = [&](const char* name, std::int32_t first, std::int32_t last) {
+    store::SetCalendarCommand command;
+    command.set_name(name);
+    store::Calendar::Range* range = command.mutable_calendar()->add_days();
+    range->set_first(today + first);
+    range->set_last(today + last);
+    submit(make_write(state::Kind::SetCalendar, command));
+  };
+  create("workdays", -2, 2);
+  create("today", 0, 0);
+  create("tomorrow", 1, 1);
+}
+
+void Administrator::act() {
+  if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
+  Random& random = env_.random;
+  const std::uint64_t kind = random.below(20);
+  if (kind < 7) {
+    if (env_.scenario.backfills) change_backfill();
+  } else if (kind < 12) {
+    if (env_.scenario.pauses) set_paused(random.below(4) == 0);
+  } else if (kind < 17) {
+    const std::string& node = env_.nodes[random.below(env_.nodes.size())];
+    if (env_.scenario.drains) set_drained(node, random.below(3) == 0);
+  } else if (env_.scenario.restores) {
+    if (kind < 19 || snapshot_pages_.empty()) return save_snapshot();
+    restore(random.next() | 1, snapshot_pages_, 0);
+  }
+}
+
+void Administrator::end_maintenance() {
+  if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
+  set_paused(false);
+  for (const std::string& node : env_.nodes) set_drained(node, false);
+}
+
+void Administrator::submit(state::Write write) {
+  if (state::Control* leader = env_.find_leader())
+    leader->submit(std::move(write), [](const auto&) {});
+}
+
+void Administrator::change_backfill() {
+  Random& random = env_.random;
+  const std::string name = job_name(random.below(env_.scenario.jobs));
+  if (random.below(4) == 0) {
+    store::CancelBackfillCommand cancel;
+    cancel.set_name(name);
+    return submit(make_write(state::Kind::CancelBackfill, cancel));
+  }
+  store::StartBackfillCommand start;
+  start.set_name(name);
+  store::BackfillRequest& request = *start.mutable_request();
+  const Instant to = env_.clock.wall() - seconds(random.below(180));
+  model::set_time(request.mutable_from(), to - seconds(random.below(30)));
+  model::set_time(request.mutable_to(), to);
+  request.set_missed_only(random.below(3) == 0);
+  request.set_parallel(1 + static_cast<std::uint32_t>(random.below(3)));
+  submit(make_write(state::Kind::StartBackfill, start));
+}
+
+void Administrator::set_paused(bool paused) {
+  if (paused)
+    return submit(make_write(state::Kind::PauseScheduler, store::PauseSchedulerCommand()));
+  store::ResumeSchedulerCommand resume;
+  resume.set_skips_missed(env_.random.below(3) == 0);
+  submit(make_write(state::Kind::ResumeScheduler, resume));
+}
+
+void Administrator::set_drained(const std::string& node, bool drained) {
+  store::SetNodeDrainCommand command;
+  command.mutable_node()->set_name(node);
+  command.set_drained(drained);
+  submit(make_write(state::Kind::SetNodeDrain, command));
+}
+
+void Administrator::save_snapshot() {
+  constexpr std::size_t kPageBytes = 50'000;
+  snapshot_pages_ = {""};
+  must(env_.witness.reader().scan("", "\xff", [this](std::string_view key, std::string_view value) {
+    if (!state::is_archived(key)) return true;
+    if (snapshot_pages_.back().size() > kPageBytes) snapshot_pages_.emplace_back();
+    store::append_row(&snapshot_pages_.back(), key, value);
+    return true;
+  }));
+}
+
+void Administrator::restore(std::uint64_t id, const std::vector<std::string>& pages,
+                            std::uint64_t step) {
+  state::Control* leader = env_.find_leader();
+  if (leader == nullptr) return;
+  using enum state::RestoreStep::Kind;
+  state::RestoreStep request{step == 0 ? Begin : Finish, id, pages.size(), ""};
+  if (step > 0 && step <= pages.size()) request = {Rows, id, step, pages[step - 1]};
+  leader->submit(state::RestoreSnapshot{std::move(request)}, [this, id, pages,
+                                                              step](const Result<void>& done) {
+    if (!done && done.error().code == ErrorCode::InvalidArgument)
+      fail_simulation("the cluster rejects its own snapshot: " + done.error().message);
+    if (done && step <= pages.size()) restore(id, pages, step + 1);
+  });
+}
+
+}  // namespace dkron::sim

@@ -1,0 +1,49 @@
+// Administrator: starts and cancels backfills, pauses the scheduler, drains nodes, and saves and
+// restores snapshots, at random. Any of its requests may fail, as the cluster has faults.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/control.h"
+#include "scenario.h"
+#include "witness.h"
+
+namespace dkron::sim {
+
+class Administrator {
+ public:
+  struct Environment {
+    Random& random;
+    const Clock& clock;
+    const Scenario& scenario;
+    const Witness& witness;
+    std::vector<std::string> nodes;
+    std::function<state::Control*()> find_leader;  // Null while there is none.
+  };
+  explicit Administrator(Environment environment) : env_(std::move(environment)) {}
+
+  // Creates the calendars that random jobs refer to.
+  void create_calendars();
+  // Makes at most one request.
+  void act();
+  // Resumes the scheduler and undrains every node.
+  void end_maintenance();
+
+ private:
+  void submit(state::Write write);
+  void change_backfill();
+  void set_paused(bool paused);
+  void set_drained(const std::string& node, bool drained);
+  void save_snapshot();
+  // Step 0 begins the restore, step N sends page N, and the step after the last page finishes it.
+  void restore(std::uint64_t id, const std::vector<std::string>& pages, std::uint64_t step);
+
+  Environment env_;
+  std::vector<std::string> snapshot_pages_;
+};
+
+}  // namespace dkron::sim

@@ -1,0 +1,221 @@
+#include "promises.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/commands.h"
+#include "core/state/machine.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "random_job.h"
+#include "storage/store/keys.h"
+
+namespace dkron::sim {
+namespace {
+
+using model::get_time;
+using store::LedgerRow;
+
+constexpr Duration kPromptly = seconds(5);
+// A launch that was planned before an edit can be committed this long after it.
+constexpr Duration kEditDelay = seconds(30);
+
+std::vector<model::Job> all_jobs(const store::Reader& reader) {
+  std::vector<model::Job> jobs;
+  must(state::visit_jobs(reader, [&jobs](model::Job job) {
+    jobs.push_back(std::move(job));
+    return true;
+  }));
+  return jobs;
+}
+
+bool is_still_queued(const LedgerRow& row) {
+  return row.reason() == LedgerRow::QUEUED && row.group() == 0;
+}
+
+}  // namespace
+
+void Promises::broken(std::uint64_t uid, Instant time, const std::string& what) const {
+  const auto job = must(state::find_job(reader_, uid));
+  fail_simulation(what + ": " + format_rfc3339(time) + ", entry " + std::to_string(index_) +
+                  ", job " +
+                  (job ? model::to_definition(*job).ShortDebugString() : std::to_string(uid)));
+}
+
+void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
+  index_ = entry.index;
+  for (const state::Change& change : changes) state::notify(*this, change);
+  for (std::size_t i = 0; i < entry.commands.size(); ++i) {
+    if (entry.outcomes[i].code != ErrorCode::Ok) continue;
+    const auto kind = static_cast<state::Kind>(entry.commands[i].kind);
+    const std::string& payload = entry.commands[i].payload;
+    if (kind == state::Kind::Miss) check_miss(decode<store::MissCommand>(payload));
+    if (kind == state::Kind::BackfillRun) check_backfill_run(payload);
+    if (kind == state::Kind::Launch) {
+      check_launch(decode<store::LaunchCommand>(payload),
+                   decode<store::LaunchAnswer>(entry.outcomes[i].payload));
+    }
+  }
+}
+
+void Promises::on_change(const state::AttemptOpened& attempt) {
+  if (attempt.attempt > 1) return;  // Retries continue during a pause or a drain.
+  const model::Job& job = *attempt.job;
+  const Instant time = attempt.scheduled_at;
+  if (std::ranges::count(drained_.list(), attempt.node, &store::DrainedNode::name) > 0)
+    broken(job.uid, time, "a run starts on the drained node " + attempt.node);
+  if (time.is_zero() || !opened_.emplace(job.uid, attempt.group).second) return;
+  if (is_paused_) broken(job.uid, time, "a run starts during a pause");
+  if (attempt.is_repetition) return;
+  if (job.disabled || time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at))
+    broken(job.uid, time, "a run starts although its job is not active");
+  if (!jobs_[job.uid].started.insert(time).second)
+    broken(job.uid, time, "a scheduled time runs twice");
+}
+
+void Promises::on_change(const state::JobChanged& change) {
+  JobHistory& history = jobs_[change.summary.uid];
+  history.changed_at = time_.now();
+  if (change.definition_changed) history.edited_at = time_.now();
+  const std::int64_t deadline_ns = change.summary.success_deadline_ns;
+  if (std::exchange(history.deadline_ns, deadline_ns) != deadline_ns)
+    history.deadline_set_at = time_.now();
+  if (change.summary.status == state::Status::Success) return;
+  const auto job = must(state::find_job(reader_, change.summary.uid));
+  if (!job) return;
+  const bool has_failed =
+      job->consecutive_failures > std::exchange(history.failures, job->consecutive_failures);
+  const std::uint32_t limit = job->stop_on_failure ? 1 : job->disable_after_failures;
+  if (has_failed && job->revision != index_ && history.failures >= limit && !job->disabled)
+    broken(job->uid, job->last_error, "a job stays enabled at its failure limit");
+}
+
+void Promises::on_change(const state::SchedulerChanged& change) {
+  is_paused_ = change.state.has_pause();
+  for (const store::SchedulerPause& pause : change.state.past())
+    resumed_at_ = std::max(resumed_at_, get_time(pause.until()));
+}
+
+void Promises::on_change(const state::StateReplaced& /*change*/) {
+  ++restores_;
+  restored_at_ =
+      std::max(restored_at_, get_time(must(state::read_restore(reader_)).decided_until()));
+  for (const model::Job& job : all_jobs(reader_)) {
+    jobs_[job.uid].failures = job.consecutive_failures;
+    jobs_[job.uid].edited_at = time_.now();
+  }
+}
+
+void Promises::check_launch(const store::LaunchCommand& launch, const store::LaunchAnswer& answer) {
+  const auto job = must(state::find_job(reader_, launch.uid()));
+  if (!job) return;
+  JobHistory& history = jobs_[job->uid];
+  const Instant time = get_time(launch.instant());
+  const Duration delay = get_time(launch.now()) - time;
+  if (time_.now() - history.edited_at > kEditDelay) {
+    const bool lacks_node =
+        answer.reason() == LedgerRow::NO_TARGET || answer.reason() == LedgerRow::DRAINED;
+    if (lacks_node && delay < job->wait_for_node)
+      broken(job->uid, time, "a time fails before its wait for a node has ended");
+    if (job->missed().policy == model::MissedPolicy::All && delay > kPromptly &&
+        (job->concurrency == "forbid" || job->concurrency == "queue"))
+      check_catch_up(*job, launch, answer);
+  }
+  if (answer.reason() == LedgerRow::QUEUED) history.queued = time;
+  if (!answer.launched()) return;
+  launched_groups_.insert(launch.group());
+  history.delay = delay;
+}
+
+void Promises::check_catch_up(const model::Job& job, const store::LaunchCommand& launch,
+                              const store::LaunchAnswer& answer) {
+  JobHistory& history = jobs_[job.uid];
+  const Instant time = get_time(launch.instant());
+  const Instant now = get_time(launch.now());
+  // A time that came due during the catch-up is treated as usual once the previous run has had as
+  // long as the schedule gives it, because that conflict would have arisen without the catch-up.
+  const Duration overrun = now - time - history.delay;
+  if (time > history.backlog_until && overrun >= Duration(0) && overrun <= kPromptly) return;
+  if (answer.launched()) {
+    ++catch_ups_;
+    if (history.delay < milliseconds(100)) history.backlog_until = now;
+    const auto older = must(state::find_outcome(reader_, job.uid, history.queued));
+    if (older && is_still_queued(*older))
+      broken(job.uid, time, "a time that waited overtakes an older one");
+  }
+  if (answer.reason() != LedgerRow::CONCURRENCY) return;
+  // A run that the scheduler did not launch can be committed just before the launch, but only once.
+  const std::int64_t holder = must(state::find_outcome(reader_, job.uid, time))->blocked_by();
+  if (!launched_groups_.contains(holder) && std::exchange(history.lost_race_to, holder) != holder)
+    return;
+  broken(job.uid, time,
+         "a time that waited " + format_duration(now - time) +
+             " under the policy all is skipped for concurrency");
+}
+
+void Promises::check_miss(const store::MissCommand& miss) const {
+  const Instant last = get_time(miss.last());
+  if (miss.reason() == LedgerRow::PAUSED && last > resumed_at_)
+    broken(miss.uid(), last, "a time after the last resume is recorded as paused");
+  if (miss.reason() == LedgerRow::RESTORED && last > restored_at_)
+    broken(miss.uid(), last, "a time after the last restore is recorded as restored");
+}
+
+void Promises::check_backfill_run(const std::string& payload) {
+  const auto run = decode<store::BackfillRunCommand>(payload);
+  const Instant time = get_time(run.scheduled_at());
+  backfill_groups_.insert(run.group());
+  if (time <= std::exchange(backfilled_[{run.uid(), run.id()}], time))
+    broken(run.uid(), time, "a backfill repeats a time, or runs it out of order");
+}
+
+void Promises::check_deadlines(Instant now) const {
+  for (const model::Job& job : all_jobs(reader_)) {
+    check_progress(job, now);
+    // A node whose clock lags sets a deadline that has already passed.
+    if (time_.now() - jobs_.at(job.uid).deadline_set_at < kPromptly) continue;
+    const auto row = decode<store::JobState>(*must(reader_.get(store::keys::state(job.uid))));
+    if (job.expect_success_within > Duration(0) && !job.is_success_overdue &&
+        now - get_time(row.success_deadline()) > kPromptly)
+      broken(job.uid, now, "a missing success is not reported");
+  }
+  const state::OpenWork work = must(state::list_open_work(reader_));
+  for (const store::OpenGroup& run : work.groups) {
+    const Duration limit = must(state::find_job(reader_, run.uid()))->max_run_time;
+    const Instant launched = Instant::from_unix_nanos(run.group());
+    if (limit > Duration(0) && !run.is_outdated() && now - launched > limit + kPromptly)
+      broken(run.uid(), launched, "a run outlasts max_run_time");
+  }
+}
+
+// A due time may wait only while some job that can block it is active.
+void Promises::check_progress(const model::Job& job, Instant now) const {
+  if (job.next.is_zero() || now - job.next <= job.wait_for_node + kPromptly) return;
+  for (const model::Job& other : all_jobs(reader_)) {
+    const bool is_rival = other.uid == job.uid || (!job.concurrency_key.empty() &&
+                                                   other.concurrency_key == job.concurrency_key);
+    const Duration idle = time_.now() - jobs_.at(other.uid).changed_at;
+    if (is_rival && (other.open_groups > 0 || idle <= other.wait_for_node + kPromptly)) return;
+  }
+  broken(job.uid, job.next, "a due time waits although nothing blocks it");
+}
+
+void Promises::check_nothing_queued() const {
+  for (const model::Job& job : all_jobs(reader_)) {
+    const state::LedgerPage ledger = must(state::list_ledger(reader_, job.uid, 0, UINT64_MAX));
+    const auto row = std::ranges::find_if(ledger.rows, is_still_queued);
+    if (row != ledger.rows.end())
+      broken(job.uid, get_time(row->first()), "the ledger shows a time as queued forever");
+  }
+}
+
+std::optional<std::string> Promises::find_unfinished_backfill() const {
+  for (const store::Backfill& backfill : must(state::list_running_backfills(reader_))) {
+    const auto job = must(state::find_job(reader_, backfill.uid()));
+    if (!job || can_find_node(*job)) return backfill.ShortDebugString();
+  }
+  return std::nullopt;
+}
+
+}  // namespace dkron::sim
