@@ -96,6 +96,26 @@ TEST_P(CatchUpTest, a_queued_time_goes_before_the_backlog_of_a_pause) {
   EXPECT_EQ(dispatched(), expected);
 }
 
+TEST_P(CatchUpTest, a_backlog_takes_its_place_in_the_queue_behind_another_job) {
+  add_job("a", "till");
+  add_job("b", "till");
+  lack_node_until(31);
+  pass_until(33);
+  EXPECT_EQ(bench_.state("a").is_queued() || bench_.state("b").is_queued(),
+            std::string_view(GetParam()) == "queue");
+}
+
+TEST_P(CatchUpTest, a_queued_run_that_waits_for_nothing_does_not_block_the_backlog) {
+  add_job("a");
+  store::JobState restored = bench_.state("a");
+  restored.set_is_queued(true);
+  bench_.store.batch().put(store::keys::state(restored.uid()), restored.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  lack_node_until(31);
+  pass_until(32);
+  EXPECT_THAT(dispatched(), ElementsAre(10));
+}
+
 INSTANTIATE_TEST_SUITE_P(Concurrency, CatchUpTest, testing::Values("forbid", "queue"));
 
 }  // namespace

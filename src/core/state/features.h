@@ -4,8 +4,8 @@
 // minimum over all Raft members, and the committed version never decreases. Three rules keep a
 // cluster of mixed builds consistent:
 //
-//   1. A command is proposed only from the version listed for it in command_table.cpp.
-//   2. A job field is accepted only from the version listed for it in features.cpp.
+//   1. A command is proposed only from the version listed for it in its subject.cpp.
+//   2. A job field is accepted only from the version listed for it in job_fields.inc.
 //   3. An apply rule that changes branches on the committed version, never on the build.
 //
 // docs/internals/formats.md lists what each version adds.

@@ -1,6 +1,6 @@
 // Write: a replicated command that a client asks for, on its way to the leader.
 //
-// Any command that command_table.cpp opens to clients travels this way, from the API through the
+// Any command that its subject.cpp opens to clients travels this way, from the API through the
 // forwarding server to the leader, so a new one needs no code in between. The client fills in what
 // it knows, and the command's `prepare` function adds the rest on the leader. A plain value.
 #pragma once

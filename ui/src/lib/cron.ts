@@ -1,5 +1,5 @@
 // Schedule expressions, as far as the page needs to understand them: to put them into words and to
-// estimate the load to come. What really runs is decided by the server (src/cron).
+// estimate the load to come. What really runs is decided by the server (src/lib/cron).
 
 export interface Field {
   isStar: boolean;

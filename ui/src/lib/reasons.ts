@@ -1,5 +1,5 @@
 // Why an instant that was due had no run of its own, and what one can do. The names are those of
-// state::reason_name (src/state).
+// state::reason_name (src/core/state).
 import type { LedgerRow } from '../api/types';
 
 interface Reason {

@@ -165,6 +165,8 @@ Result<void> show_difference(const Path& before, const Path& after,
     const state::RowKind& kind = *state::find_row_kind(prefix);
     if (kind.restore == state::Restore::Merged) {
       print_line("  " + std::string(kind.json_name) + ": the current ones are kept");
+      if (meta.cluster_id != present.meta.cluster_id)
+        print_difference("added, unless that cluster was restored here before", objects.added);
       continue;
     }
     print_line("  " + std::string(kind.json_name) + ":");
