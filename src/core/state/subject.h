@@ -32,7 +32,7 @@ enum class Owner { None, Job, JobOnce };
 struct RestoredRow {
   std::string_view key;
   std::string value;
-  std::uint64_t index = 0;     // Of the entry that restores it.
+  std::uint64_t index = 0;  // Of the entry that restores it.
   ClusterVersion version = kFirstClusterVersion;
   std::uint64_t used_uid = 0;  // The highest uid that the row reserves.
 };

@@ -1,4 +1,4 @@
-"""The grpc executor against a real Go server (grpc_server.go). Its settings are tested in src/extensions/executor/grpc."""
+"""The grpc executor against a real Go server (grpc_server.go). Its settings are tested in grpc_test.cpp."""
 
 import base64
 import itertools

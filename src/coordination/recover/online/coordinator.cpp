@@ -181,17 +181,17 @@ void Coordinator::diff(const std::string& server, std::function<void(Result<JobD
 void Coordinator::merge(const std::string& server, std::vector<std::string> jobs, OnServer done) {
   find_sides(server, [this, jobs = std::move(jobs), done = std::move(done)](Result<Sides> sides) {
     if (!sides) return done(fail(sides.error()));
-    compare(*sides, [this, jobs, done,
-                     leader = sides->leader_address](const Result<JobDiff>& diff) {
-      if (!diff) return done(fail(diff.error()));
-      auto selected = select_for_merge(*diff, jobs);
-      if (!selected) return done(fail(selected.error()));
-      services_.client.submit(leader, state::RestoreJobs{std::move(*selected)},
-                              [done, name = diff->fenced_server](const Result<void>& saved) {
-                                if (!saved) return done(fail(saved.error()));
-                                done(name);
-                              });
-    });
+    compare(
+        *sides, [this, jobs, done, leader = sides->leader_address](const Result<JobDiff>& diff) {
+          if (!diff) return done(fail(diff.error()));
+          auto selected = select_for_merge(*diff, jobs);
+          if (!selected) return done(fail(selected.error()));
+          services_.client.submit(leader, state::RestoreJobs{std::move(*selected)},
+                                  [done, name = diff->fenced_server](const Result<void>& saved) {
+                                    if (!saved) return done(fail(saved.error()));
+                                    done(name);
+                                  });
+        });
   });
 }
 

@@ -18,14 +18,14 @@ bool is_readable_secret_row(std::string_view key, std::string_view value) {
 // A row that cannot be decoded is kept without a value, so that it fails only its own runs.
 Result<secrets::SecretTable> load_secret_table(const store::Reader& reader) {
   secrets::SecretTable table;
-  DK_TRY(
-      reader.scan(kSecretRows, store::keys::end_of(kSecretRows),
-                  [&table](std::string_view key, std::string_view value) {
-                    if (key == kSecretUsageKey) return true;
-                    update_secret_table(
-                        {std::string(key.substr(kSecretRows.size())), std::string(value)}, &table);
-                    return true;
-                  }));
+  DK_TRY(reader.scan(kSecretRows, store::keys::end_of(kSecretRows),
+                     [&table](std::string_view key, std::string_view value) {
+                       if (key == kSecretUsageKey) return true;
+                       update_secret_table(
+                           {std::string(key.substr(kSecretRows.size())), std::string(value)},
+                           &table);
+                       return true;
+                     }));
   return table;
 }
 
