@@ -11,6 +11,11 @@ add_dependencies(dkron_commit dkron_find_commit)
 dkron_library(cli COLD OMIT main.cpp
   DEPS dkron_agent dkron_archive dkron_commit dkron_dkron4 dkron_jobfile dkron_migrate dkron_simulate)
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # At -Og, GCC loses track of an empty optional that is moved.
+  target_compile_options(dkron_cli PRIVATE -Wno-maybe-uninitialized)
+endif()
+
 add_executable(dkron main.cpp)
 # Of a template that several units instantiate, the linker keeps the first copy. That must be an optimised one.
 get_property(hot_objects GLOBAL PROPERTY DKRON_HOT_OBJECTS)
