@@ -102,7 +102,9 @@ void FencingWitness::on_automatic_reset(const recover::Inspection& log, std::uin
   const auto named = plan.order.followers.find(name);
   if (named == plan.order.followers.end() || log.recovery_epoch != plan.order.recovery_epoch)
     fail(name + " is reset, but the plan did not name it");
-  const recover::Inspection& planned = plan.survivors.at(name).report;
+  // A plan does not list a server that has been adopted and has received nothing yet.
+  const recover::Inspection planned =
+      plan.survivors.contains(name) ? plan.survivors.at(name).report : recover::Inspection();
   if (log.last_index != named->second ||
       (log.last_index == planned.last_index && log.last_term != planned.last_term))
     fail(name + " is reset, but its log has changed since the plan");

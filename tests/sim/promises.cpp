@@ -113,6 +113,7 @@ void Promises::check_launch(const store::LaunchCommand& launch, const store::Lau
   JobHistory& history = jobs_[job->uid];
   const Instant time = get_time(launch.instant());
   const Duration delay = get_time(launch.now()) - time;
+  if (history.backlog_until > time + delay) history.backlog_until = {};  // The clock went back.
   if (time_.now() - history.edited_at > kEditDelay) {
     const bool lacks_node =
         answer.reason() == LedgerRow::NO_TARGET || answer.reason() == LedgerRow::DRAINED;

@@ -55,7 +55,7 @@ void Simulation::crash_for_a_while(Seat& seat) {
   crash_server(seat);
   const Duration down =
       any_duration(random_, milliseconds(100), random_.below(2) == 0 ? seconds(5) : minutes(4));
-  time_.after(down, [this, &seat] { start_server(seat); });
+  time_.after(is_troubled_ ? down : seconds(1), [this, &seat] { start_server(seat); });
 }
 
 void Simulation::stop_for_a_while(Seat& seat) {
