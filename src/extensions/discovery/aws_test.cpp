@@ -62,7 +62,7 @@ TEST(AwsInstances, are_an_error_when_the_answer_is_odd) {
   EXPECT_FALSE(parse_aws_instances(deep, AwsAddressType::PrivateV4, 1));
 }
 
-TEST(cloud::AwsCredentials, are_read_from_a_profile) {
+TEST(AwsCredentials, are_read_from_a_profile) {
   const std::string text =
       "# mine\r\n[default]\naws_access_key_id = A\naws_secret_access_key=s=1\n"
       "[ other ]\nregion = x\naws_access_key_id=B\naws_secret_access_key = t\n"
