@@ -143,8 +143,15 @@ void LeaderControl::propose_for_job(raft::Command command, const std::string& na
           [this, name, done = std::move(done)](const Result<std::string>& payload) {
             if (!payload) return done(fail(payload.error()));
             store::JobAnswer answer;
-            if (payload->empty() || !answer.ParseFromString(*payload)) return read_job(name, done);
-            done(model::to_job(answer.definition(), answer.state()));
+            if (!payload->empty() && answer.ParseFromString(*payload))
+              return done(model::to_job(answer.definition(), answer.state()));
+            read_job(name, [done](Result<model::Job> job) {
+              if (job || job.error().code == ErrorCode::NotFound) return done(std::move(job));
+              // Any other code would tell the caller that nothing was done.
+              done(fail(ErrorCode::OutcomeUnknown,
+                        "the change was saved, but the job could not be read back: " +
+                            job.error().message));
+            });
           });
 }
 

@@ -1,0 +1,33 @@
+#include "roles/leader/control.h"
+
+#include "core/runner/test_support.h"
+
+namespace dkron::leader {
+namespace {
+
+TEST(LeaderControl, a_committed_write_is_not_refused_when_its_job_cannot_be_read_back) {
+  runner::testing_support::Leader leader;
+  // The log does not keep a response of this size for a repeated proposal.
+  store::JobDefinition job = runner::testing_support::job_named("a");
+  job.set_owner(std::string(state::kRememberedPayloadBytes, 'o'));
+  leader.bench.set_job(job);
+  runner::GroupIds groups(leader.clock);
+  const executor::Registry executors;
+  const cluster::PeerTable peers(leader.clock, "global");
+  LeaderControl control(
+      {leader.services(), groups, executors, peers, [] { return true; }, nullptr, nullptr});
+  Result<model::Job> response;
+  control.submit(state::ToggleJob{"a"}, [&](Result<model::Job> got) { response = std::move(got); });
+  leader.work();
+
+  ASSERT_TRUE(leader.bench.try_apply(leader.proposals.at(0).commands));
+  leader.workers.is_busy = true;
+  leader.commit();
+
+  EXPECT_TRUE(leader.bench.definition("a").disabled());
+  ASSERT_FALSE(response);
+  EXPECT_EQ(response.error().code, ErrorCode::OutcomeUnknown);
+}
+
+}  // namespace
+}  // namespace dkron::leader
