@@ -62,6 +62,7 @@ Result<void> trim_backfilled(Txn& txn, std::uint64_t uid, std::size_t keep) {
   DK_ASSIGN(const auto runs, list_backfilled_runs(txn.batch(), uid));
   if (runs.size() <= keep) return {};
   std::vector<std::pair<std::int64_t, Instant>> by_launch;
+  by_launch.reserve(runs.size());
   for (const auto& [time, run] : runs) by_launch.emplace_back(run.group(), time);
   std::ranges::sort(by_launch);
   by_launch.resize(runs.size() - keep);
