@@ -5,6 +5,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
+#include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -51,6 +52,8 @@ void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
     const auto kind = static_cast<state::Kind>(entry.commands[i].kind);
     const std::string& payload = entry.commands[i].payload;
     if (kind == state::Kind::Miss) check_miss(decode<store::MissCommand>(payload));
+    if (kind == state::Kind::FinishRestore)
+      forget_future(get_time(decode<store::FinishRestoreCommand>(payload).decided_until()));
     if (kind == state::Kind::BackfillRun) check_backfill_run(payload);
     if (kind == state::Kind::Launch) {
       check_launch(decode<store::LaunchCommand>(payload),
@@ -107,6 +110,16 @@ void Promises::on_change(const state::StateReplaced& /*change*/) {
   }
 }
 
+// A restore assumes that times far ahead of its clock were launched by a wrong one.
+void Promises::forget_future(Instant now) {
+  for (auto& [uid, history] : jobs_) {
+    auto& started = history.started;
+    if (restored_at_ - now > state::kClockBack ||
+        (!started.empty() && *started.rbegin() - now > state::kClockBack))
+      started.erase(started.upper_bound(now), started.end());
+  }
+}
+
 void Promises::check_launch(const store::LaunchCommand& launch, const store::LaunchAnswer& answer) {
   const auto job = must(state::find_job(reader_, launch.uid()));
   if (!job) return;
@@ -125,7 +138,6 @@ void Promises::check_launch(const store::LaunchCommand& launch, const store::Lau
   }
   if (answer.reason() == LedgerRow::QUEUED) history.queued = time;
   if (!answer.launched()) return;
-  launched_groups_.insert(launch.group());
   history.delay = delay;
 }
 
@@ -146,10 +158,9 @@ void Promises::check_catch_up(const model::Job& job, const store::LaunchCommand&
       broken(job.uid, time, "a time that waited overtakes an older one");
   }
   if (answer.reason() != LedgerRow::CONCURRENCY) return;
-  // A run that the scheduler did not launch can be committed just before the launch, but only once.
-  const std::int64_t holder = must(state::find_outcome(reader_, job.uid, time))->blocked_by();
-  if (!launched_groups_.contains(holder) && std::exchange(history.lost_race_to, holder) != holder)
-    return;
+  // Below version 9, a conflicting run can be committed just before the launch.
+  const auto cluster = decode<store::ClusterState>(*must(reader_.get(store::keys::kCluster)));
+  if (launch.waits_for_conflicts() && state::cluster_version_of(cluster) < 9) return;
   broken(job.uid, time,
          "a time that waited " + format_duration(now - time) +
              " under the policy all is skipped for concurrency");

@@ -62,9 +62,9 @@ class Promises {
     Instant queued;         // The scheduled time that was queued last.
     Instant backlog_until;  // When the latest catch-up began.
     Duration delay{0};      // Of the latest launch.
-    std::int64_t lost_race_to = 0;
   };
 
+  void forget_future(Instant now);
   void check_launch(const store::LaunchCommand& launch, const store::LaunchAnswer& answer);
   void check_catch_up(const model::Job& job, const store::LaunchCommand& launch,
                       const store::LaunchAnswer& answer);
@@ -82,7 +82,6 @@ class Promises {
   Instant restored_at_;
   store::DrainedNodes drained_;
   std::set<std::pair<std::uint64_t, std::int64_t>> opened_;  // Job and group.
-  std::set<std::int64_t> launched_groups_;
   std::set<std::int64_t> backfill_groups_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, Instant> backfilled_;  // By job and backfill.
   std::uint64_t catch_ups_ = 0;

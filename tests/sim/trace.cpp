@@ -14,7 +14,7 @@ void trace_job(const Entry& entry, Duration now, const std::string& name, std::u
     const std::unique_ptr<google::protobuf::Message> message(info.prototype->New());
     message->ParseFromString(entry.commands[i].payload);
     const std::string text = std::string(info.name) + " " + message->ShortDebugString() + " ";
-    if (text.find('"' + name + '"') == text.npos &&
+    if (name != "*" && text.find('"' + name + '"') == text.npos &&
         text.find(" uid: " + std::to_string(uid) + " ") == text.npos)
       continue;
     const raft::Outcome& outcome = entry.outcomes[i];

@@ -158,6 +158,11 @@ void Witness::read_command(const raft::Command& command, const raft::Outcome& ou
       results_.try_emplace(done.uid(), get_time(done.now()));
       break;
     }
+    case state::Kind::CancelRuns: {
+      const auto cancel = decode<store::CancelRunsCommand>(command.payload);
+      if (cancel.has_now()) results_.try_emplace(cancel.uid(), get_time(cancel.now()));
+      break;
+    }
     case state::Kind::SetNext:
       on_set_next(decode<store::SetNextCommand>(command.payload), outcome);
       break;

@@ -9,6 +9,7 @@
 #include "core/scheduler/plan.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "lib/base/try.h"
 
 namespace dkron::runner {
 namespace {
@@ -22,12 +23,10 @@ Result<std::vector<model::Job>> read_blocked_jobs(const store::Reader& reader,
                                                   const model::Job& job) {
   std::vector<model::Job> jobs{job};
   if (job.concurrency_key.empty()) return jobs;
-  const auto keyed = state::read_keyed_jobs(reader, job.concurrency_key);
-  if (!keyed) return fail(keyed.error());
-  for (const std::uint64_t uid : keyed->uids()) {
-    auto other = state::find_job(reader, uid);
-    if (!other) return fail(other.error());
-    if (*other && uid != job.uid) jobs.push_back(std::move(**other));
+  DK_ASSIGN(const auto keyed, state::read_keyed_jobs(reader, job.concurrency_key));
+  for (const std::uint64_t uid : keyed.uids()) {
+    DK_ASSIGN(auto other, state::find_job(reader, uid));
+    if (other && uid != job.uid) jobs.push_back(std::move(*other));
   }
   return jobs;
 }
@@ -35,11 +34,10 @@ Result<std::vector<model::Job>> read_blocked_jobs(const store::Reader& reader,
 // The longest of the recent runs and a quarter more. Nullopt: the job has not run yet.
 Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
                                                     const model::Job& job) {
-  const auto runs = state::list_runs(reader, job.uid);
-  if (!runs) return fail(runs.error());
+  DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
   std::optional<Duration> longest;
   std::size_t counted = 0;
-  for (auto run = runs->rbegin(); run != runs->rend() && counted < kRunsForEstimate; ++run) {
+  for (auto run = runs.rbegin(); run != runs.rend() && counted < kRunsForEstimate; ++run) {
     if (!run->has_node || run->length == Duration(0)) continue;
     longest =
         std::max(longest.value_or(Duration(0)), std::min<Duration>(run->length, hours(24 * 365)));
@@ -61,19 +59,16 @@ Duration default_gap(const model::Job& job, const TimeZone& server_zone) {
 
 Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
                                            const TimeZone& server_zone, Instant now) {
-  const auto pause = state::read_scheduler_pause(reader);
-  if (!pause) return fail(pause.error());
-  if (*pause) return "the scheduler to be resumed";
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
+  if (pause) return "the scheduler to be resumed";
   if (job.concurrency.empty() || job.concurrency == "allow") return "";
-  const auto blocked = read_blocked_jobs(reader, job);
-  if (!blocked) return fail(blocked.error());
-  if (std::ranges::any_of(*blocked, [](const model::Job& one) { return one.open_groups > 0; }))
+  DK_ASSIGN(const auto blocked, read_blocked_jobs(reader, job));
+  if (std::ranges::any_of(blocked, [](const model::Job& one) { return one.open_groups > 0; }))
     return "a run in progress to finish";
-  const auto length = estimate_run_length(reader, job);
-  if (!length) return fail(length.error());
-  for (const model::Job& one : *blocked) {
+  DK_ASSIGN(const auto length, estimate_run_length(reader, job));
+  for (const model::Job& one : blocked) {
     if (one.next.is_zero()) continue;
-    const Duration needed = *length ? **length : default_gap(one, server_zone);
+    const Duration needed = length ? *length : default_gap(one, server_zone);
     if (one.next - now >= needed) continue;
     const Duration shown =
         needed < seconds(10) ? needed - needed % milliseconds(10) : needed - needed % seconds(1);

@@ -9,6 +9,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::runner {
 
@@ -84,24 +85,20 @@ void Backfiller::step(std::uint64_t uid) {
 
 Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std::uint64_t uid,
                                                const TimeZone& zone, Instant now) {
-  auto job = state::find_job(reader, uid);
-  if (!job) return fail(job.error());
-  auto backfill = state::find_backfill(reader, uid);
-  if (!backfill) return fail(backfill.error());
-  if (!*job || !*backfill || !state::has_pending(**backfill)) return Next{};
-  Next next{true, std::move(**job), std::move(**backfill)};
+  DK_ASSIGN(auto job, state::find_job(reader, uid));
+  DK_ASSIGN(auto backfill, state::find_backfill(reader, uid));
+  if (!job || !backfill || !state::has_pending(*backfill)) return Next{};
+  Next next{true, std::move(*job), std::move(*backfill)};
   const bool may_overlap = next.job.concurrency.empty() || next.job.concurrency == "allow";
   const std::uint32_t parallel = may_overlap ? next.backfill.request().parallel() : 1;
   const std::uint32_t running = state::running_of(next.backfill);
   if (running >= parallel) return next;
-  const auto obstacle = find_backfill_obstacle(reader, next.job, zone, now);
-  if (!obstacle) return fail(obstacle.error());
-  if (!obstacle->empty()) return next;
-  const auto times = state::read_backfill_times(reader, uid);
-  if (!times) return fail(times.error());
+  DK_ASSIGN(const auto obstacle, find_backfill_obstacle(reader, next.job, zone, now));
+  if (!obstacle.empty()) return next;
+  DK_ASSIGN(const auto times, state::read_backfill_times(reader, uid));
   for (std::size_t i = next.backfill.launched();
-       i < times->size() && running + next.times.size() < parallel; ++i)
-    next.times.push_back((*times)[i]);
+       i < times.size() && running + next.times.size() < parallel; ++i)
+    next.times.push_back(times[i]);
   return next;
 }
 

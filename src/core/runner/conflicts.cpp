@@ -1,7 +1,9 @@
 #include "core/runner/conflicts.h"
 
+#include "core/state/runs/rules.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 
 namespace dkron::runner {
 namespace {
@@ -11,16 +13,13 @@ Result<void> add_conflicts_with(const store::Reader& reader, const model::Job& j
                                 std::uint64_t uid, Conflicts* conflicts) {
   namespace keys = store::keys;
   DK_ASSIGN(const auto row, state::read_message<store::JobState>(reader, keys::state(uid)));
-  conflicts->versions[uid] = row.version();
   bool is_by_node = job.concurrency_scope == "node" && uid != job.uid;
   if (is_by_node) {
     DK_ASSIGN(const auto other, state::find_job_definition(reader, row.name()));
     is_by_node = other && other->concurrency_scope == "node";
   }
-  // The turn of a queued run is a follow-up with a negative group.
-  DK_ASSIGN(const bool has_turn,
-            state::has_rows(reader, keys::follow_up(uid, INT64_MIN), keys::follow_up(uid, 0)));
-  conflicts->is_everywhere |= has_turn;
+  DK_ASSIGN(const auto turns, state::read_turns(reader, uid));
+  conflicts->is_everywhere |= !turns.empty();
   return state::scan_prefix<store::OpenGroup>(reader, keys::groups_of(uid),
                                               [&](std::string_view, const auto& run) {
                                                 conflicts->is_everywhere |= !is_by_node;
@@ -34,12 +33,8 @@ Result<void> add_conflicts_with(const store::Reader& reader, const model::Job& j
 
 Result<void> add_conflicts_with_others(const store::Reader& reader, const model::Job& job,
                                        Conflicts* conflicts) {
-  for (const std::string& key :
-       {std::string(store::keys::kDeletedRunsByName) + job.name,
-        std::string(store::keys::kDeletedRunsByKey) + job.concurrency_key}) {
-    DK_ASSIGN(const auto runs_of_deleted_jobs, reader.get(key));
-    conflicts->is_everywhere |= runs_of_deleted_jobs.has_value();
-  }
+  DK_ASSIGN(const auto deleted, state::find_deleted_rivals(reader, model::to_definition(job)));
+  conflicts->is_everywhere |= !deleted.list().empty();
   DK_ASSIGN(const auto jobs, state::read_keyed_jobs(reader, job.concurrency_key));
   for (const std::uint64_t uid : jobs.uids()) {
     if (uid != job.uid) DK_TRY(add_conflicts_with(reader, job, uid, conflicts));

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "core/runner/leader_fixture.h"
+#include "domain/model/run_limit.h"
 
 namespace dkron::runner {
 namespace {
@@ -114,6 +115,22 @@ TEST_F(JobOptionsTest, the_failure_limit_records_the_times_that_were_waiting_fro
   pass_until(200);
   EXPECT_EQ(rows().back(), "120+1 edited");
   EXPECT_EQ(model::get_time(bench_.ledger("a").front().last()), at(kStart + 135));
+}
+
+TEST_F(JobOptionsTest, max_run_time_that_disables_a_job_records_the_times_due_since_the_launch) {
+  job_.set_stop_on_failure(true);
+  job_.set_retries(1);
+  bench_.raise_version(9);
+  save(job_);
+  ASSERT_TRUE(bench_.launch("a", 10).launched());
+  bench_.finish("a", 10, false);
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(bench_.definition("a").uid());
+  cancel.set_by(model::name_run_limit(seconds(30)));
+  model::set_time(cancel.mutable_now(), at(kStart + 40));
+  ASSERT_EQ(bench_.apply(state::Kind::CancelRuns, cancel).code, ErrorCode::Ok);
+  EXPECT_TRUE(bench_.definition("a").disabled());
+  EXPECT_EQ(model::get_time(bench_.ledger("a").front().last()), at(kStart + 40));
 }
 
 TEST_F(JobOptionsTest, a_missing_success_is_reported_once_for_each_period_without_one) {

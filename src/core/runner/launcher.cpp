@@ -150,7 +150,7 @@ void Launcher::on_change(const state::JobDeleted& change) {
 }
 
 void Launcher::on_change(const state::SchedulerChanged& change) {
-  if (change.state.revision() <= pauses_.revision()) return;
+  if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause() || !scheduler_.is_running()) return;
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
@@ -265,7 +265,10 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       std::ranges::max(steps, {}, &Step::count).count > kRecountLimit)
     steps.pop_back();
   const Step& last = steps.back();
-  if (last.is_launch && waits_for_conflicts(summary, planned, last, now)) return;
+  if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)
+    catch_up_.add_backlog(*planned.job, last.first);
+  const auto limit = last.is_launch ? catch_up_.wait_limit(*planned.job, last, now) : std::nullopt;
+  if (limit && waits_for_conflicts(summary, planned, *limit, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
@@ -283,13 +286,13 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     if (step.is_launch) {
       store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
       command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
+      command.set_waits_for_conflicts(limit.has_value());
       add_nodes(services_.nodes, services_.random, *planned.job, targets, &command);
       commands->push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
       entry.targets = targets;
       entry.time = step.first;
       entry.proposed_at = now;
-      if (!planned.job->concurrency_key.empty()) launching_.insert(summary.uid);
     } else {
       commands->push_back(miss_command(summary, step, now));
     }
@@ -299,14 +302,10 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
 
 // If it returns true, it has arranged for the job to be planned again.
 bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                                   const Step& launch, Instant now) {
+                                   Instant limit, Instant now) {
   const model::Job& job = *planned.job;
-  if (!CatchUp::applies_to(job)) return false;
-  if (state::find_pause(pauses_, launch.first) != nullptr) catch_up_.add_backlog(job, launch.first);
-  const std::optional<Instant> limit = catch_up_.wait_limit(job, launch, now);
-  if (!limit) return false;
   if (summary.is_running) {
-    put_off(job.uid, *limit);  // The end of the run changes the job.
+    put_off(job.uid, limit);  // The end of the run changes the job.
   } else if (!planned.conflicts) {
     load({job.uid});
   } else if (is_blocked(job, *planned.conflicts)) {
@@ -319,13 +318,6 @@ bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Plann
 
 bool Launcher::is_blocked(const model::Job& job, const Conflicts& conflicts) const {
   if (conflicts.is_everywhere) return true;
-  // Another job with the same key may have been launched since the conflicts were read.
-  for (const auto& [uid, version] : conflicts.versions) {
-    state::JobSummary other;
-    if (launching_.contains(uid) ||
-        (services_.index.find(uid, &other) && other.is_running && other.version > version))
-      return true;
-  }
   if (conflicts.nodes.empty()) return false;
   const auto matching = other_nodes(services_.nodes, services_.random, job);
   return !matching.empty() && std::ranges::all_of(matching, [&](const state::RunTarget& target) {
@@ -380,10 +372,7 @@ void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending>
   services_.propose(
       std::move(commands),
       [this, pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        for (const Pending& p : pending) {
-          admission_.unreserve(p.targets);
-          launching_.erase(p.uid);
-        }
+        for (const Pending& p : pending) admission_.unreserve(p.targets);
         on_outcome(pending, outcomes);
       },
       false);
@@ -416,6 +405,8 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       }
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
+    if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch && scheduler_.is_running())
+      put_off(p.uid, services_.clock.wall() + kNodePollInterval);
   }
   retry_timer_->cancel();
   for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);

@@ -99,8 +99,8 @@ class Launcher {
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
-  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                           const scheduler::Step& launch, Instant now);
+  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant limit,
+                           Instant now);
   bool is_blocked(const model::Job& job, const Conflicts& conflicts) const;
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
@@ -115,7 +115,6 @@ class Launcher {
   Admission admission_;
   ReplayPace replays_;
   CatchUp catch_up_;
-  std::unordered_set<std::uint64_t> launching_;  // Jobs with a concurrency key, until the commit.
   std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
   // Were held back since their last outcome; with their tickets.

@@ -37,6 +37,15 @@ TEST_F(PauseTest, the_policy_decides_at_resume_and_only_paused_times_get_that_re
   EXPECT_EQ(rows(), (Texts{"-15+2 superseded", "5+2 paused", "25+1 paused run", "35+1  run"}));
 }
 
+TEST_F(PauseTest, a_pause_and_a_resume_in_one_entry_leave_the_scheduler_running) {
+  start("allow", 5);
+  ASSERT_TRUE(bench_.try_apply(
+      {state::make_command(state::Kind::PauseScheduler, store::PauseSchedulerCommand()),
+       state::make_command(state::Kind::ResumeScheduler, store::ResumeSchedulerCommand())}));
+  pass_until(6);
+  EXPECT_EQ(rows(), Texts{"5+1  run"});
+}
+
 TEST_F(PauseTest, a_resume_that_skips_launches_nothing_that_was_due) {
   start("allow", 5);
   bench_.pause(0);

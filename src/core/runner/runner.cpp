@@ -28,13 +28,14 @@ Command about(const TimeLimits::Key& run) {
   return command;
 }
 
-raft::Command cancel(const TimeLimits::Key& run, Duration length) {
+raft::Command cancel(const TimeLimits::Key& run, Duration length, Instant now) {
   auto command = about<store::CancelRunsCommand>(run);
   command.set_by(model::name_run_limit(length));
+  model::set_time(command.mutable_now(), now);
   return state::make_command(state::Kind::CancelRuns, command);
 }
 
-raft::Command tell_too_long(const TimeLimits::Key& run, Duration) {
+raft::Command tell_too_long(const TimeLimits::Key& run, Duration, Instant) {
   return state::make_command(state::Kind::TooLong, about<store::TooLongCommand>(run));
 }
 
@@ -282,7 +283,7 @@ void Runner::on_change(const state::FollowUpOpened& change) {
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {
-  if (change.state.revision() <= pauses_.revision()) return;
+  if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause()) return;
   for (const store::FollowUp& turn : std::exchange(paused_turns_, {})) start_children(turn);

@@ -60,7 +60,7 @@ void TimeLimits::look() {
 
 void TimeLimits::propose(const Key& key, Duration length) {
   services_.propose(
-      {make_command_(key, length)},
+      {make_command_(key, length, services_.clock.wall())},
       [this, key, length](const Result<std::vector<raft::Outcome>>& outcomes) {
         // Refused: it is over, or was done before.
         if (!outcomes) set(key, {services_.clock.steady() + kAgain, length});

@@ -24,7 +24,7 @@ class TimeLimits {
 
   // Of the job its uid; group and node.
   using Key = std::tuple<std::uint64_t, std::int64_t, std::string>;
-  using MakeCommand = raft::Command (*)(const Key&, Duration length);
+  using MakeCommand = raft::Command (*)(const Key&, Duration length, Instant now);
 
   TimeLimits(const Services& services, Duration model::Job::*length, MakeCommand make_command)
       : services_(services),

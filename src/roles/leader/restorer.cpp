@@ -8,6 +8,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "storage/store/generations.h"
 #include "storage/store/row_bytes.h"
 
@@ -40,27 +41,27 @@ std::function<void(Result<raft::Outcome>)> without_answer(OnDone done) {
 }
 
 Result<void> check_rows(const store::Reader& now, std::uint64_t id, std::uint64_t pages) {
-  const auto restore = state::read_restore(now);
-  if (!restore) return fail(restore.error());
-  if (restore->finished_id() == id) return {};
-  if (restore->id() != id || restore->pages() != pages) {
-    return fail(ErrorCode::Conflict, restore->id() != id
+  DK_ASSIGN(const auto restore, state::read_restore(now));
+  if (restore.finished_id() == id) return {};
+  if (restore.id() != id || restore.pages() != pages) {
+    return fail(ErrorCode::Conflict, restore.id() != id
                                          ? "this restore was aborted, or replaced by another one"
                                          : "wrong number of snapshot pages: received " +
-                                               std::to_string(restore->pages()) + ", expected " +
+                                               std::to_string(restore.pages()) + ", expected " +
                                                std::to_string(pages));
   }
-  const store::GenerationReader beside(now, restore->generation());
-  const auto report = state::check_state(beside, TimeZone::local());
-  if (!report) return fail(report.error());
-  if (report->problems.empty()) return {};
+  const store::GenerationReader beside(now, restore.generation());
+  DK_ASSIGN(const auto report, state::check_state(beside, TimeZone::local()));
+  if (report.problems.empty()) return {};
   return fail(ErrorCode::InvalidArgument,
-              "the snapshot cannot be restored: " + report->problems.front());
+              "the snapshot cannot be restored: " + report.problems.front());
 }
 
 // An outcome far ahead of the clock is of a clock that was wrong.
-Instant newest_outcome(const state::JobIndex& index, Instant now) {
+Instant newest_outcome(const store::Reader& reader, const state::JobIndex& index, Instant now) {
   Instant newest;
+  const auto cluster = state::read_cluster(reader);
+  if (cluster && state::cluster_version_of(*cluster) >= 9) return newest;  // The rule finds it.
   index.visit([&](const state::JobSummary& job) {
     if (job.last_instant - now <= state::kClockBack) newest = std::max(newest, job.last_instant);
   });
@@ -131,7 +132,8 @@ void Restorer::check(std::uint64_t id, std::uint64_t pages, OnDone done) {
       [this, id, pages, done, store = &services_.store, index = &services_.index,
        now = services_.clock.wall(), post = services_.loop.poster()] {
         auto checked = check_rows(*store->snapshot(), id, pages);
-        post([this, id, done, checked, found = Checked{pages, newest_outcome(*index, now)}] {
+        post([this, id, done, checked,
+              found = Checked{pages, newest_outcome(store->reader(), *index, now)}] {
           if (checked) {
             finish(id, found, done);
           } else {

@@ -48,11 +48,8 @@ Result<bool> has_no_rival(Txn& txn, const store::JobDefinition& definition,
   if (deleted.list_size() > 0) return false;
   DK_ASSIGN(const auto rivals, rivals_of(txn, definition, state));
   for (const FoundJob& rival : rivals) {
-    // The row of a turn has a negative group; see open_turn().
-    DK_ASSIGN(const bool has_turn,
-              has_rows(txn.batch(), store::keys::follow_up(rival.state.uid(), INT64_MIN),
-                       store::keys::follow_up(rival.state.uid(), 0)));
-    if (has_turn || rival.state.is_queued() || rival.state.open_groups() > 0) return false;
+    DK_ASSIGN(const auto turns, read_turns(txn.batch(), rival.state.uid()));
+    if (!turns.empty() || rival.state.is_queued() || rival.state.open_groups() > 0) return false;
   }
   return true;
 }

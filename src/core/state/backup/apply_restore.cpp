@@ -106,7 +106,30 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
   return close_group(txn, *definition, group, &*state);
 }
 
+// The latest scheduled time that may have run. Outcomes far ahead of `now` had a wrong clock.
+Result<Instant> find_decided_until(Txn& txn, const store::RestoreState& restore, Instant now) {
+  Instant latest = now;
+  const auto add = [&](const store::Time& time) {
+    if (get_time(time) - now <= kClockBack) latest = std::max(latest, get_time(time));
+    return true;
+  };
+  add(restore.decided_until());
+  DK_TRY(txn.read<store::Time>(kDeletedUntilKey).map(add));
+  DK_TRY(scan_prefix<store::JobState>(txn.batch(), "s/",
+                                      [&](auto, auto job) { return add(job.last_instant()); }));
+  return latest;
+}
+
 }  // namespace
+
+Result<void> remember_deleted_outcomes(Txn& txn, std::uint64_t uid) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto job, txn.read<store::JobState>(keys::state(uid)));
+  DK_ASSIGN(const auto latest, txn.read<store::Time>(kDeletedUntilKey));
+  if (version >= 9 && get_time(job.last_instant()) > get_time(latest))
+    txn.put(kDeletedUntilKey, job.last_instant());
+  return {};
+}
 
 Result<Outcome> apply_begin_restore(Txn& txn, const store::BeginRestoreCommand& command) {
   DK_ASSIGN(auto restore, txn.read<store::RestoreState>(keys::kRestore));
@@ -191,7 +214,10 @@ Result<Outcome> apply_finish_restore(Txn& txn, const store::FinishRestoreCommand
   give_up(&restore);
   restore.add_doomed(old_generation);
   restore.set_finished_id(command.id());
+  DK_ASSIGN(const Instant latest,
+            find_decided_until(txn, restore, get_time(command.decided_until())));
   *restore.mutable_decided_until() = command.decided_until();
+  if (cluster_version_of(cluster_state) >= 9) set_time(restore.mutable_decided_until(), latest);
   txn.put(keys::kRestore, restore);
   txn.batch().put(store::kGenerationKey, store::generation_value(generation));
   txn.publish(StateReplaced{});

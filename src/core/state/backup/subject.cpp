@@ -41,6 +41,7 @@ Subject backup_subject() {
   };
   subject.rows = {
       {.prefix = store::keys::kRestore, .restore = Restore::NotArchived},
+      {.prefix = kDeletedUntilKey, .restore = Restore::NotArchived},
   };
   subject.check = check_generations;
   return subject;

@@ -1,6 +1,7 @@
 // Commands about definitions (spec engine 2.3, rest-api 11).
 #include <algorithm>
 
+#include "core/state/backup/rules.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/jobs/job_versions.h"
 #include "core/state/jobs/rules.h"
@@ -158,6 +159,7 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
 
 Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   const std::uint64_t uid = definition.uid();
+  DK_TRY(remember_deleted_outcomes(txn, uid));
   for (const RowKind* kind : row_kinds()) {
     std::string key(kind->prefix);
     keys::append_u64(&key, uid);

@@ -165,6 +165,17 @@ void wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
   if (root) *state->mutable_queued_root() = *root;
 }
 
+Result<std::vector<store::FollowUp>> read_turns(const store::Reader& reader, std::uint64_t uid) {
+  std::vector<store::FollowUp> turns;
+  DK_TRY(scan_rows<store::FollowUp>(reader, keys::follow_up(uid, INT64_MIN),
+                                    keys::follow_up(uid, 0),
+                                    [&turns](std::string_view, store::FollowUp&& turn) {
+                                      turns.push_back(std::move(turn));
+                                      return true;
+                                    }));
+  return turns;
+}
+
 void stop_waiting(store::JobState* state) {
   state->set_is_queued(false);
   state->clear_queue_ticket();

@@ -61,6 +61,21 @@ class Admission : public testing::Test {
   std::int64_t last_group_ = 1'000;
 };
 
+TEST_F(Admission, a_launch_that_waits_for_conflicts_is_refused_and_stays_due) {
+  bench_.raise_version(9);
+  add("a", "forbid", "db");
+  add("b", "forbid", "db");
+  ASSERT_TRUE(bench_.launch("a", 10).launched());
+  bench_.aim_at("b", 11);
+  store::LaunchCommand launch = bench_.launch_of("b", 11);
+  launch.set_waits_for_conflicts(true);
+  EXPECT_EQ(bench_.apply(Kind::Launch, launch).code, ErrorCode::Canceled);
+  EXPECT_TRUE(bench_.ledger("b").empty());
+  bench_.finish("a", 10, true);
+  EXPECT_EQ(bench_.apply(Kind::Launch, launch).code, ErrorCode::Ok);
+  EXPECT_EQ(bench_.ledger("b").at(0).outcome(), LedgerRow::LAUNCHED);
+}
+
 TEST_F(Admission, jobs_with_one_key_exclude_each_other) {
   add("a", "forbid", "db");
   add("b", "forbid", "db");

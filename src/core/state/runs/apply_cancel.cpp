@@ -72,6 +72,7 @@ Result<void> cancel_retry(Txn& txn, const store::CancelRunsCommand& command,
 }  // namespace
 
 Result<Outcome> apply_cancel_runs(Txn& txn, const store::CancelRunsCommand& command) {
+  txn.result_time() = model::get_time(command.now());
   DK_ASSIGN(auto found, txn.find_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *found;

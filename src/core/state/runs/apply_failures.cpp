@@ -46,7 +46,7 @@ void count_run(Txn& txn, const store::JobDefinition& definition, const store::Op
   state->set_consecutive_failures(state->consecutive_failures() + 1);
   if (state->consecutive_failures() < limit) return;
   txn.failing_jobs().push_back(definition.uid());
-  // A cancellation carries no time, so the run's launch is the latest that is known.
+  // For a command without a time, the run's launch is the latest that is known.
   if (txn.result_time().is_zero()) txn.result_time() = Instant::from_unix_nanos(group.group());
 }
 

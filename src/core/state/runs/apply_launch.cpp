@@ -162,6 +162,10 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
   DK_ASSIGN(auto admission, admit(txn, definition, state, instant, others, &targets));
   if (lacks_node(admission.reason) && command.is_drained()) admission.reason = LedgerRow::DRAINED;
   const LedgerRow::Reason reason = admission.reason;
+  if (reason == LedgerRow::CONCURRENCY && command.waits_for_conflicts()) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= 9) return refuse(ErrorCode::Canceled, "a conflicting run is in progress");
+  }
 
   LedgerRow row = row_of(admission, command.instant(), command.now());
   move_on(&state, command.instant(), command.next(), command.has_next());

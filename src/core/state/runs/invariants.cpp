@@ -19,12 +19,8 @@ Result<std::set<Instant>> find_waiting_times(const store::Reader& reader,
                                              const store::JobState& state) {
   std::set<Instant> times;
   if (state.is_queued()) times.insert(get_time(state.queued_instant()));
-  DK_TRY(scan_rows<store::FollowUp>(reader, store::keys::follow_up(state.uid(), INT64_MIN),
-                                    store::keys::follow_up(state.uid(), 0),
-                                    [&](std::string_view, const auto& turn) {
-                                      times.insert(get_time(turn.queued_instant()));
-                                      return true;
-                                    }));
+  DK_ASSIGN(const auto turns, read_turns(reader, state.uid()));
+  for (const store::FollowUp& turn : turns) times.insert(get_time(turn.queued_instant()));
   return times;
 }
 

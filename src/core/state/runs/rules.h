@@ -43,6 +43,8 @@ Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
                         const std::vector<RunTarget>& others, std::vector<RunTarget>* targets);
 void wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
                    const std::optional<store::Root>& root, store::JobState* state);
+// The queued runs of a job whose turn has come.
+Result<std::vector<store::FollowUp>> read_turns(const store::Reader& reader, std::uint64_t uid);
 void stop_waiting(store::JobState* state);
 Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
 Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState* held);
