@@ -31,7 +31,7 @@ endif()
 # NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
 set(CMAKE_C_FLAGS_RELEASE "-O2")
-set(DKRON_COLD_OPTIONS "$<$<CONFIG:Release>:-Og>" CACHE STRING "Optimisation of cold code; see dkron_library")
+set(DKRON_COLD_OPTIONS "$<$<CONFIG:Release,RelWithDebInfo>:-Og>" CACHE STRING "Optimisation of cold code; see dkron_library")
 if(DKRON_SANITIZE OR DKRON_FUZZ)
   # What a report needs are the lines of its stacks; compiles in 60 % of the time of -O2 -g.
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")

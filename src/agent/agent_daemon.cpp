@@ -1,9 +1,8 @@
 #include "agent/agent_daemon.h"
 
-#include <charconv>
-
 #include "lib/base/log.h"
 #include "lib/base/random.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::agent {
 
@@ -73,9 +72,7 @@ void AgentDaemon::look_for_servers() {
 
 void AgentDaemon::belong_to(const std::string& cluster_id) {
   cluster_id_ = cluster_id;
-  std::uint64_t id = 0;
-  std::from_chars(cluster_id_.data(), cluster_id_.data() + cluster_id_.size(), id);
-  core_.own_runs().set_cluster_id(id);
+  core_.own_runs().set_cluster_id(leading_number(cluster_id_));
   core_.refresh_tags();
 }
 

@@ -1,7 +1,6 @@
 #include "coordination/cluster/bootstrap_relay.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "coordination/cluster/server_tags.h"
 #include "lib/base/log.h"

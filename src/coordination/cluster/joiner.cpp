@@ -7,6 +7,7 @@
 #include "coordination/cluster/server_tags.h"
 #include "extensions/discovery/discovery.h"
 #include "lib/base/log.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::cluster {
 namespace {
@@ -25,9 +26,7 @@ constexpr int kRejoinRounds = 44;
 
 // "[a b]"
 std::string listed(const std::vector<std::string>& texts) {
-  std::string list;
-  for (const std::string& text : texts) list += (list.empty() ? "" : " ") + text;
-  return "[" + list + "]";
+  return "[" + joined(texts, " ") + "]";
 }
 
 }  // namespace

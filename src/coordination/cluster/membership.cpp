@@ -1,12 +1,12 @@
 #include "coordination/cluster/membership.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "coordination/cluster/joiner.h"
 #include "coordination/cluster/server_tags.h"
 #include "lib/base/log.h"
+#include "lib/base/text/numbers.h"
 #include "storage/raft/node.h"
 
 namespace dkron::cluster {
@@ -28,15 +28,8 @@ model::Member shown(const gossip::Member& member) {
   return row;
 }
 
-std::uint64_t number_in_tag(const gossip::Tags& tags, std::string_view key) {
-  const std::string text = tag_of(tags, key);
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
 std::uint64_t epoch_of(const gossip::Tags& tags) {
-  return number_in_tag(tags, kRecoveryEpochTag);
+  return leading_number(tag_of(tags, kRecoveryEpochTag));
 }
 
 // Of the same cluster, so others may go on speaking of it.

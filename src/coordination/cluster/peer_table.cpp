@@ -1,25 +1,18 @@
 #include "coordination/cluster/peer_table.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "coordination/cluster/server_tags.h"
 #include "domain/model/unicode.h"
 #include "lib/base/log.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/net/http/http.h"
 
 namespace dkron::cluster {
 namespace {
-
-template <class Number>
-Number number_of(const std::string& text) {
-  Number number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
 
 Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   Peer peer;
@@ -27,11 +20,11 @@ Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   peer.status = member.status;
   peer.rpc_address = peer.told_address = tag_of(tags, "rpc_addr");
   peer.is_server = tag_of(tags, "server") == "true";
-  peer.journal = number_of<std::uint64_t>(tag_of(tags, kLedgerTag));
+  peer.journal = leading_number<std::uint64_t>(tag_of(tags, kLedgerTag));
   peer.leaves_for_good = tags.contains(std::string(kLeavingTag));
   peer.is_draining = tags.contains(std::string(kDrainingTag));
   peer.is_stalled = tags.contains(std::string(kStalledTag));
-  peer.expect = number_of<int>(tag_of(tags, "expect"));
+  peer.expect = leading_number<int>(tag_of(tags, "expect"));
   peer.cluster_id = tag_of(tags, kClusterIdTag);
   peer.recovery_epoch = tag_of(tags, kRecoveryEpochTag);
   peer.max_version = max_version_of(tags);
@@ -126,7 +119,7 @@ std::string tag_of(const gossip::Tags& tags, std::string_view key) {
 }
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags) {
-  return std::max(number_of<state::ClusterVersion>(tag_of(tags, kMaxVersionTag)),
+  return std::max(leading_number<state::ClusterVersion>(tag_of(tags, kMaxVersionTag)),
                   state::kFirstClusterVersion);
 }
 
@@ -283,10 +276,7 @@ bool PeerTable::is_first_server(const std::string& name) const {
 
 bool PeerTable::has_epoch(std::uint64_t recovery_epoch) const {
   return std::ranges::any_of(alive_servers(), [recovery_epoch](const Peer* peer) {
-    std::uint64_t epoch = 0;
-    const std::string& text = peer->recovery_epoch;
-    std::from_chars(text.data(), text.data() + text.size(), epoch);
-    return epoch >= recovery_epoch;
+    return leading_number(peer->recovery_epoch) >= recovery_epoch;
   });
 }
 

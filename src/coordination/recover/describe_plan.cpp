@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "coordination/recover/plan.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::recover {
 namespace {
@@ -11,10 +12,7 @@ std::string entries(std::uint64_t number) {
 }
 
 std::string names_of(const std::vector<raft::Server>& servers) {
-  std::string text;
-  for (const raft::Server& server : servers) {
-    text += (text.empty() ? "" : ", ") + server.node_name;
-  }
+  const std::string text = joined(servers, ", ", &raft::Server::node_name);
   return text.empty() ? "none" : text;
 }
 

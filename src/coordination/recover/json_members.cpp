@@ -1,6 +1,6 @@
 #include "coordination/recover/json_members.h"
 
-#include <charconv>
+#include "lib/base/text/numbers.h"
 
 namespace dkron::recover {
 
@@ -39,11 +39,9 @@ std::uint64_t Members::number(std::string_view name) {
 
 std::uint64_t Members::big_number(std::string_view name) {
   const std::string digits = text(name);
-  std::uint64_t number = 0;
-  const char* end = digits.data() + digits.size();
-  const auto [behind, error] = std::from_chars(digits.data(), end, number);
-  if (error != std::errc() || behind != end) complain(name, "a decimal number in a string");
-  return number;
+  const auto number = whole_number(digits);
+  if (!number) complain(name, "a decimal number in a string");
+  return number.value_or(0);
 }
 
 bool Members::flag(std::string_view name) {

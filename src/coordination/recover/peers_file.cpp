@@ -22,20 +22,9 @@ struct Entry {
   bool non_voter = false;
 };
 
-std::string_view kind_word(const JsonValue& value) {
-  switch (value.kind()) {
-    case ValueKind::Map: return "object";
-    case ValueKind::List: return "array";
-    case ValueKind::String: return "string";
-    case ValueKind::Boolean: return "bool";
-    case ValueKind::Null: return "null";
-    default: return "number";
-  }
-}
-
 tl::unexpected<Error> wrong_type(std::string_view text, const JsonValue& value,
                                  std::string_view into) {
-  return invalid("json: cannot unmarshal " + std::string(kind_word(value)) + " into Go " +
+  return invalid("json: cannot unmarshal " + std::string(kind_name(value)) + " into Go " +
                  std::string(into) + " (" + position_in(text, value.offset_in(text)).to_string() +
                  ")");
 }

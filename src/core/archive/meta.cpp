@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "domain/model/jobs/job_json.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::archive {
 namespace {
@@ -16,18 +17,9 @@ tl::unexpected<Error> unreadable(const std::string& why) {
   return fail(ErrorCode::Corrupt, "meta.json " + why);
 }
 
-const json::value* member(const json::object& object, std::string_view name) {
-  return object.if_contains(name);
-}
-
-std::string text_of(const json::object& object, std::string_view name) {
-  const json::value* value = member(object, name);
-  return value != nullptr && value->is_string() ? std::string(value->as_string()) : "";
-}
-
 // Numbers above 2^53 are written as texts.
 bool read_number(const json::object& object, std::string_view name, std::uint64_t* number) {
-  const json::value* value = member(object, name);
+  const json::value* value = object.if_contains(name);
   if (value == nullptr) return false;
   if (value->is_int64() && value->as_int64() >= 0) {
     *number = static_cast<std::uint64_t>(value->as_int64());
@@ -40,7 +32,7 @@ bool read_number(const json::object& object, std::string_view name, std::uint64_
 }
 
 Result<std::vector<raft::Server>> read_servers(const json::object& object) {
-  const json::value* value = member(object, "servers");
+  const json::value* value = object.if_contains("servers");
   if (value == nullptr || !value->is_array() || value->get_array().size() > kServersLimit) {
     return unreadable("lists no servers");
   }
@@ -49,10 +41,10 @@ Result<std::vector<raft::Server>> read_servers(const json::object& object) {
     if (!item.is_object()) return unreadable("lists a server that is not a JSON object");
     const json::object& entry = item.get_object();
     raft::Server server;
-    server.node_name = text_of(entry, "id");
+    server.node_name = codec::string_of(entry, "id");
     server.id = raft::server_id(server.node_name);
-    server.address = text_of(entry, "address");
-    const json::value* voter = member(entry, "voter");
+    server.address = codec::string_of(entry, "address");
+    const json::value* voter = entry.if_contains("voter");
     server.is_voter = voter != nullptr && voter->is_bool() && voter->get_bool();
     servers.push_back(std::move(server));
   }
@@ -107,10 +99,10 @@ Result<Meta> parse_meta(std::string_view text) {
     if (!read_number(object, name, number))
       return unreadable(std::string("has no valid ") + name + " field");
   }
-  const auto time = parse_rfc3339(text_of(object, "time"));
+  const auto time = parse_rfc3339(codec::string_of(object, "time"));
   if (!time) return unreadable("has no valid time field");
   meta.time = *time;
-  meta.version = text_of(object, "version");
+  meta.version = codec::string_of(object, "version");
   auto servers = read_servers(object);
   if (!servers) return fail(servers.error());
   meta.servers = std::move(*servers);

@@ -12,6 +12,7 @@
 #include "lib/base/text/base64.h"
 #include "lib/cloud/aws_credentials.h"
 #include "lib/cloud/aws_service.h"
+#include "lib/net/http/http.h"
 
 namespace dkron::archive {
 namespace {
@@ -102,7 +103,7 @@ Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
     to_sign.query.append(to_sign.query.empty() ? "" : "&")
         .append(name)
         .append("=")
-        .append(cloud::encode_for_aws(value));
+        .append(net::percent_encode(value));
   }
   net::FetchOptions options;
   options.method = request.method;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/archive/sha256.h"
+#include "lib/base/try.h"
 
 namespace dkron::archive {
 namespace {
@@ -43,24 +44,24 @@ Result<std::string> send_upload_parts(S3Client& client, const std::string& key,
   std::string list = "<CompleteMultipartUpload>";
   for (std::size_t number = 1; !part.empty(); ++number) {
     if (number > kS3PartLimit) return fail(ErrorCode::TooLarge, "the file exceeds 78 GiB");
-    const auto sent = client.send(
-        {"PUT", key, {{"partNumber", std::to_string(number)}, {"uploadId", id}}, std::move(part)});
-    if (!sent) return fail(sent.error());
+    DK_ASSIGN(const auto sent,
+              client.send({"PUT",
+                           key,
+                           {{"partNumber", std::to_string(number)}, {"uploadId", id}},
+                           std::move(part)}));
     list += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", number,
-                        net::find_header(sent->headers, "ETag"));
-    auto next = read_next();
-    if (!next) return next;
-    part = std::move(*next);
+                        net::find_header(sent.headers, "ETag"));
+    DK_ASSIGN(auto next, read_next());
+    part = std::move(next);
   }
   return list + "</CompleteMultipartUpload>";
 }
 
 Result<void> upload_in_parts(S3Client& client, const std::string& key, std::string first,
                              const ReadPart& read_next) {
-  const auto begun = client.send({"POST", key, {{"uploads", ""}}});
-  if (!begun) return fail(begun.error());
+  DK_ASSIGN(const auto begun, client.send({"POST", key, {{"uploads", ""}}}));
   pugi::xml_document document;
-  if (!document.load_buffer(begun->body.data(), begun->body.size())) document.reset();
+  if (!document.load_buffer(begun.body.data(), begun.body.size())) document.reset();
   const std::string id = document.document_element().child_value("UploadId");
   if (id.empty()) return fail(ErrorCode::Corrupt, "the response has no upload ID");
   const auto completed = send_upload_parts(client, key, id, std::move(first), read_next)
@@ -89,16 +90,14 @@ Result<void> check_object(S3Client& client, const std::string& key, const std::s
 }
 
 Result<void> upload_and_check(S3Client& client, const Path& file, const std::string& key) {
-  const auto fd = open_file(file, O_RDONLY);
-  if (!fd) return fail(fd.error());
+  DK_ASSIGN(const auto fd, open_file(file, O_RDONLY));
   Sha256 hash;
-  const ReadPart read_next = [&] { return read_upload_part(fd->get(), file, hash); };
-  auto first = read_next();
-  if (!first) return fail(first.error());
+  const ReadPart read_next = [&] { return read_upload_part(fd.get(), file, hash); };
+  DK_ASSIGN(auto first, read_next());
   const Result<void> sent =
-      first->size() < kS3PartBytes
-          ? client.send({"PUT", key, {}, std::move(*first)}).map([](const auto&) {})
-          : upload_in_parts(client, key, std::move(*first), read_next);
+      first.size() < kS3PartBytes
+          ? client.send({"PUT", key, {}, std::move(first)}).map([](const auto&) {})
+          : upload_in_parts(client, key, std::move(first), read_next);
   return sent ? check_object(client, key, hash.hex()) : sent;
 }
 
@@ -161,13 +160,12 @@ Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S
 
 Result<void> remove_old_objects(S3Client& client, const config::S3Location& prefix,
                                 std::size_t keep, const Path& newest) {
-  auto files = list_objects(client, prefix);
-  if (!files) return fail(files.error());
-  std::erase_if(*files, [&newest](const SnapshotFile& file) {
+  DK_ASSIGN(auto files, list_objects(client, prefix));
+  std::erase_if(files, [&newest](const SnapshotFile& file) {
     return !is_automatic_snapshot(file.path) || file.path.filename() == newest;
   });
-  for (std::size_t i = 0; i + keep <= files->size() && i < files->size(); ++i) {
-    const config::S3Location old = prefix.child((*files)[i].path.filename());
+  for (std::size_t i = 0; i + keep <= files.size() && i < files.size(); ++i) {
+    const config::S3Location old = prefix.child(files[i].path.filename());
     if (const auto removed = client.send({"DELETE", old.key}); !removed)
       return s3_failure("delete", old, removed.error());
   }

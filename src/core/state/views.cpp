@@ -8,6 +8,7 @@
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
+#include "lib/base/text/lists.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -339,9 +340,7 @@ Result<store::Recoveries> read_recoveries(const store::Reader& reader) {
 }
 
 std::string describe(const store::Recovery& recovery) {
-  std::string before;
-  for (const std::string& name : recovery.old_voters())
-    before += (before.empty() ? "" : ", ") + name;
+  const std::string before = joined(recovery.old_voters());
   std::string text = "recovered from an outage at " +
                      format_rfc3339(get_time(recovery.at()).floor_seconds()) + " (" +
                      recovery.way() + (recovery.by().empty() ? "" : ", " + recovery.by()) +

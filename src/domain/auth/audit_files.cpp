@@ -22,12 +22,6 @@ std::string spool_frame(const store::AuditBatch& batch) {
   return frame;
 }
 
-Result<void> append_to_file(const Path& path, std::string_view bytes) {
-  const auto file = open_file(path, O_WRONLY | O_CREAT | O_APPEND);
-  if (!file) return fail(file.error());
-  return write_all(file->get(), bytes, path);
-}
-
 }  // namespace
 
 AuditFiles::~AuditFiles() {

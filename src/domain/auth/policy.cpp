@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "lib/codec/json.h"
 
 namespace dkron::auth {
@@ -26,13 +28,12 @@ class PolicyReader {
 
   Result<Policy> read(const JsonValue& root) {
     policy_.text = text_;
-    auto read = each_field(root, "a policy", [this](const JsonValue& key, const JsonValue& value) {
+    DK_TRY(each_field(root, "a policy", [this](const JsonValue& key, const JsonValue& value) {
       if (key.text() == "path") return each_rule(value, &PolicyReader::read_path_rule);
       if (key.text() != "job") return unknown_field(key, R"("path" and "job")");
       policy_.jobs.emplace();
       return each_rule(value, &PolicyReader::read_job_rule);
-    });
-    if (!read) return fail(read.error());
+    }));
     for (const PathRule& rule : policy_.paths) {
       if (!policy_.jobs || !is_job_path(rule.path.text())) continue;
       policy_.warnings.push_back("the rule for " + rule.path.text() +
@@ -57,7 +58,7 @@ class PolicyReader {
     for (const auto [key, value] : object) {
       if (!seen.insert(key.text()).second)
         return error_at(key, go::quote(key.text()) + " appears twice");
-      if (auto visited = visit(key, value); !visited) return visited;
+      DK_TRY(visit(key, value));
     }
     return {};
   }
@@ -82,7 +83,7 @@ class PolicyReader {
     const auto add = [globs](Glob glob) { globs->push_back(std::move(glob)); };
     if (!value.is(ValueKind::List)) return read_glob(value).map(add);
     for (const codec::JsonEntry entry : value) {
-      if (auto added = read_glob(entry.value).map(add); !added) return added;
+      DK_TRY(read_glob(entry.value).map(add));
     }
     return {};
   }
@@ -96,8 +97,7 @@ class PolicyReader {
         *bits |= bit(found - names.begin());
         continue;
       }
-      std::string known;
-      for (const std::string_view name : names) known.append(known.empty() ? "" : ", ") += name;
+      const std::string known = joined(names);
       return error_at(entry.value, "unknown capability " + go::quote(entry.value.text()) +
                                        "; this kind of rule has " + known);
     }
@@ -159,12 +159,11 @@ Result<Policy> parse_policy(std::string_view json) {
   if (const auto position = find_invalid_utf8(json))
     return invalid(position->to_string() + ": the policy is not valid UTF-8");
   std::size_t offset = 0;
-  const auto root = codec::read_json_value(json, &offset, kDepthLimit);
-  if (!root) return fail(root.error());
-  if (!*root) return invalid("the policy is empty");
+  DK_ASSIGN(const auto root, codec::read_json_value(json, &offset, kDepthLimit));
+  if (!root) return invalid("the policy is empty");
   if (offset < json.size())
     return invalid(position_in(json, offset).to_string() + ": unexpected text after the policy");
-  return PolicyReader(json).read(**root);
+  return PolicyReader(json).read(*root);
 }
 
 Result<void> check_policy_name(std::string_view name) {

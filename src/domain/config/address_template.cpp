@@ -13,6 +13,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::config {
 namespace {
@@ -24,12 +25,8 @@ using Words = std::vector<std::string>;  // A function's name and its arguments.
 
 std::vector<std::string> split(std::string_view text, char separator) {
   std::vector<std::string> parts;
-  for (;;) {
-    const std::size_t at = text.find(separator);
-    parts.emplace_back(go::trim_space(text.substr(0, at)));
-    if (at == text.npos) return parts;
-    text.remove_prefix(at + 1);
-  }
+  for (const auto part : split_at(text, separator)) parts.emplace_back(go::trim_space(part));
+  return parts;
 }
 
 // The stages between the bars. Texts stand in double quotes with escapes, or in backquotes.

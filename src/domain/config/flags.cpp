@@ -7,10 +7,6 @@
 namespace dkron::config {
 namespace {
 
-tl::unexpected<Error> usage_error(std::string message) {
-  return fail(ErrorCode::InvalidArgument, std::move(message));
-}
-
 const Option* find_flag(std::span<const Option> options, std::string_view name) {
   const auto found = std::find_if(options.begin(), options.end(),
                                   [&](const Option& o) { return o.is_flag && o.name == name; });
@@ -20,9 +16,8 @@ const Option* find_flag(std::span<const Option> options, std::string_view name) 
 // Duration flags carry their name inside Go's text; every other type has the text of its parser.
 Result<void> check_flag(const Option& option, const std::string& value) {
   if (auto checked = check_value(option.type, value); !checked) {
-    return usage_error("invalid argument " + go::quote(value) + " for \"--" +
-                       std::string(option.name) + "\" flag: " + checked.error().message +
-                       value_hint(option.type));
+    return invalid("invalid argument " + go::quote(value) + " for \"--" + std::string(option.name) +
+                   "\" flag: " + checked.error().message + value_hint(option.type));
   }
   return {};
 }
@@ -65,13 +60,13 @@ Result<Flags> parse_flags(std::span<const std::string> arguments, std::span<cons
       return flags;
     }
     if (argument[1] != '-') {
-      return usage_error("unknown shorthand flag: '" + argument.substr(1, 1) + "' in " + argument);
+      return invalid("unknown shorthand flag: '" + argument.substr(1, 1) + "' in " + argument);
     }
     const auto equals = argument.find('=');
     const std::string name = argument.substr(2, equals == std::string::npos ? equals : equals - 2);
-    if (name.empty() || name[0] == '-') return usage_error("bad flag syntax: " + argument);
+    if (name.empty() || name[0] == '-') return invalid("bad flag syntax: " + argument);
     const Option* option = find_flag(options, name);
-    if (option == nullptr) return usage_error("unknown flag: --" + name);
+    if (option == nullptr) return invalid("unknown flag: --" + name);
     std::string value;
     if (equals != std::string::npos) {
       value = argument.substr(equals + 1);
@@ -80,7 +75,7 @@ Result<Flags> parse_flags(std::span<const std::string> arguments, std::span<cons
     } else if (i + 1 < arguments.size()) {
       value = arguments[++i];
     } else {
-      return usage_error("flag needs an argument: --" + name);
+      return invalid("flag needs an argument: --" + name);
     }
     if (auto checked = check_flag(*option, value); !checked) return fail(checked.error());
     flags.given[name].push_back(std::move(value));

@@ -4,6 +4,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::config {
 namespace {
@@ -36,11 +37,9 @@ std::string_view without_quotes(std::string_view text) {
 // Unlike in flags, quotes mean nothing between the commas: `provider=k8s label_selector="a=b"`.
 List split_at_commas(std::string_view text) {
   List items;
-  while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view item = without_quotes(go::trim_space(text.substr(0, comma)));
+  for (const std::string_view part : split_at(text, ',')) {
+    const std::string_view item = without_quotes(go::trim_space(part));
     if (!item.empty()) items.emplace_back(item);
-    text.remove_prefix(std::min(comma + 1, text.size()));
   }
   return items;
 }

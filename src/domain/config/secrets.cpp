@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "domain/config/option.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::config {
 namespace {
@@ -76,16 +77,6 @@ bool is_public_value(std::string_view setting, std::string_view value) {
   return std::ranges::count(kPublicTextSettings, setting) > 0;
 }
 
-std::vector<std::string> split_setting_items(std::string_view text) {
-  std::vector<std::string> items;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    if (end > 0) items.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return items;
-}
-
 }  // namespace
 
 std::string mask_value(std::string_view setting, std::string_view value) {
@@ -95,7 +86,7 @@ std::string mask_value(std::string_view setting, std::string_view value) {
 MaskedSettings mask_settings(const std::map<std::string, std::string>& values) {
   MaskedSettings masked;
   for (const auto& [name, text] : values) {
-    std::vector<std::string> items = split_setting_items(text);
+    std::vector<std::string> items = split_nonempty(text, '\n');
     // An item can span lines, so one secret line masks the whole setting.
     const bool is_public = std::ranges::all_of(
         items, [&setting = name](const auto& item) { return is_public_value(setting, item); });

@@ -1,7 +1,7 @@
 #include "extensions/discovery/aws.h"
 
 #include "lib/base/clock.h"
-#include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/cloud/aws_credentials.h"
 #include "lib/cloud/aws_signature.h"
 
@@ -57,10 +57,9 @@ Result<AwsListing> make_aws_listing(cloud::CloudSession* session) {
   if (key.empty() || value.empty()) {
     return session->failed(ErrorCode::InvalidArgument, "tag_key and tag_value are required");
   }
-  const auto type = read_type(*session);
-  if (!type) return fail(type.error());
+  DK_ASSIGN(const auto type, read_type(*session));
   AwsListing listing;
-  listing.type = *type;
+  listing.type = type;
   auto region = cloud::find_aws_region(session);
   if (!region) return fail(std::move(region.error()));
   listing.region = std::move(*region);
@@ -93,9 +92,8 @@ Result<AddressPage> ask_aws_page(const cloud::CloudSession& session, const AwsLi
       request.body};
   request.headers = cloud::sign_aws_request(to_sign, listing.credentials, listing.region, "ec2",
                                             system_clock().wall());
-  const auto body = session.fetch(request);
-  if (!body) return fail(body.error());
-  auto instances = parse_aws_instances(*body, listing.type, port);
+  DK_ASSIGN(const auto body, session.fetch(request));
+  auto instances = parse_aws_instances(body, listing.type, port);
   if (!instances) return session.failed(instances.error().code, instances.error().message);
   return instances;
 }
@@ -108,10 +106,9 @@ Result<Addresses> aws_provider(const Query& query) {
 
 Result<Addresses> find_aws_instances(const Query& query, const cloud::Environment& environment) {
   cloud::CloudSession session("discover-aws", query, environment);
-  const auto listing = make_aws_listing(&session);
-  if (!listing) return fail(listing.error());
+  DK_ASSIGN(const auto listing, make_aws_listing(&session));
   return collect_pages(session, [&](const std::string& page) {
-    return ask_aws_page(session, *listing, page, query.default_port);
+    return ask_aws_page(session, listing, page, query.default_port);
   });
 }
 

@@ -5,6 +5,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::discovery {
@@ -92,10 +93,9 @@ Result<std::string> find_token(cloud::CloudSession* session, const AzureCloud& c
   const std::string secret =
       session->setting("secret_access_key", {"ARM_CLIENT_SECRET", "AZURE_CLIENT_SECRET"});
   session->add_secret(secret);
-  const auto body = secret.empty() ? ask_identity(*session, cloud, client)
-                                   : log_in(session, cloud, client, secret);
-  if (!body) return fail(body.error());
-  const auto answer = codec::parse_object(*body);
+  DK_ASSIGN(const auto body, secret.empty() ? ask_identity(*session, cloud, client)
+                                            : log_in(session, cloud, client, secret));
+  const auto answer = codec::parse_object(body);
   std::string token(codec::find_text(answer ? &*answer : nullptr, "access_token"));
   if (token.empty()) return session->failed(ErrorCode::Corrupt, "the response contains no token");
   session->add_secret(token);
@@ -137,10 +137,9 @@ Result<AzureListing> make_azure_listing(cloud::CloudSession* session) {
   auto token = find_token(session, *cloud);
   if (!token) return fail(std::move(token.error()));
   listing.token = std::move(*token);
-  const auto subscription = find_subscription(*session);
-  if (!subscription) return fail(subscription.error());
+  DK_ASSIGN(const auto subscription, find_subscription(*session));
   listing.first_path =
-      without_slash(listing.manager.path) + "/subscriptions/" + net::encode_segment(*subscription);
+      without_slash(listing.manager.path) + "/subscriptions/" + net::encode_segment(subscription);
   if (has_set) {
     listing.first_path += "/resourceGroups/" + net::encode_segment(group) +
                           "/providers/Microsoft.Compute/virtualMachineScaleSets/" +
@@ -166,9 +165,8 @@ Result<AddressPage> ask_azure_page(const cloud::CloudSession& session, const Azu
   cloud::CloudRequest request{.what = "error listing network interfaces",
                               .url = listing.manager.origin + path};
   request.headers = {{"Authorization", "Bearer " + listing.token}};
-  const auto body = session.fetch(request);
-  if (!body) return fail(body.error());
-  auto interfaces = parse_azure_interfaces(*body, listing.tag_name, listing.tag_value, port);
+  DK_ASSIGN(const auto body, session.fetch(request));
+  auto interfaces = parse_azure_interfaces(body, listing.tag_name, listing.tag_value, port);
   if (!interfaces) return session.failed(interfaces.error().code, interfaces.error().message);
   return interfaces;
 }
@@ -181,10 +179,9 @@ Result<Addresses> azure_provider(const Query& query) {
 
 Result<Addresses> find_azure_interfaces(const Query& query, const cloud::Environment& environment) {
   cloud::CloudSession session("discover-azure", query, environment);
-  const auto listing = make_azure_listing(&session);
-  if (!listing) return fail(listing.error());
+  DK_ASSIGN(const auto listing, make_azure_listing(&session));
   return collect_pages(session, [&](const std::string& page) {
-    return ask_azure_page(session, *listing, page, query.default_port);
+    return ask_azure_page(session, listing, page, query.default_port);
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "extensions/discovery/discovery.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/cloud/google_token.h"
 #include "lib/codec/json_fields.h"
 
@@ -74,9 +75,8 @@ Result<AddressPage> ask_page(const cloud::CloudSession& session, const GceFilter
   cloud::CloudRequest request{.what = "error listing instances", .url = url};
   if (!page.empty()) request.url += "&pageToken=" + net::encode_query(page);
   request.headers = {{"Authorization", "Bearer " + token}};
-  const auto body = session.fetch(request);
-  if (!body) return fail(body.error());
-  auto instances = parse_gce_instances(*body, filter, port);
+  DK_ASSIGN(const auto body, session.fetch(request));
+  auto instances = parse_gce_instances(body, filter, port);
   if (!instances) return session.failed(instances.error().code, instances.error().message);
   return instances;
 }
@@ -96,22 +96,21 @@ Result<Addresses> gce_provider(const Query& query) {
 
 Result<Addresses> find_gce_instances(const Query& query, const cloud::Environment& environment) {
   cloud::CloudSession session("discover-gce", query, environment);
-  const auto filter = read_filter(session);
-  if (!filter) return fail(filter.error());
+  DK_ASSIGN(const auto filter, read_filter(session));
   std::string project = session.setting("project_name");
-  const auto access = cloud::find_google_access(
-      &session, {.scope = "https://www.googleapis.com/auth/compute.readonly",
-                 .needs_project = project.empty(),
-                 .hint = "credentials_file is required outside Google Cloud"});
-  if (!access) return fail(access.error());
-  if (project.empty()) project = access->project;
+  DK_ASSIGN(const auto access,
+            cloud::find_google_access(
+                &session, {.scope = "https://www.googleapis.com/auth/compute.readonly",
+                           .needs_project = project.empty(),
+                           .hint = "credentials_file is required outside Google Cloud"}));
+  if (project.empty()) project = access.project;
   if (project.empty()) {
     return session.failed(ErrorCode::InvalidArgument,
                           "project_name is required because the credentials do not name a project");
   }
   const std::string url = list_url(session, project);
   return collect_pages(session, [&](const std::string& page) {
-    return ask_page(session, *filter, url, access->token, page, query.default_port);
+    return ask_page(session, filter, url, access.token, page, query.default_port);
   });
 }
 

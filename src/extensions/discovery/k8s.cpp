@@ -5,6 +5,7 @@
 
 #include "extensions/discovery/discovery.h"
 #include "lib/base/text/go_text.h"
+#include "lib/net/http/http.h"
 #include "lib/net/http/http_client.h"
 
 namespace dkron::discovery {
@@ -19,24 +20,6 @@ constexpr std::size_t kShownStatusLimit = 200;
 
 tl::unexpected<Error> k8s_failed(ErrorCode code, const std::string& text) {
   return fail(code, "discover-k8s: " + text);
-}
-
-std::string encode_query(std::string_view text) {
-  static constexpr char kDigits[] = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-                          (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~';
-    if (is_plain) {
-      encoded += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    encoded += '%';
-    encoded += kDigits[byte >> 4];
-    encoded += kDigits[byte & 15];
-  }
-  return encoded;
 }
 
 Result<std::string> read_secret(const KubernetesAccess& access, const char* name) {
@@ -76,12 +59,12 @@ Result<PodListing> make_listing(const Query& query, const KubernetesAccess& acce
     if (!own) return fail(std::move(own.error()));
     name_space = std::move(*own);
   }
-  listing.url = access.base_url + "/api/v1/namespaces/" + encode_query(name_space) +
+  listing.url = access.base_url + "/api/v1/namespaces/" + net::percent_encode(name_space) +
                 "/pods?limit=" + std::to_string(kPodsPerPage);
   for (const auto& [key, name] : {std::pair("label_selector", "labelSelector"),
                                   std::pair("field_selector", "fieldSelector")}) {
     const std::string_view value = query.parameter(key);
-    if (!value.empty()) listing.url += std::string("&") + name + "=" + encode_query(value);
+    if (!value.empty()) listing.url += std::string("&") + name + "=" + net::percent_encode(value);
   }
   return listing;
 }
@@ -95,7 +78,7 @@ Result<std::string> fetch_page(const PodListing& listing, const std::string& pag
   if (left <= Duration(0)) return k8s_failed(ErrorCode::Timeout, "error listing pods: i/o timeout");
   net::FetchOptions options;
   options.url = listing.url;
-  if (!page.empty()) options.url += "&continue=" + encode_query(page);
+  if (!page.empty()) options.url += "&continue=" + net::percent_encode(page);
   options.headers = {{"Authorization", "Bearer " + listing.token}, {"Accept", "application/json"}};
   options.timeout = left;
   options.body_limit_bytes = kPageBytesLimit;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::discovery {
@@ -61,13 +62,6 @@ tl::unexpected<Error> wrong(const std::string& key, const std::string& what) {
   return fail(ErrorCode::InvalidArgument, key + ": " + what);
 }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 void append_utf8(std::uint32_t rune, std::string* out) {
   const auto add = [out](std::uint32_t byte) { out->push_back(static_cast<char>(byte)); };
   if (rune < 0x80) {
@@ -93,7 +87,7 @@ bool take_number(std::string_view* rest, std::size_t count, std::uint32_t base,
   if (rest->size() < count) return false;
   *value = 0;
   for (std::size_t i = 0; i < count; ++i) {
-    const int digit = hex_digit((*rest)[i]);
+    const int digit = hex_value((*rest)[i]);
     if (digit < 0 || static_cast<std::uint32_t>(digit) >= base) return false;
     *value = *value * base + static_cast<std::uint32_t>(digit);
   }

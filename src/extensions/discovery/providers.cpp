@@ -14,6 +14,7 @@
 #include "extensions/discovery/names.h"
 #include "extensions/discovery/srv.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::discovery {
 namespace {
@@ -135,11 +136,7 @@ Result<Addresses> ask_provider(const Query& query) {
 }
 
 std::string provider_names() {
-  std::string names;
-  for (const Provider& provider : kProviders) {
-    names += (names.empty() ? "" : " ") + std::string(provider.name);
-  }
-  return names;
+  return joined(kProviders, " ", &Provider::name);
 }
 
 }  // namespace dkron::discovery

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <openssl/sha.h>
 
-#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "extensions/executor/config_text.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/net/http/http.h"
 #include "lib/process/masker.h"
 
@@ -164,13 +164,7 @@ Result<std::optional<std::int64_t>> read_number(const Config& config, std::strin
 }
 
 Result<std::vector<std::string>> read_servers(const Config& config, std::string_view key) {
-  std::vector<std::string> servers;
-  for (std::string_view rest = find_value(config, key); !rest.empty();) {
-    const std::size_t end = std::min(rest.find(','), rest.size());
-    const std::string_view item = go::trim_space(rest.substr(0, end));
-    if (!item.empty()) servers.emplace_back(item);
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
+  std::vector<std::string> servers = split_trimmed(find_value(config, key), ',');
   if (servers.empty()) return invalid(std::string(key) + " is empty");
   if (servers.size() <= kBrokerServerLimit) return servers;
   return invalid(std::string(key) + ": list at most " + std::to_string(kBrokerServerLimit) +

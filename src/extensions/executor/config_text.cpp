@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::executor {
 namespace {
@@ -51,9 +52,7 @@ std::vector<std::string> split_codes(std::string_view text) {
 }
 
 void simplify_codes(Config* config, const std::string& key) {
-  std::string list;
-  for (const std::string& item : split_codes(find_value(*config, key)))
-    list += (list.empty() ? "" : ",") + item;
+  const std::string list = joined(split_codes(find_value(*config, key)), ",");
   if (!list.empty()) (*config)[key] = std::move(list);
 }
 

@@ -13,6 +13,8 @@
 #include "extensions/executor/shell/shell_words.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 
 namespace dkron::executor {
 namespace {
@@ -56,12 +58,11 @@ Descriptor make_container_descriptor(Descriptor descriptor, Descriptor::Check<Ru
 }
 
 Result<RemoteRules> read_remote_rules(const Config& config) {
-  const auto timeout = read_duration(config, "timeout", Duration(0));
-  if (!timeout) return fail(timeout.error());
+  DK_ASSIGN(const auto timeout, read_duration(config, "timeout", Duration(0)));
   const std::string_view text = find_value(config, "success_codes");
   auto codes = CodeSet::parse(text.empty() ? "0" : text, false);
   if (!codes) return invalid("success_codes: " + codes.error().message);
-  return RemoteRules{.timeout = *timeout, .success_codes = std::move(*codes)};
+  return RemoteRules{.timeout = timeout, .success_codes = std::move(*codes)};
 }
 
 Config keep_settings(const Config& config, std::initializer_list<std::string_view> keys) {
@@ -93,13 +94,7 @@ Result<bool> read_yes_or_no(const Config& config, std::string_view key) {
 }
 
 Result<std::vector<std::string>> read_list(const Config& config, std::string_view key) {
-  std::vector<std::string> items;
-  for (std::string_view rest = find_value(config, key); !rest.empty();) {
-    const std::size_t end = std::min(rest.find(','), rest.size());
-    const std::string_view item = go::trim_space(rest.substr(0, end));
-    if (!item.empty()) items.emplace_back(item);
-    rest.remove_prefix(std::min(end + 1, rest.size()));
-  }
+  std::vector<std::string> items = split_trimmed(find_value(config, key), ',');
   if (items.size() > kContainerListLimit) return too_many_items(key);
   return items;
 }
@@ -142,9 +137,8 @@ std::string attempt_id(const RunContext& context) {
 }
 
 Result<std::vector<std::string>> container_environment(const RunContext& context) {
-  auto own = read_pairs(context.config, "env");
-  if (!own) return own;
-  std::vector<std::string> entries = make_environment({}, *own, context);
+  DK_ASSIGN(auto own, read_pairs(context.config, "env"));
+  std::vector<std::string> entries = make_environment({}, own, context);
   if (context.secrets.env.empty()) return entries;
   std::string names(kSecretNamesPrefix);
   for (const auto& [name, value] : context.secrets.env) names.append(name).push_back(' ');

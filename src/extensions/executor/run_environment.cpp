@@ -1,11 +1,11 @@
 #include "extensions/executor/run_environment.h"
 
-#include <algorithm>
 #include <boost/json.hpp>
 #include <unordered_set>
 #include <utility>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::executor {
 namespace {
@@ -39,12 +39,7 @@ Result<std::vector<std::string>> parse_env(std::string_view text) {
     const boost::json::value value = boost::json::parse({text.data(), text.size()}, error);
     if (!error) return read_env_list(value.get_array());
   }
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    if (end > 0) entries.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return entries;
+  return split_nonempty(text, ',');
 }
 
 std::vector<std::string> make_environment(const std::vector<std::string>& inherited,

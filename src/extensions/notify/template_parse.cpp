@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "extensions/notify/template.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::notify {
 namespace {
@@ -82,14 +83,10 @@ class Lexer {
     std::string text(rest_.substr(0, end));
     std::erase(text, '_');
     rest_.remove_prefix(end);
-    std::int64_t whole = 0;
-    auto read = std::from_chars(text.data(), text.data() + text.size(), whole);
-    if (read.ec == std::errc() && read.ptr == text.data() + text.size())
-      return Token{Token::Kind::Literal, {}, Value(whole), false};
-    double real = 0;
-    read = std::from_chars(text.data(), text.data() + text.size(), real);
-    if (read.ec == std::errc() && read.ptr == text.data() + text.size())
-      return Token{Token::Kind::Literal, {}, Value(real), false};
+    if (const auto whole = whole_number<std::int64_t>(text))
+      return Token{Token::Kind::Literal, {}, Value(*whole), false};
+    if (const auto real = whole_number<double>(text))
+      return Token{Token::Kind::Literal, {}, Value(*real), false};
     return fail(ErrorCode::InvalidArgument, "bad number syntax: \"" + text + "\"");
   }
 

@@ -9,10 +9,6 @@
 namespace dkron::notify {
 namespace {
 
-tl::unexpected<Error> cannot(std::string why) {
-  return fail(ErrorCode::InvalidArgument, std::move(why));
-}
-
 // The work of one rendering is counted in bytes that it copies or compares, plus a fixed amount for
 // each step. That bounds its time and its memory, and gives the same result on every machine.
 constexpr std::size_t kWorkLimitBytes = std::size_t{64} << 20;
@@ -21,11 +17,11 @@ constexpr std::size_t kStepBytes = 64;
 constexpr int kRunDepthLimit = 256;
 
 tl::unexpected<Error> too_long() {
-  return cannot("the output exceeds the limit of 4 MiB");
+  return invalid("the output exceeds the limit of 4 MiB");
 }
 
 tl::unexpected<Error> too_much_work() {
-  return cannot("the template exceeds the limit of a million steps or 64 MiB of values");
+  return invalid("the template exceeds the limit of a million steps or 64 MiB of values");
 }
 
 class Renderer {
@@ -66,7 +62,7 @@ class Renderer {
   // An error ends the rendering, so it need not restore the depth.
   Result<Flow> run(const std::vector<Node>& nodes, const Value& dot) {
     if (++run_depth_ > kRunDepthLimit)
-      return cannot("blocks and template calls are nested more than 256 deep");
+      return invalid("blocks and template calls are nested more than 256 deep");
     const Scope scope(variables_);
     Result<Flow> flow = Flow::On;
     for (const Node& node : nodes) {
@@ -117,8 +113,8 @@ class Renderer {
 
   Result<Flow> run_template(const Node& node, const Value& dot) {
     const auto found = named_.find(node.text);
-    if (found == named_.end()) return cannot("template \"" + node.text + "\" not defined");
-    if (++depth_ > Template::kDepthLimit) return cannot("exceeded maximum template depth (64)");
+    if (found == named_.end()) return invalid("template \"" + node.text + "\" not defined");
+    if (++depth_ > Template::kDepthLimit) return invalid("exceeded maximum template depth (64)");
     Value data;
     if (!node.pipeline.commands.empty()) {
       auto value = evaluate(node.pipeline, dot, false);
@@ -140,7 +136,7 @@ class Renderer {
     } else if (const auto* object = value.as<Value::ObjectPtr>()) {
       for (const auto& [name, member] : (*object)->members) entries.emplace_back(name, member);
     } else if (!value.is_nil()) {
-      return cannot("range can't iterate over " + value.print());
+      return invalid("range can't iterate over " + value.print());
     }
     if (entries.empty()) return run_else(node, dot);
     const auto& names = node.pipeline.variables;
@@ -172,7 +168,7 @@ class Renderer {
       return value;
     }
     Value* variable = find_variable(name);
-    if (variable == nullptr) return cannot("undefined variable: $" + name);
+    if (variable == nullptr) return invalid("undefined variable: $" + name);
     *variable = value;
     return value;
   }
@@ -216,7 +212,7 @@ class Renderer {
       case Operand::Kind::Dot: value = dot; break;
       case Operand::Kind::Variable: {
         const Value* variable = find_variable(operand.name);
-        if (variable == nullptr) return cannot("undefined variable: $" + operand.name);
+        if (variable == nullptr) return invalid("undefined variable: $" + operand.name);
         value = *variable;
         break;
       }
@@ -237,7 +233,7 @@ class Renderer {
       value = std::move(*member);
     }
     if (!arguments.empty() && operand.fields.empty())
-      return cannot("can't give argument to non-function");
+      return invalid("can't give argument to non-function");
     const auto* text = value.as<std::string>();  // Lists and objects are shared, not copied.
     if (!spend(text == nullptr ? 0 : text->size())) return too_much_work();
     return value;
@@ -248,7 +244,7 @@ class Renderer {
     for (const Value& argument : arguments) {
       input_bytes += argument.size_bytes();
       if (input_bytes > Template::kOutputLimitBytes)
-        return cannot("the arguments of " + name + " exceed the limit of 4 MiB");
+        return invalid("the arguments of " + name + " exceed the limit of 4 MiB");
     }
     auto result = call_function(name, arguments);
     if (!result) return result;
@@ -263,7 +259,7 @@ class Renderer {
                                   const std::vector<Value>& arguments) {
     if (const auto* object = value.as<Value::ObjectPtr>()) {
       if (!arguments.empty())
-        return cannot(name + " has arguments but cannot be invoked as function");
+        return invalid(name + " has arguments but cannot be invoked as function");
       const auto member = (*object)->members.find(name);
       if (member != (*object)->members.end()) return member->second;
       if (!(*object)->is_structure) return Value();

@@ -6,15 +6,17 @@
 #include <string>
 #include <string_view>
 
+#include "lib/base/text/base64.h"
+#include "lib/codec/json_fields.h"
+
 namespace dkron::oidc {
 
 // The URL-safe alphabet, without padding.
-std::string encode_base64url(std::string_view bytes);
+using dkron::encode_base64url;
 std::optional<std::string> decode_base64url(std::string_view text);
 
-std::optional<boost::json::object> parse_object(std::string_view text);
-// Empty unless the field is a string.
-std::string string_of(const boost::json::object& object, std::string_view name);
+using codec::parse_object;
+using codec::string_of;
 // Shortens and quotes text from outside, for an error message.
 std::string quote_briefly(std::string_view text);
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/text/numbers.h"
+
 namespace dkron::plugin {
 namespace {
 
@@ -11,12 +13,6 @@ constexpr std::uint32_t kSyn = 1;
 constexpr std::uint32_t kAck = 2;
 constexpr std::uint32_t kFin = 4;
 constexpr std::uint32_t kRst = 8;
-
-std::uint32_t read_big_endian(std::string_view bytes) {
-  std::uint32_t value = 0;
-  for (const char byte : bytes) value = value << 8 | static_cast<std::uint8_t>(byte);
-  return value;
-}
 
 }  // namespace
 
@@ -37,11 +33,11 @@ Result<void> Yamux::feed(std::string_view bytes, const OnData& on_data) {
   input_ += bytes;
   std::string_view rest = input_;
   while (rest.size() >= kHeaderBytes) {
-    const std::uint32_t version_and_type = read_big_endian(rest.substr(0, 2));
+    const std::uint32_t version_and_type = big_endian(rest.substr(0, 2));
     if (version_and_type > static_cast<std::uint32_t>(Type::GoAway))
       return fail(ErrorCode::Corrupt, "yamux: unknown version or frame type");
-    const Header header{static_cast<Type>(version_and_type), read_big_endian(rest.substr(2, 2)),
-                        read_big_endian(rest.substr(4, 4)), read_big_endian(rest.substr(8, 4))};
+    const Header header{static_cast<Type>(version_and_type), big_endian(rest.substr(2, 2)),
+                        big_endian(rest.substr(4, 4)), big_endian(rest.substr(8, 4))};
     const std::size_t data_bytes = header.type == Type::Data ? header.length : 0;
     if (data_bytes > kWindowBytes)
       return fail(ErrorCode::Corrupt, "yamux: a frame exceeds the receive window");

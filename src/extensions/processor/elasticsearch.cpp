@@ -10,6 +10,8 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 
 namespace dkron::processor {
 namespace {
@@ -25,11 +27,7 @@ struct SearchTarget {
 
 Result<std::vector<std::string>> read_search_urls(std::string_view list) {
   std::vector<std::string> urls;
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find(','), list.size());
-    std::string_view url = go::trim_space(list.substr(0, end));
-    list.remove_prefix(std::min(end + 1, list.size()));
-    if (url.empty()) continue;
+  for (std::string_view url : split_trimmed(list, ',')) {
     if (!url.starts_with("http://") && !url.starts_with("https://"))
       return invalid("each `url` must start with http:// or https://");
     if (url.find_first_of("?#") != std::string_view::npos)
@@ -85,32 +83,30 @@ class ElasticsearchProcessor final : public Processor {
   Result<std::string> process(const model::Execution& execution,
                               const Settings& settings) override {
     constexpr int kAlreadyStored = 409;
-    auto target = find_target(settings, execution.finished_at);
-    if (!target) return fail(target.error());
-    const std::string path = "/" + net::encode_segment(target->index) + "/_create/" +
+    DK_ASSIGN(auto target, find_target(settings, execution.finished_at));
+    const std::string path = "/" + net::encode_segment(target.index) + "/_create/" +
                              net::encode_segment(attempt_key(execution));
-    for (std::string& url : target->urls) url += path;
-    const auto response = deliver(request_for(execution, target->entry), target->urls, true);
-    if (!response) return fail(response.error());
-    if (response->status / 100 != 2 && response->status != kAlreadyStored)
-      return fail(refusal_in(*response));
-    return "Output in the Elasticsearch index " + target->index;
+    for (std::string& url : target.urls) url += path;
+    DK_ASSIGN(const auto response,
+              deliver(request_for(execution, target.entry), target.urls, true));
+    if (response.status / 100 != 2 && response.status != kAlreadyStored)
+      return fail(refusal_in(response));
+    return "Output in the Elasticsearch index " + target.index;
   }
 
  private:
   // A job cannot mix the two forms, which would send an entry's credentials to its own URL.
   Result<SearchTarget> find_target(const Settings& settings, Instant time) const {
-    const auto entry =
-        setting(settings, "config").empty()
-            ? config::ProcessorEntry{{"url", std::string(setting(settings, "url"))},
-                                     {"index", std::string(setting(settings, "index"))}}
-            : entries_->find(name(), settings, "config");
-    if (!entry) return fail(entry.error());
-    const std::string_view list = setting(*entry, "url");
+    DK_ASSIGN(const auto entry,
+              setting(settings, "config").empty()
+                  ? config::ProcessorEntry{{"url", std::string(setting(settings, "url"))},
+                                           {"index", std::string(setting(settings, "index"))}}
+                  : entries_->find(name(), settings, "config"));
+    const std::string_view list = setting(entry, "url");
     const auto urls = read_search_urls(list.empty() ? "http://localhost:9200" : list);
-    const auto index = index_name(*entry, time);
+    const auto index = index_name(entry, time);
     if (!urls || !index) return fail(urls ? index.error() : urls.error());
-    return SearchTarget{*urls, *index, *entry};
+    return SearchTarget{*urls, *index, entry};
   }
 
   net::FetchOptions request_for(const model::Execution& e,

@@ -46,6 +46,12 @@ Result<std::string> read_file(const Path& path, std::size_t limit_bytes) {
   }
 }
 
+Result<void> append_to_file(const Path& path, std::string_view bytes) {
+  const auto file = open_file(path, O_WRONLY | O_CREAT | O_APPEND);
+  if (!file) return fail(file.error());
+  return write_all(file->get(), bytes, path);
+}
+
 Result<void> write_all(int fd, std::string_view content, const Path& path_for_errors) {
   while (!content.empty()) {
     const ssize_t n = ::write(fd, content.data(), content.size());

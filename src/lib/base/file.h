@@ -51,6 +51,7 @@ Result<void> write_file(const Path& path, std::string_view content, unsigned mod
 Result<void> write_file_durably(const Path& path, std::string_view content, unsigned mode = 0600);
 
 Result<void> write_all(int fd, std::string_view content, const Path& path_for_errors);
+Result<void> append_to_file(const Path& path, std::string_view bytes);
 Result<void> fsync_directory(const Path& directory);
 // Makes `path` of the file `spare`, which costs a part of what a new file does. False, and nothing
 // is changed, when there is no such spare, `path` exists, or the file system cannot do it.

@@ -11,6 +11,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/time_zone.h"
+#include "lib/net/http/http.h"
 
 namespace dkron::cloud {
 namespace {
@@ -66,15 +67,9 @@ Signed canonical_headers(const AwsRequest& request, const net::Headers& headers)
 
 }  // namespace
 
-std::string encode_for_aws(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) encoded += c == ' ' ? "%20" : net::encode_query({&c, 1});
-  return encoded;
-}
-
 std::string encode_aws_path(std::string_view path) {
   std::string encoded;
-  for (const char c : path) encoded += c == '/' ? "/" : encode_for_aws({&c, 1});
+  for (const char c : path) encoded += c == '/' ? "/" : net::percent_encode({&c, 1});
   return encoded;
 }
 

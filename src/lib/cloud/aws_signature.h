@@ -24,11 +24,10 @@ struct AwsRequest {
   std::string path;      // "/"
   net::Headers headers;  // All of them are signed; without Host.
   std::string body;
-  std::string query{};  // Sorted by name, encoded with encode_for_aws(), and with "=" in each item.
+  std::string
+      query{};  // Sorted by name, encoded with net::percent_encode(), and with "=" in each item.
 };
 
-// Percent-encodes every byte except letters, digits and "-._~".
-std::string encode_for_aws(std::string_view text);
 // The same, but keeps slashes.
 std::string encode_aws_path(std::string_view path);
 

@@ -26,14 +26,6 @@ constexpr const char* kGoogleTokenUrl = "https://oauth2.googleapis.com/token";
 constexpr const char* kGrant = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 constexpr const char* kGoogleMetadataHost = "169.254.169.254";
 
-// The alphabet for URLs, without padding.
-std::string encode_base64_url(std::string_view bytes) {
-  std::string text = encode_base64(bytes);
-  while (text.ends_with('=')) text.pop_back();
-  for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
-  return text;
-}
-
 // A key with a passphrase is an error; nobody is asked for it on the terminal.
 int no_passphrase(char*, int, int, void*) noexcept {
   return -1;
@@ -202,11 +194,11 @@ Result<std::string> make_google_assertion(const ServiceAccount& account, std::st
                                    {"aud", account.token_url},
                                    {"iat", now.unix_seconds()},
                                    {"exp", now.unix_seconds() + kAssertionSeconds}};
-  std::string text = encode_base64_url(boost::json::serialize(header)) + "." +
-                     encode_base64_url(boost::json::serialize(claims));
+  std::string text = encode_base64url(boost::json::serialize(header)) + "." +
+                     encode_base64url(boost::json::serialize(claims));
   const auto signature = sign_rs256(account.private_key, text);
   if (!signature) return fail(signature.error());
-  return text + "." + encode_base64_url(*signature);
+  return text + "." + encode_base64url(*signature);
 }
 
 }  // namespace dkron::cloud

@@ -175,4 +175,15 @@ std::size_t find_lone_surrogate(std::string_view text, std::size_t from) {
   return text.npos;
 }
 
+std::string_view kind_name(const JsonValue& value) {
+  switch (value.kind()) {
+    case ValueKind::Null: return "null";
+    case ValueKind::Boolean: return "bool";
+    case ValueKind::String: return "string";
+    case ValueKind::List: return "array";
+    case ValueKind::Map: return "object";
+    default: return "number";
+  }
+}
+
 }  // namespace dkron::codec

@@ -74,4 +74,7 @@ Result<std::optional<JsonValue>> read_json_value(std::string_view text, std::siz
 // The offset of the first surrogate escape (\ud800) without its other half, or npos.
 std::size_t find_lone_surrogate(std::string_view text, std::size_t from = 0);
 
+// "object", "array", "string", "bool", "number" or "null".
+std::string_view kind_name(const JsonValue& value);
+
 }  // namespace dkron::codec

@@ -41,6 +41,18 @@ std::string_view find_text(const json::object* object, std::string_view key) {
   return text == nullptr ? std::string_view() : std::string_view(*text);
 }
 
+std::string string_of(const json::object& object, std::string_view key) {
+  return std::string(find_text(&object, key));
+}
+
+std::optional<std::uint64_t> find_count(const json::object& object, std::string_view key) {
+  const json::value* value = object.if_contains(key);
+  if (value == nullptr) return std::nullopt;
+  json::error_code error;
+  const auto count = value->to_number<std::uint64_t>(error);
+  return error ? std::nullopt : std::optional(count);
+}
+
 std::optional<double> find_number(const boost::json::object* object, std::string_view key) {
   const boost::json::value* value = object == nullptr ? nullptr : object->if_contains(key);
   if (value == nullptr || !value->is_number()) return std::nullopt;

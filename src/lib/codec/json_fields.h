@@ -4,6 +4,7 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,9 @@ const boost::json::object* find_object(const boost::json::object* object, std::s
 const boost::json::array* find_array(const boost::json::object* object, std::string_view key);
 // "" for what is not there, or is no text.
 std::string_view find_text(const boost::json::object* object, std::string_view key);
+std::string string_of(const boost::json::object& object, std::string_view key);
+// Nullopt unless it is a whole number that is not negative.
+std::optional<std::uint64_t> find_count(const boost::json::object& object, std::string_view key);
 std::optional<double> find_number(const boost::json::object* object, std::string_view key);
 // The first object in the list `key` whose text field `field` has this value.
 const boost::json::object* find_item(const boost::json::object* object, std::string_view key,

@@ -45,8 +45,6 @@ class MsgpackWriter {
 // helped.
 class MsgpackReader {
  public:
-  static constexpr int kMaxDepth = kMaxMsgpackDepth;
-
   explicit MsgpackReader(std::string_view bytes) : bytes_(bytes) {}
 
   std::uint64_t unsigned_number(std::uint64_t max);  // Nil is 0; a larger or negative value fails.

@@ -6,6 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::cron {
 namespace {
@@ -45,16 +46,6 @@ struct Field {
   std::uint64_t bits = 0;
   bool is_star = false;
 };
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (;;) {
-    const std::size_t at = text.find(separator);
-    parts.push_back(text.substr(0, at));
-    if (at == text.npos) return parts;
-    text.remove_prefix(at + 1);
-  }
-}
 
 // The error that Dkron 4 reports for a text that go::parse_int rejects.
 std::string recorded_error(std::string_view text) {
@@ -123,7 +114,7 @@ bool is_day_of_week(const Bounds& bounds) {
 
 // `base` of a part: star, value or value-value. Behind a star nothing is looked at.
 Result<Range> parse_base(std::string_view base, std::string_view part, const Bounds& bounds) {
-  const auto ends = split(base, '-');
+  const auto ends = split_at(base, '-');
   Range range;
   range.is_single = ends.size() == 1;
   if (ends[0] == "*" || ends[0] == "?") {
@@ -146,7 +137,7 @@ Result<Range> parse_base(std::string_view base, std::string_view part, const Bou
 
 // The order of the checks decides which error is reported (spec engine 4.8).
 Result<Range> parse_range(std::string_view part, const Bounds& bounds, Remarks* remarks) {
-  const auto pieces = split(part, '/');
+  const auto pieces = split_at(part, '/');
   auto range = parse_base(pieces[0], part, bounds);
   if (!range) return range;
   const std::string shown(part);
@@ -245,7 +236,7 @@ Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDa
   const Bounds& bounds = bounds_of(position);
   Field field;
   bool has_special = false;
-  for (const std::string_view part : split(text, ',')) {
+  for (const std::string_view part : split_at(text, ',')) {
     if (part.empty()) continue;
     if ((position == kDayField && add_special_day(ascii_lower(part), special)) ||
         (position == kWeekdayField && add_special_weekday(ascii_lower(part), special))) {

@@ -1,9 +1,9 @@
 // The `~` placeholder: values derived from the job's name (spec engine 4.5).
 #include <algorithm>
-#include <charconv>
 #include <string>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
 #include "lib/cron/schedule.h"
 
 namespace dkron::cron {
@@ -39,11 +39,8 @@ std::uint64_t sum_of_code_points(std::string_view name) {
 std::uint64_t start_value(std::string_view item, std::uint64_t hash, Slot slot) {
   std::uint64_t modulus = slot.count;
   if (item.starts_with("~/")) {
-    const std::string_view digits = item.substr(2);
-    std::uint64_t step = 0;
-    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), step);
-    const bool whole = read.ec == std::errc() && read.ptr == digits.data() + digits.size();
-    if (whole && step > 0) modulus = std::min(step, slot.count);
+    const std::uint64_t step = whole_number(item.substr(2)).value_or(0);
+    if (step > 0) modulus = std::min(step, slot.count);
   }
   return slot.first + hash % modulus;
 }

@@ -3,12 +3,10 @@
 #include <charconv>
 #include <string>
 
+#include "lib/base/text/go_text.h"
+
 namespace dkron::cron {
 namespace {
-
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
 
 class Reader {
  public:
@@ -23,7 +21,7 @@ class Reader {
   // Adds `<digits><letter>` to the sum, or leaves the text alone. False when the number is too big.
   bool take_whole(char letter, std::uint64_t nanos_each) {
     std::size_t n = 0;
-    while (n < rest_.size() && is_digit(rest_[n])) ++n;
+    while (n < rest_.size() && go::is_digit(rest_[n])) ++n;
     if (n == 0 || n == rest_.size() || rest_[n] != letter) return true;
     std::uint64_t value = 0;
     if (std::from_chars(rest_.data(), rest_.data() + n, value).ec != std::errc()) return false;
@@ -39,7 +37,7 @@ class Reader {
     std::size_t n = whole;
     if (rest_[n] == '.') {
       ++n;
-      while (n < rest_.size() && is_digit(rest_[n])) ++n;
+      while (n < rest_.size() && go::is_digit(rest_[n])) ++n;
       if (n == whole + 1) return true;
     }
     if (n == rest_.size() || rest_[n] != 'S') return true;

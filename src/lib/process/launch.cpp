@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <cstring>
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "lib/base/text/numbers.h"
 #include "lib/process/start_failure.h"
 #include "lib/process/user.h"
 
@@ -174,9 +174,7 @@ std::uint64_t read_start_time_ticks(pid_t pid) {
     if (blank == std::string_view::npos) return 0;
     text.remove_prefix(blank + 1);
   }
-  std::uint64_t ticks = 0;
-  std::from_chars(text.data(), text.data() + text.size(), ticks);
-  return ticks;
+  return leading_number(text);
 }
 
 }  // namespace dkron::process

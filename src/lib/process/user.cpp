@@ -5,22 +5,16 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <optional>
 #include <vector>
+
+#include "lib/base/text/numbers.h"
 
 namespace dkron::process {
 namespace {
 
 constexpr std::size_t kRecordBytes = std::size_t{64} * 1024;
-
-std::optional<unsigned> as_number(const std::string& text) {
-  unsigned number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || text.empty()) return std::nullopt;
-  return number;
-}
 
 struct User {
   uid_t uid = 0;
@@ -34,7 +28,7 @@ Result<User> find_user(const std::string& name) {
   passwd record{};
   passwd* found = nullptr;
   std::vector<char> buffer(kRecordBytes);
-  if (const auto number = as_number(name)) {
+  if (const auto number = whole_number<unsigned>(name)) {
     ::getpwuid_r(*number, &record, buffer.data(), buffer.size(), &found);
   } else {
     ::getpwnam_r(name.c_str(), &record, buffer.data(), buffer.size(), &found);
@@ -44,7 +38,7 @@ Result<User> find_user(const std::string& name) {
 }
 
 Result<gid_t> find_group(const std::string& name) {
-  if (const auto number = as_number(name)) return *number;
+  if (const auto number = whole_number<unsigned>(name)) return *number;
   group record{};
   group* found = nullptr;
   std::vector<char> buffer(kRecordBytes);

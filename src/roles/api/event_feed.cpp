@@ -1,8 +1,8 @@
 #include "roles/api/event_feed.h"
 
-#include <algorithm>
 #include <charconv>
 
+#include "lib/base/text/lists.h"
 #include "roles/api/event_data.h"
 #include "roles/api/event_stream.h"
 
@@ -182,12 +182,7 @@ void EventFeed::serve(const ExchangePtr& exchange) {
                 {},
                 std::string(exchange->query("job")),
                 exchange->grant()};
-  std::string_view types = exchange->query("types");
-  while (!types.empty()) {
-    const std::size_t end = std::min(types.find(','), types.size());
-    if (end > 0) client.types.emplace(types.substr(0, end));
-    types.remove_prefix(std::min(end + 1, types.size()));
-  }
+  for (const auto& type : split_nonempty(exchange->query("types"), ',')) client.types.insert(type);
   client.stream->write("retry: 1000\n\n");
   const Event leader = leader_event();
   if (is_wanted(client, leader)) client.stream->write(leader.text());

@@ -4,6 +4,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::api {
 
@@ -21,8 +22,7 @@ Result<JsonFields> read_json_fields(std::string_view body,
   for (const auto [key, value] : **object) {
     const std::string name = ascii_lower(key.text());
     if (std::ranges::find(known, name) == known.end()) {
-      std::string list;
-      for (const std::string_view one : known) list.append(list.empty() ? "" : ", ") += one;
+      const std::string list = joined(known);
       return invalid("unknown field " + go::quote(key.text().substr(0, kQuotedNameLimitBytes)) +
                      "; the fields are " + list);
     }

@@ -4,20 +4,13 @@
 
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::api {
 namespace {
 
 std::vector<std::string_view> split(std::string_view path) {
-  std::vector<std::string_view> segments;
-  std::size_t from = 1;  // Behind the first slash.
-  while (from <= path.size()) {
-    std::size_t to = path.find('/', from);
-    if (to == path.npos) to = path.size();
-    segments.push_back(path.substr(from, to - from));
-    from = to + 1;
-  }
-  return segments;
+  return path.empty() ? std::vector<std::string_view>() : split_at(path.substr(1), '/');
 }
 
 // What is no text could be neither stored nor found, and must not get as far as the log.

@@ -1,8 +1,8 @@
 // The web page under /ui/: files embedded in the program (ui_files.S), packed by ui/pack.mjs.
-#include <charconv>
 #include <map>
 
 #include "lib/base/assert.h"
+#include "lib/base/text/numbers.h"
 #include "lib/net/http/gzip.h"
 #include "roles/api/routes.h"
 
@@ -39,13 +39,6 @@ std::string_view cut_field(std::string_view* text, char separator) {
   return part;
 }
 
-std::size_t cut_size(std::string_view* text, char separator) {
-  const std::string_view digits = cut_field(text, separator);
-  std::size_t size = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), size);
-  return size;
-}
-
 // The format is described in ui/pack.mjs.
 Files read_pack(std::string_view pack) {
   std::string_view head = cut(&pack, pack.find("\n\n") + 1);
@@ -54,8 +47,8 @@ Files read_pack(std::string_view pack) {
   while (!head.empty()) {
     File& file = files[cut_field(&head, '\t')];
     file.content_type = cut_field(&head, '\t');
-    file.plain = cut(&pack, cut_size(&head, '\t'));
-    file.compressed = cut(&pack, cut_size(&head, '\n'));
+    file.plain = cut(&pack, leading_number(cut_field(&head, '\t')));
+    file.compressed = cut(&pack, leading_number(cut_field(&head, '\n')));
   }
   return files;
 }

@@ -1,10 +1,10 @@
 #include "roles/api/write_options.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "domain/auth/rate_limit.h"
 #include "lib/base/checksum.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::api {
 namespace {
@@ -23,10 +23,7 @@ std::uint64_t read_etag(std::string_view tag) {
   tag = trim(tag);
   if (tag.starts_with("W/")) tag.remove_prefix(2);
   if (tag.size() < 3 || tag.front() != '"' || tag.back() != '"') return 0;
-  tag = tag.substr(1, tag.size() - 2);
-  std::uint64_t revision = 0;
-  const auto [end, error] = std::from_chars(tag.data(), tag.data() + tag.size(), revision);
-  return error == std::errc() && end == tag.data() + tag.size() ? revision : 0;
+  return whole_number(tag.substr(1, tag.size() - 2)).value_or(0);
 }
 
 state::Condition read_if_match(std::string_view text) {

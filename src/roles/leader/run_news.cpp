@@ -1,10 +1,10 @@
 #include "roles/leader/run_news.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/state/views.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::leader {
 
@@ -17,16 +17,13 @@ constexpr const char* kReadingLane = "store";
 
 // Adds what the store has of the job and its run. False: the job was deleted.
 Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Report* report) {
-  auto job = state::find_job(reader, uid);
-  if (!job) return fail(job.error());
-  if (!*job) return false;
-  report->job = std::move(**job);
+  DK_ASSIGN(auto job, state::find_job(reader, uid));
+  if (!job) return false;
+  report->job = std::move(*job);
   if (report->execution.finished_at.is_zero()) return true;
-  if (auto read = state::read_output(reader, uid, &report->execution); !read)
-    return fail(read.error());
-  auto all = state::list_executions(reader, report->job, UINT32_MAX);
-  if (!all) return fail(all.error());
-  for (model::Execution& e : *all) {
+  DK_TRY(state::read_output(reader, uid, &report->execution));
+  DK_ASSIGN(auto all, state::list_executions(reader, report->job, UINT32_MAX));
+  for (model::Execution& e : all) {
     if (e.group == report->execution.group) report->group.push_back(std::move(e));
   }
   return true;

@@ -1,7 +1,6 @@
 #include "roles/leader/run_waiters.h"
 
 #include <utility>
-#include <vector>
 
 #include "lib/base/assert.h"
 

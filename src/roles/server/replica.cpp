@@ -10,6 +10,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
 #include "lib/base/log_batch.h"
+#include "lib/base/try.h"
 #include "storage/store/rebuild.h"
 
 namespace dkron::server {
@@ -41,7 +42,7 @@ Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store
         "this server is ready and has all jobs",
         {{"last_log_index", **log_end},
          {"old_database", store::aside_database_path(store_directory).string()}});
-    if (auto moved = store::set_database_aside(store_directory); !moved) return fail(moved.error());
+    DK_TRY(store::set_database_aside(store_directory));
     replica = open_as_is(loop, store_directory, std::move(raft));
     if (!replica) store::put_database_back(store_directory);
   }
@@ -51,54 +52,48 @@ Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store
 Result<std::unique_ptr<Replica>> Replica::open_as_is(TaskLoop& loop, const Path& store_directory,
                                                      raft::Options raft) {
   std::unique_ptr<Replica> replica(new Replica(loop, raft.on_fatal));
-  if (auto opened = replica->open_parts(store_directory, std::move(raft)); !opened)
-    return fail(opened.error());
+  DK_TRY(replica->open_parts(store_directory, std::move(raft)));
   return replica;
 }
 
 // Raft replays the log while it opens. Those changes wait in the loop's queue, and applying them to
 // an index that already has them is harmless.
 Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft) {
-  auto store = store::Store::open(store_directory);
-  if (!store) return fail(store.error());
-  store_ = std::move(*store);
+  DK_ASSIGN(auto store, store::Store::open(store_directory));
+  store_ = std::move(store);
 
   const std::weak_ptr<Replica*> weak = self_;
   raft.post = loop_.poster();
-  auto machine = state::Machine::open(
-      *store_, [weak, post = raft.post](state::Changes changes, std::uint64_t index) {
+  DK_ASSIGN(
+      auto machine, state::Machine::open(*store_, [weak, post = raft.post](state::Changes changes,
+                                                                           std::uint64_t index) {
         post([weak, index, changes = std::make_shared<state::Changes>(std::move(changes))] {
           if (const auto self = weak.lock()) (*self)->on_applied(*changes, index);
         });
-      });
-  if (!machine) return fail(machine.error());
-  machine_ = std::move(*machine);
+      }));
+  machine_ = std::move(machine);
 
   raft.on_change = [weak] {
     if (const auto self = weak.lock()) (*self)->on_raft_change();
   };
   // The role may change before anybody has subscribed.
   loop_.post(raft.on_change);
-  auto node = raft::Node::open(std::move(raft), *machine_);
-  if (!node) return fail(node.error());
-  raft_ = std::move(*node);
+  DK_ASSIGN(auto node, raft::Node::open(std::move(raft), *machine_));
+  raft_ = std::move(node);
   return load();
 }
 
 Result<void> Replica::load() {
-  if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) return loaded;
+  DK_TRY(state::load_index(store_->reader(), &index_));
   store_->size_cache_for(index_.size());
-  const auto cluster = state::read_cluster(store_->reader());
-  if (!cluster) return fail(cluster.error());
-  is_paused_ = cluster->paused();
-  cluster_version_ = state::cluster_version_of(*cluster);
-  const auto pause = state::read_scheduler_pause(store_->reader());
-  if (!pause) return fail(pause.error());
-  is_scheduler_paused_ = pause->has_value();
-  if (is_scheduler_paused_) log_pause(**pause);
-  const auto drained = state::read_drained_nodes(store_->reader());
-  if (!drained) return fail(drained.error());
-  set_drained_nodes(*drained);
+  DK_ASSIGN(const auto cluster, state::read_cluster(store_->reader()));
+  is_paused_ = cluster.paused();
+  cluster_version_ = state::cluster_version_of(cluster);
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(store_->reader()));
+  is_scheduler_paused_ = pause.has_value();
+  if (is_scheduler_paused_) log_pause(*pause);
+  DK_ASSIGN(const auto drained, state::read_drained_nodes(store_->reader()));
+  set_drained_nodes(drained);
   return {};
 }
 

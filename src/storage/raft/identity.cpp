@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <charconv>
 
 #include "lib/base/random.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::raft {
 namespace {
@@ -12,14 +12,9 @@ namespace {
 constexpr std::size_t kFileLimitBytes = std::size_t{64} * 1024;
 
 Result<std::uint64_t> number_member(const boost::json::object& object, std::string_view key) {
-  std::uint64_t number = 0;
   const boost::json::value* value = object.if_contains(key);
   const boost::json::string* text = value != nullptr ? value->if_string() : nullptr;
-  if (text != nullptr) {
-    const char* end = text->data() + text->size();
-    const auto parsed = std::from_chars(text->data(), end, number);
-    if (parsed.ec == std::errc() && parsed.ptr == end) return number;
-  }
+  if (const auto number = text != nullptr ? whole_number(*text) : std::nullopt) return *number;
   return fail(ErrorCode::Corrupt, std::string(key) + " must be a decimal number in a string");
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "lib/base/assert.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::store {
 namespace {
@@ -32,12 +33,6 @@ bool is_shared(std::string_view key) {
 
 bool is_address(std::string_view key) {
   return !key.empty() && key.front() == kMark;
-}
-
-std::uint32_t read_number(std::string_view bytes) {
-  std::uint32_t value = 0;
-  for (const char c : bytes.substr(0, 4)) value = value << 8 | static_cast<unsigned char>(c);
-  return value;
 }
 
 std::string joined(std::string_view prefix, std::string_view key) {
@@ -75,7 +70,7 @@ class Place {
   // `buffer` holds the answer when it has to be made.
   std::string_view find(std::string_view key, std::string* buffer) const {
     if (is_address(key)) {
-      const bool is_first = key.size() >= kPrefixBytes && read_number(key.substr(1)) == 0;
+      const bool is_first = key.size() >= kPrefixBytes && big_endian(key.substr(1)) == 0;
       return is_first ? key.substr(kPrefixBytes) : key;
     }
     if (prefix_.empty() || is_shared(key)) return key;
@@ -94,7 +89,7 @@ class Place {
   // Of one generation; rows of the first one lie among the shared rows.
   static Result<void> scan_addresses(const Reader& below, std::string_view from,
                                      std::string_view to, const Reader::Visitor& visit) {
-    if (from.size() < kPrefixBytes || read_number(from.substr(1)) != 0) {
+    if (from.size() < kPrefixBytes || big_endian(from.substr(1)) != 0) {
       return below.scan(from, to, visit);
     }
     const std::string_view prefix = from.substr(0, kPrefixBytes);
@@ -172,7 +167,7 @@ class PlacedBatch final : public Batch {
   void put(std::string_view key, std::string_view value) override {
     std::string buffer;
     below_.batch().put(place_.find(key, &buffer), value);
-    if (key == kGenerationKey) set_generation(read_number(value));
+    if (key == kGenerationKey) set_generation(big_endian(value));
   }
   void erase(std::string_view key) override {
     std::string buffer;
@@ -286,7 +281,7 @@ std::string generation_value(std::uint32_t generation) {
 Result<std::uint32_t> read_generation(const Reader& reader) {
   auto row = reader.get(kGenerationKey);
   if (!row) return fail(row.error());
-  return *row ? read_number(**row) : 0;
+  return *row ? big_endian(**row) : 0;
 }
 
 std::string in_generation(std::uint32_t generation, std::string_view key) {
@@ -326,16 +321,6 @@ void GenerationBatch::put(std::string_view key, std::string_view value) {
 
 void GenerationBatch::erase(std::string_view key) {
   batch_.erase(is_shared(key) ? std::string(key) : joined(prefix_, key));
-}
-
-void GenerationBatch::erase_range(std::string_view from, std::string_view to) {
-  std::vector<std::string> doomed;
-  const auto collected = scan(from, to, [&](std::string_view key, std::string_view) {
-    doomed.emplace_back(key);
-    return true;
-  });
-  if (!collected) return;
-  for (const std::string& key : doomed) erase(key);
 }
 
 }  // namespace dkron::store

@@ -64,7 +64,6 @@ class GenerationBatch final : public Batch {
   }
   void put(std::string_view key, std::string_view value) override;
   void erase(std::string_view key) override;
-  void erase_range(std::string_view from, std::string_view to) override;
   void set_save_point() override { batch_.set_save_point(); }
   void roll_back_to_save_point() override { batch_.roll_back_to_save_point(); }
 

@@ -76,9 +76,6 @@ std::string execution(std::uint64_t uid, std::int64_t group, std::string_view no
 std::string outputs_of(std::uint64_t uid) {
   return with_uid("o/", uid);
 }
-std::string outputs_from(std::uint64_t uid, std::int64_t group) {
-  return with_group("o/", uid, group);
-}
 std::string output(std::uint64_t uid, std::int64_t group, std::string_view node,
                    std::uint32_t attempt) {
   return with_attempt("o/", uid, group, node, attempt);

@@ -72,7 +72,6 @@ std::string executions_from(std::uint64_t uid, std::int64_t group);
 std::string execution(std::uint64_t uid, std::int64_t group, std::string_view node,
                       std::uint32_t attempt);
 std::string outputs_of(std::uint64_t uid);
-std::string outputs_from(std::uint64_t uid, std::int64_t group);
 std::string output(std::uint64_t uid, std::int64_t group, std::string_view node,
                    std::uint32_t attempt);
 std::string versions_of(std::uint64_t uid);

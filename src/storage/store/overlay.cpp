@@ -37,16 +37,6 @@ void Overlay::put(std::string_view key, std::string_view value) {
   change(key, std::string(value));
 }
 
-void Overlay::erase_range(std::string_view from, std::string_view to) {
-  std::vector<std::string> doomed;
-  const auto collected = scan(from, to, [&](std::string_view key, std::string_view) {
-    doomed.emplace_back(key);
-    return true;
-  });
-  if (!collected) return;
-  for (const std::string& key : doomed) erase(key);
-}
-
 void Overlay::roll_back_to_save_point() {
   if (save_points_.empty()) return;
   for (; undo_.size() > save_points_.back(); undo_.pop_back()) {

@@ -37,7 +37,15 @@ class Batch : public Reader {
  public:
   virtual void put(std::string_view key, std::string_view value) = 0;
   virtual void erase(std::string_view key) = 0;
-  virtual void erase_range(std::string_view from, std::string_view to) = 0;
+  virtual void erase_range(std::string_view from, std::string_view to) {
+    std::vector<std::string> doomed;
+    const auto collected = scan(from, to, [&](std::string_view key, std::string_view) {
+      doomed.emplace_back(key);
+      return true;
+    });
+    if (!collected) return;
+    for (const std::string& key : doomed) erase(key);
+  }
   // A refused command is taken back to the last save point.
   virtual void set_save_point() = 0;
   virtual void roll_back_to_save_point() = 0;

@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "lib/base/text/lists.h"
 #include "tools/cli/api_addresses.h"
 
 namespace dkron::cli {

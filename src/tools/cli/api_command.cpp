@@ -7,7 +7,6 @@
 #include <iostream>
 #include <iterator>
 
-#include "domain/config/config.h"
 #include "lib/base/file.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/codec/json_fields.h"
@@ -89,6 +88,11 @@ std::string text_of(const json::object& object, std::string_view name) {
   const json::value* value = object.if_contains(name);
   if (value == nullptr || value->is_null()) return "";
   return value->is_string() ? std::string(value->as_string()) : json::serialize(*value);
+}
+
+std::string text_or_dash(const json::object& object, std::string_view name) {
+  const std::string text = text_of(object, name);
+  return text.empty() ? "-" : text;
 }
 
 const json::array& array_in(const json::object& object, std::string_view name) {

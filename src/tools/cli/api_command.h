@@ -44,6 +44,7 @@ Result<int> print_document(const Flags& flags, const std::string& path);
 
 Result<json::value> parse(const std::string& text);                      // An answer of the server.
 std::string text_of(const json::object& object, std::string_view name);  // "" when absent.
+std::string text_or_dash(const json::object& object, std::string_view name);
 Instant instant_of(const json::object& object, std::string_view name);   // Zero when absent.
 std::string time_of(const json::object& object, std::string_view name);  // "-" when absent.
 bool is_true(const json::object& object, std::string_view name);

@@ -4,11 +4,11 @@
 #include <boost/crc.hpp>
 #include <boost/json.hpp>
 #include <limits>
-#include <optional>
 #include <tuple>
 #include <utility>
 
 #include "lib/base/text/base64.h"
+#include "lib/codec/json_fields.h"
 #include "lib/codec/msgpack.h"
 #include "tools/dkron4/bolt_file.h"
 
@@ -32,18 +32,6 @@ struct Snapshot {
   std::vector<Server> servers;
 };
 
-std::string text_of(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
-}
-
-std::uint64_t number_of(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  boost::system::error_code error;
-  const auto number = value == nullptr ? 0 : value->to_number<std::uint64_t>(error);
-  return error ? 0 : number;
-}
-
 std::vector<Server> servers_of(const json::object& meta) {
   std::vector<Server> servers;
   const json::value* configuration = meta.if_contains("Configuration");
@@ -52,8 +40,8 @@ std::vector<Server> servers_of(const json::object& meta) {
   if (list == nullptr || !list->is_array()) return servers;
   for (const json::value& server : list->get_array()) {
     if (server.is_object())
-      servers.push_back(
-          {text_of(server.get_object(), "ID"), text_of(server.get_object(), "Address")});
+      servers.push_back({codec::string_of(server.get_object(), "ID"),
+                         codec::string_of(server.get_object(), "Address")});
   }
   return servers;
 }
@@ -66,8 +54,9 @@ Result<Snapshot> read_meta(const Path& directory) {
   if (error || !value.is_object())
     return fail(ErrorCode::Corrupt, (directory / "meta.json").string() + " is damaged");
   const json::object& meta = value.get_object();
-  return Snapshot{directory, number_of(meta, "Term"), number_of(meta, "Index"),
-                  text_of(meta, "CRC"), servers_of(meta)};
+  return Snapshot{directory, codec::find_count(meta, "Term").value_or(0),
+                  codec::find_count(meta, "Index").value_or(0), codec::string_of(meta, "CRC"),
+                  servers_of(meta)};
 }
 
 // CRC-64 with the polynomial of ECMA-182, as in xz.

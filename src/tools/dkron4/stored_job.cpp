@@ -6,6 +6,7 @@
 
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/base64.h"
+#include "lib/codec/json_fields.h"
 
 namespace dkron::dkron4 {
 namespace {
@@ -23,11 +24,6 @@ Instant timestamp_of(const json::object& object, std::string_view name) {
   if (time == nullptr || !time->is_object()) return {};
   const json::object& parts = time->get_object();
   return Instant::nearest(signed_number_of(parts, "seconds"), signed_number_of(parts, "nanos"));
-}
-
-std::string string_of(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
 }
 
 // {"has_value":true,"time":{"seconds":N,"nanos":N}}, without what is zero.
@@ -87,11 +83,11 @@ Result<model::Execution> read_stored_execution(std::string_view text) {
   if (error || !value.is_object())
     return fail(ErrorCode::Corrupt, "the execution is not a JSON object");
   const json::object& object = value.get_object();
-  auto output = decode_base64(string_of(object, "output"));
+  auto output = decode_base64(codec::string_of(object, "output"));
   if (!output) return fail(output.error());
   model::Execution execution;
-  execution.job_name = string_of(object, "job_name");
-  execution.node_name = string_of(object, "node_name");
+  execution.job_name = codec::string_of(object, "job_name");
+  execution.node_name = codec::string_of(object, "node_name");
   execution.output = std::move(*output);
   execution.success = object.contains("success") && object.at("success") == json::value(true);
   execution.group = signed_number_of(object, "group");

@@ -18,17 +18,6 @@ constexpr std::string_view kLeadingFields[] = {
     "parent_job", "parents",     "disabled", "tags",     "executor",   "executor_config"};
 constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay"};
 
-codec::Node to_tree(const codec::JsonValue& value) {
-  codec::Node node{.kind = value.kind()};
-  if (node.is_scalar()) {
-    node.text = value.text();
-    return node;
-  }
-  for (const auto& [key, entry] : value)
-    node.children.emplace_back(to_tree(entry)).key = key.text();
-  return node;
-}
-
 void shorten_durations(codec::Node* map) {
   for (codec::Node& field : map->children) {
     if (field.key == "retry" || field.key == "missed_runs") shorten_durations(&field);
@@ -50,7 +39,7 @@ bool has_default_value(const codec::Node& field) {
 codec::Node fields_with_values(const model::Job& job) {
   std::string json;
   model::append_job(&json, job);
-  codec::Node map = to_tree(codec::JsonValue(json));
+  codec::Node map = tree_of_json(codec::JsonValue(json));
   std::erase_if(map.children, has_default_value);
   return map;
 }

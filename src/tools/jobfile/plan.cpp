@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "domain/model/calendars/dates.h"
+#include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/check.h"
 #include "tools/jobfile/job_graph.h"
@@ -112,14 +113,14 @@ class Planner {
 
 Result<Plan> Planner::run() {
   for (const CalendarDefinition& calendar : definitions_.calendars) {
-    if (auto loaded = load_calendar(calendar.name); !loaded) return fail(loaded.error());
+    DK_TRY(load_calendar(calendar.name));
     plan_.calendars.push_back(
         compare_calendar(calendar, calendars_before_[calendar.name].value, options_.now));
     calendars_after_[calendar.name] = {calendar.calendar};
   }
   for (const JobDefinition& definition : definitions_.jobs) {
     defined_[definition.job.name] = &definition;
-    if (auto added = add_job(definition); !added) return fail(added.error());
+    DK_TRY(add_job(definition));
   }
   if (auto done = find_deletions().and_then([this] { return load_ancestors(); }); !done)
     return fail(done.error());
@@ -132,10 +133,9 @@ Result<Plan> Planner::run() {
 
 Result<void> Planner::load_calendar(const std::string& name) {
   if (calendars_before_.contains(name)) return {};
-  const auto stored =
-      model::validate_name(name) ? cluster_.find_calendar(name) : Stored<model::Calendar>();
-  if (!stored) return fail(stored.error());
-  calendars_before_[name] = calendars_after_[name] = *stored;
+  DK_ASSIGN(const auto stored,
+            model::validate_name(name) ? cluster_.find_calendar(name) : Stored<model::Calendar>());
+  calendars_before_[name] = calendars_after_[name] = stored;
   return {};
 }
 
@@ -147,14 +147,13 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
     return {};
   }
   graph_.add(job.name, job.all_parents());
-  auto stored = cluster_.find_job(job.name);
-  if (!stored) return fail(stored.error());
-  JobStep step{Action::Create,           job.name, definition.source.file,
-               std::move(stored->value), job,      stored->is_unknown};
+  DK_ASSIGN(auto stored, cluster_.find_job(job.name));
+  JobStep step{Action::Create,          job.name, definition.source.file,
+               std::move(stored.value), job,      stored.is_unknown};
   keep_server_fields(definition, &step);
   if (step.before)
     step.action = is_same_job(*step.before, *step.after) ? Action::Keep : Action::Update;
-  if (auto linked = link_calendars(definition, &step); !linked) return linked;
+  DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
     report(&plan_.warnings, definition, warning);
   steps_.emplace(job.name, std::move(step));
@@ -193,7 +192,7 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
 
 Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* step) {
   for (const std::string& name : calendar_names(*step->after)) {
-    if (auto loaded = load_calendar(name); !loaded) return loaded;
+    DK_TRY(load_calendar(name));
     const Stored<model::Calendar>& calendar = calendars_after_[name];
     if (calendar.is_absent()) {
       report(&plan_.errors, definition,
@@ -206,7 +205,7 @@ Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* s
   resolve_days(calendars_after_, &*step->after);
   if (!step->before) return {};
   for (const std::string& name : calendar_names(*step->before)) {
-    if (auto loaded = load_calendar(name); !loaded) return loaded;
+    DK_TRY(load_calendar(name));
   }
   resolve_days(calendars_before_, &*step->before);
   return {};
@@ -221,9 +220,8 @@ Result<void> Planner::find_deletions() {
                     options_.set));
     return {};
   }
-  const auto members = cluster_.list_set(options_.set);
-  if (!members) return fail(members.error());
-  for (const model::Job& job : *members) {
+  DK_ASSIGN(const auto members, cluster_.list_set(options_.set));
+  for (const model::Job& job : members) {
     if (!defined_.contains(job.name)) deleted_.emplace(job.name, job);
   }
   for (const auto& [name, job] : deleted_) {
@@ -250,12 +248,11 @@ Result<void> Planner::load_ancestors() {
     if (graph_.contains(name) || deleted_.contains(name) || !model::validate_name(name) ||
         !seen.insert(name).second)
       continue;
-    const auto stored = cluster_.find_job(name);
-    if (!stored) return fail(stored.error());
-    if (stored->is_unknown) unknown_parents_.insert(name);
-    if (!stored->value) continue;
-    graph_.add(name, stored->value->all_parents());
-    visit(*stored->value);
+    DK_ASSIGN(const auto stored, cluster_.find_job(name));
+    if (stored.is_unknown) unknown_parents_.insert(name);
+    if (!stored.value) continue;
+    graph_.add(name, stored.value->all_parents());
+    visit(*stored.value);
   }
   return {};
 }
@@ -309,11 +306,10 @@ Result<Plan> make_plan(const Definitions& definitions, const PlanOptions& option
 
 Result<Plan> make_rollback_plan(model::Job earlier, const std::string& label, Instant now,
                                 const executor::Registry& executors, ClusterView& cluster) {
-  const auto current = cluster.find_job(earlier.name);
-  if (!current) return fail(current.error());
-  if (!current->value) return fail(ErrorCode::NotFound, "job " + earlier.name + " not found");
-  earlier.disabled = current->value->disabled;
-  assign_set(set_of(*current->value), &earlier);
+  DK_ASSIGN(const auto current, cluster.find_job(earlier.name));
+  if (!current.value) return fail(ErrorCode::NotFound, "job " + earlier.name + " not found");
+  earlier.disabled = current.value->disabled;
+  assign_set(set_of(*current.value), &earlier);
   Definitions definitions;
   definitions.jobs.push_back({{label, 0}, std::move(earlier), true, true});
   return make_plan(definitions, {.now = now}, executors, cluster);

@@ -120,17 +120,6 @@ void append_json_tree(std::string* out, const codec::Node& node, const std::stri
   out->append(node.children.empty() ? "" : line_start).append(is_map ? "}" : "]");
 }
 
-codec::Node tree_of_json(const codec::JsonValue& value, std::string key) {
-  codec::Node node{.kind = value.kind(), .key = std::move(key)};
-  if (node.is_scalar()) {
-    node.text = value.text();
-    return node;
-  }
-  for (const auto& entry : value)
-    node.children.push_back(tree_of_json(entry.value, entry.key.text()));
-  return node;
-}
-
 }  // namespace
 
 const codec::Node* find_field(const codec::Node* map, std::string_view key) {
@@ -178,6 +167,17 @@ Result<std::string> json_to_yaml(std::string_view json) {
     append_yaml_entries(&out, parent, 0);
   }
   return out.empty() ? std::string((*value)->raw()) + '\n' : out;
+}
+
+codec::Node tree_of_json(const codec::JsonValue& value, std::string key) {
+  codec::Node node{.kind = value.kind(), .key = std::move(key)};
+  if (node.is_scalar()) {
+    node.text = value.text();
+    return node;
+  }
+  for (const auto& entry : value)
+    node.children.push_back(tree_of_json(entry.value, entry.key.text()));
+  return node;
 }
 
 }  // namespace dkron::jobfile

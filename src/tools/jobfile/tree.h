@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "lib/codec/document.h"
+#include "lib/codec/json.h"
 
 namespace dkron::jobfile {
 
@@ -24,5 +25,7 @@ std::string to_indented_json(const codec::Node& node);
 std::string to_yaml(const codec::Node& map);
 // For a JSON map or list of any size.
 Result<std::string> json_to_yaml(std::string_view json);
+
+codec::Node tree_of_json(const codec::JsonValue& value, std::string key = "");
 
 }  // namespace dkron::jobfile

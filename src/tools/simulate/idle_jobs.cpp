@@ -1,6 +1,5 @@
 #include "tools/simulate/idle_jobs.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>

@@ -1,7 +1,8 @@
 #include "coordination/gossip/serf/snapshot_file.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "lib/base/text/numbers.h"
 
 namespace dkron::gossip {
 namespace {
@@ -22,11 +23,9 @@ bool take(std::string_view& line, std::string_view prefix) {
 }
 
 bool read_time(std::string_view digits, LamportTime& time) {
-  LamportTime read = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), read);
-  if (error != std::errc() || end != digits.data() + digits.size()) return false;
-  time = read;
-  return true;
+  const auto read = whole_number<LamportTime>(digits);
+  time = read.value_or(time);
+  return read.has_value();
 }
 
 // The address is behind the last blank: names may have some.

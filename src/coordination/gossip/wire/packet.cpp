@@ -8,6 +8,8 @@
 #include "coordination/gossip/wire/compress.h"
 #include "coordination/gossip/wire/messages.h"
 #include "lib/base/assert.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 
 namespace dkron::gossip {
 namespace {
@@ -18,12 +20,6 @@ std::uint32_t crc32(std::string_view bytes) {
   boost::crc_32_type crc;
   crc.process_bytes(bytes.data(), bytes.size());
   return crc.checksum();
-}
-
-std::uint32_t big_endian(std::string_view bytes) {
-  std::uint32_t value = 0;
-  for (const char c : bytes) value = value << 8 | static_cast<std::uint8_t>(c);
-  return value;
 }
 
 void append_big_endian(std::string& out, std::uint32_t value, int bytes) {
@@ -103,10 +99,9 @@ class Unwrapper {
   Result<> unwrap_compressed(std::string_view body, int levels) {
     // How far a broken one came is not known: nothing more is decompressed after it.
     const std::size_t most = std::exchange(plain_bytes_left_, 0);
-    const auto plain = decompress(body, most);
-    if (!plain) return fail(plain.error());
-    plain_bytes_left_ = most - plain->size();
-    return unwrap(*plain, levels + 1);
+    DK_ASSIGN(const auto plain, decompress(body, most));
+    plain_bytes_left_ = most - plain.size();
+    return unwrap(plain, levels + 1);
   }
 
   std::size_t plain_bytes_left_ = kMaxPlainBytes;
@@ -119,15 +114,13 @@ Result<OpenedPacket> open_packet(std::string_view datagram, const Framing& frami
   if (!bytes) return fail(bytes.error());
   std::string decrypted;
   if (framing.keyring != nullptr) {
-    auto plain = framing.keyring->open(*bytes, framing.label);
-    if (!plain) return fail(plain.error());
-    decrypted = std::move(*plain);
+    DK_ASSIGN(auto plain, framing.keyring->open(*bytes, framing.label));
+    decrypted = std::move(plain);
     bytes = decrypted;
   }
-  const auto checked = without_crc(*bytes);
-  if (!checked) return fail(checked.error());
+  DK_ASSIGN(const auto checked, without_crc(*bytes));
   Unwrapper unwrapper;
-  if (auto unwrapped = unwrapper.unwrap(*checked, 0); !unwrapped) return fail(unwrapped.error());
+  DK_TRY(unwrapper.unwrap(checked, 0));
   return std::move(unwrapper.opened);
 }
 

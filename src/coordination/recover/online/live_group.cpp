@@ -14,6 +14,7 @@
 #include "coordination/recover/outdated_mark.h"
 #include "coordination/recover/recovery.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "lib/net/loop.h"
 #include "storage/raft/identity.h"
 #include "storage/raft/log/offline_log.h"
@@ -112,12 +113,11 @@ bool is_of_another_cluster(const FoundServer& server, std::uint64_t own_cluster)
 // What this server says of itself before it runs. `recovery_epoch` is left out of one that is yet
 // to be recovered: those of its own group are to be found.
 Result<rpc::Standing> read_standing(const Path& data) {
-  const auto stored = raft::read_identity(data / "raft");
-  if (!stored) return fail(stored.error());
+  DK_ASSIGN(const auto stored, raft::read_identity(data / "raft"));
   rpc::Standing own;
-  if (*stored) {
-    own.cluster_id = (*stored)->identity.cluster_id;
-    own.recovery_epoch = (*stored)->identity.recovery_epoch;
+  if (stored) {
+    own.cluster_id = stored->identity.cluster_id;
+    own.recovery_epoch = stored->identity.recovery_epoch;
   }
   return own;
 }
@@ -143,41 +143,37 @@ std::string refusal_text(const FoundServer& led, const rpc::Standing& own, const
 // `is_checked`: the old servers were asked a moment ago, before peers.json was applied.
 Result<void> check_until_final(const StartingServer& server, bool is_checked) {
   const Path& data = server.data_directory;
-  auto left = read_left_behind(data / "raft");
-  if (!left) return fail(left.error());
-  if (left->is_final) return {};
-  const auto own = read_standing(data);
-  if (!own) return fail(own.error());
+  DK_ASSIGN(auto left, read_left_behind(data / "raft"));
+  if (left.is_final) return {};
+  DK_ASSIGN(const auto own, read_standing(data));
   const auto log = raft::read_log(data / "raft", data / "recovery.reading");
   if (!log) return {};  // The start that follows says what is wrong.
   // Only a leader appends entries, so this also recognises a final recovery of release 0.1.0.
-  if (left->overruled_epoch == 0 && log->last_index() > left->taken_index + kIndexStep) return {};
-  if (is_checked) left->servers.clear();
+  if (left.overruled_epoch == 0 && log->last_index() > left.taken_index + kIndexStep) return {};
+  if (is_checked) left.servers.clear();
   const auto led =
-      find_led({left->servers, left->previous_address, left->overruled_epoch}, *own, server);
+      find_led({left.servers, left.previous_address, left.overruled_epoch}, own, server);
   if (!led) return {};
-  const std::string reason = refusal_text(*led, *own, data);
-  if (!is_of_another_cluster(*led, own->cluster_id)) mark_outdated(data, reason);
+  const std::string reason = refusal_text(*led, own, data);
+  if (!is_of_another_cluster(*led, own.cluster_id)) mark_outdated(data, reason);
   return fail(ErrorCode::Conflict, reason);
 }
 
 Result<void> check_left_out(std::vector<raft::Server> left_out, const StartingServer& server) {
   if (left_out.empty()) return {};
-  auto own = read_standing(server.data_directory);
-  if (!own) return fail(own.error());
-  own->recovery_epoch = 0;
-  const auto fence = read_fence(server.data_directory);
-  if (!fence) return fail(fence.error());
+  DK_ASSIGN(auto own, read_standing(server.data_directory));
+  own.recovery_epoch = 0;
+  DK_ASSIGN(const auto fence, read_fence(server.data_directory));
   OldCluster old{std::move(left_out)};
-  if (*fence) {
-    old.servers.insert(old.servers.end(), (*fence)->servers.begin(), (*fence)->servers.end());
-    old.previous_address = (*fence)->own_address;
-    old.overruled_epoch = (*fence)->epoch;
+  if (fence) {
+    old.servers.insert(old.servers.end(), fence->servers.begin(), fence->servers.end());
+    old.previous_address = fence->own_address;
+    old.overruled_epoch = fence->epoch;
   }
-  const auto led = find_led(std::move(old), *own, server);
+  const auto led = find_led(std::move(old), own, server);
   if (!led) return {};
-  if (is_of_another_cluster(*led, own->cluster_id))
-    return fail(ErrorCode::Conflict, foreign_text(*led, own->cluster_id));
+  if (is_of_another_cluster(*led, own.cluster_id))
+    return fail(ErrorCode::Conflict, foreign_text(*led, own.cluster_id));
   return fail(ErrorCode::Conflict,
               "recovery refused: " + led->name +
                   " has a leader, so there is nothing to recover. Delete raft/peers.json and start "
@@ -188,7 +184,7 @@ Result<void> check_left_out(std::vector<raft::Server> left_out, const StartingSe
 
 Result<void> check_before_recovery(const StartingServer& server) {
   // What a peers.json replaces may be the outcome of an apply that never started.
-  if (auto checked = check_until_final(server, false); !checked) return checked;
+  DK_TRY(check_until_final(server, false));
   return check_left_out(find_left_out(server.data_directory, server.node_name), server);
 }
 

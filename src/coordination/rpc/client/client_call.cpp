@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "coordination/rpc/byte_buffer.h"
 #include "coordination/rpc/metadata.h"
 #include "coordination/rpc/status.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::rpc {
 namespace {
@@ -65,8 +65,8 @@ class UnaryCall final : public Activity, public std::enable_shared_from_this<Una
 
   void read(const grpc::Status& status) {
     is_ours_ = is_answered_by_ours(context_);
-    const std::string index = find_metadata(context_.GetServerTrailingMetadata(), kAppliedKey);
-    std::from_chars(index.data(), index.data() + index.size(), applied_index_);
+    applied_index_ =
+        leading_number(find_metadata(context_.GetServerTrailingMetadata(), kAppliedKey));
     if (!status.ok()) {
       result_ = fail(read_error(context_, status, lease_.target()));
       is_unknown_method_ = status.error_code() == grpc::StatusCode::UNIMPLEMENTED;

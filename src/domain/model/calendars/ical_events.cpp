@@ -9,7 +9,9 @@
 
 #include "domain/model/calendars/dates.h"
 #include "domain/model/calendars/ical_lines.h"
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/cron/iso_duration.h"
 
 namespace dkron::model {
@@ -95,7 +97,7 @@ class EventReader {
       if (component.name == "VCALENDAR") {
         calendar_zone_ = component.find("X-WR-TIMEZONE");
       } else if (component.name == "VEVENT") {
-        if (auto added = add_event(component); !added) return fail(added.error());
+        DK_TRY(add_event(component));
       } else if (component.name != "VTIMEZONE") {
         warn(component.line, component.name + " is ignored; only VEVENT adds days");
       }
@@ -161,11 +163,10 @@ class EventReader {
 
   Result<std::int64_t> read_length(const IcalComponent& component, const IcalTime& start) {
     if (const IcalProperty* end = component.find("DTEND"); end != nullptr && !end->value.empty()) {
-      const auto time = read_time(*end, end->value, start);
-      if (!time) return fail(time.error());
-      if (time->seconds < start.seconds)
+      DK_ASSIGN(const auto time, read_time(*end, end->value, start));
+      if (time.seconds < start.seconds)
         warn(end->line, "the event ends before it starts, so only its first day counts");
-      return std::max<std::int64_t>(time->seconds - start.seconds, 0);
+      return std::max<std::int64_t>(time.seconds - start.seconds, 0);
     }
     const IcalProperty* duration = component.find("DURATION");
     if (duration == nullptr || duration->value.empty()) return 0;
@@ -181,10 +182,8 @@ class EventReader {
     if (!rule->warning().empty()) warn(property.line, rule->warning());
     std::optional<std::int32_t> last_day;
     if (!rule->until().empty()) {
-      const auto until = read_time(property, rule->until(), start);
-      if (!until) return fail(until.error());
-      last_day =
-          day_of_second(until->seconds - (until->has_time ? second_of_day(start.seconds) : 0));
+      DK_ASSIGN(const auto until, read_time(property, rule->until(), start));
+      last_day = day_of_second(until.seconds - (until.has_time ? second_of_day(start.seconds) : 0));
     }
     event->rules.push_back({std::move(*rule), text, last_day});
     return {};
@@ -235,7 +234,7 @@ class EventReader {
     if (uid == nullptr || component.find("RECURRENCE-ID") != nullptr) return {};
     // An event with a RECURRENCE-ID replaces or cancels that occurrence.
     for (const IcalProperty* replaced : std::exchange(replaced_[uid->value], {})) {
-      if (auto added = add_dates(*replaced, start, event); !added) return added;
+      DK_TRY(add_dates(*replaced, start, event));
     }
     return {};
   }
@@ -248,23 +247,21 @@ class EventReader {
     auto start = read_ical_time(begin->value, begin->zone);
     if (!start) return no_valid_date(*begin);
     days_ahead_of_utc_ = 0;
-    const auto length = read_length(component, *start);
-    if (!length) return fail(length.error());
-    IcalEvent event{component.line, {start->seconds, *length}};
+    DK_ASSIGN(const auto length, read_length(component, *start));
+    IcalEvent event{component.line, {start->seconds, length}};
     // Outlook writes an all-day event with the UTC times of local midnight.
     const IcalProperty* all_day = component.find("X-MICROSOFT-CDO-ALLDAYEVENT");
     if (all_day != nullptr && ascii_upper(all_day->value) == "TRUE" && calendar_zone_ == nullptr) {
-      event.first = {whole_days(start->seconds), whole_days(*length)};
+      event.first = {whole_days(start->seconds), whole_days(length)};
       start = IcalTime{event.first.start};
     }
     if (start->has_time && ascii_upper(begin->value).ends_with('Z')) {
-      const auto zone = zone_of_calendar();
-      if (!zone) return fail(zone.error());
-      event.utc_days_of = *zone;
+      DK_ASSIGN(const auto zone, zone_of_calendar());
+      event.utc_days_of = zone;
       days_ahead_of_utc_ =
-          day_of_second(local_seconds(*zone, start->seconds)) - day_of_second(start->seconds);
+          day_of_second(local_seconds(zone, start->seconds)) - day_of_second(start->seconds);
     }
-    if (auto added = add_repetitions(component, *start, &event); !added) return added;
+    DK_TRY(add_repetitions(component, *start, &event));
     file_.events.push_back(std::move(event));
     return {};
   }
@@ -281,9 +278,8 @@ class EventReader {
 }  // namespace
 
 Result<IcalEvents> read_ical_events(std::string_view text, const TimeZone& zone) {
-  const auto file = read_ical_components(text);
-  if (!file) return fail(file.error());
-  return EventReader(zone).read(*file);
+  DK_ASSIGN(const auto file, read_ical_components(text));
+  return EventReader(zone).read(file);
 }
 
 }  // namespace dkron::model

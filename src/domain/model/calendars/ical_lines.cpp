@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::model {
@@ -135,12 +136,6 @@ class ComponentReader {
 };
 
 }  // namespace
-
-std::string ascii_upper(std::string_view text) {
-  std::string upper(text);
-  for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return upper;
-}
 
 tl::unexpected<Error> invalid_at(std::size_t line, const std::string& message) {
   return invalid("line " + std::to_string(line) + ": " + message);

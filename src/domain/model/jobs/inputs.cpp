@@ -3,25 +3,20 @@
 #include <algorithm>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::model {
 namespace {
-
-template <class Texts, class ToText>
-std::string join(const Texts& texts, ToText to_text) {
-  std::string all;
-  for (const auto& text : texts) all += (all.empty() ? "" : ", ") + to_text(text);
-  return all;
-}
 
 Result<void> check_value(const std::string& name, const DeclaredInput& input,
                          const std::string& value) {
   const auto& options = input.options;
   if (options.empty() || std::find(options.begin(), options.end(), value) != options.end())
     return {};
-  return invalid("input " + name + " must be one of " +
-                 join(options, [](const std::string& option) { return go::quote(option); }) +
-                 ", not " + go::quote(value));
+  return invalid(
+      "input " + name + " must be one of " +
+      joined(options, ", ", [](const std::string& option) { return go::quote(option); }) +
+      ", not " + go::quote(value));
 }
 
 }  // namespace
@@ -47,7 +42,7 @@ Result<void> check_run(const DeclaredInputs& declared, const RunInputsPtr& input
   static const RunInputs kNone;
   const RunInputs& given = inputs != nullptr ? *inputs : kNone;
   const auto names = [&declared] {
-    return join(declared, [](const auto& entry) { return entry.first; });
+    return joined(declared, ", ", [](const auto& entry) { return entry.first; });
   };
   if (!given.args.empty() || given.payload)
     return invalid("the job does not accept args or a payload; its inputs are " + names());

@@ -36,6 +36,16 @@ bool has_malformed_characters(std::string_view json);
 Result<RunInputsPtr> parse_run_inputs(std::string_view json);
 
 void append_json_string(std::string* out, std::string_view text);
+void append_map(std::string* out, const StringMap& map);
+template <class Texts>
+void append_texts(std::string* out, const Texts& texts) {
+  *out += '[';
+  for (const std::string& text : texts) {
+    if (out->back() != '[') *out += ',';
+    append_json_string(out, text);
+  }
+  *out += ']';
+}
 // "name":"text" at the end of an object that is open, behind a comma unless it is the first.
 void append_json_member(std::string* out, std::string_view name, std::string_view text);
 void append_job(std::string* out, const Job& job);

@@ -1,6 +1,5 @@
 // Reading jobs: what is accepted for each member.
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <set>
 #include <vector>
@@ -11,6 +10,8 @@
 #include "domain/model/unicode.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "lib/codec/compact_json.h"
 #include "lib/codec/source_text.h"
 
@@ -28,17 +29,6 @@ std::string utf8(std::string_view text) {
   return to_valid_utf8(text);
 }
 
-std::string_view kind_name(const JsonValue& value) {
-  switch (value.kind()) {
-    case ValueKind::Null: return "null";
-    case ValueKind::Boolean: return "bool";
-    case ValueKind::String: return "string";
-    case ValueKind::List: return "array";
-    case ValueKind::Map: return "object";
-    default: return "number";
-  }
-}
-
 // Of a key that is given twice, the last value counts.
 using Fields = std::map<std::string, JsonValue>;
 Fields fields_of(const JsonValue& object) {
@@ -49,10 +39,7 @@ Fields fields_of(const JsonValue& object) {
 
 template <class Number>
 std::optional<Number> number_of(const JsonValue& value) {
-  Number number = 0;
-  const char* const last = value.raw().data() + value.raw().size();
-  const auto [end, error] = std::from_chars(value.raw().data(), last, number);
-  return error == std::errc() && end == last ? std::optional(number) : std::nullopt;
+  return whole_number<Number>(value.raw());
 }
 
 tl::unexpected<Error> wrong_type(std::string_view member, std::string_view wanted,
@@ -129,9 +116,8 @@ Result<std::string> setting_text(const JsonValue& value, std::string_view member
 Result<void> read(const JsonValue& value, std::string_view member, StringMap* out) {
   if (!value.is(ValueKind::Map)) return wrong_type(member, "an object of strings", value);
   for (const auto& [key, entry] : fields_of(value)) {
-    auto text = setting_text(entry, std::string(member) + "." + key);
-    if (!text) return fail(text.error());
-    (*out)[key] = std::move(*text);
+    DK_ASSIGN(auto text, setting_text(entry, std::string(member) + "." + key));
+    (*out)[key] = std::move(text);
   }
   return {};
 }
@@ -139,7 +125,7 @@ Result<void> read(const JsonValue& value, std::string_view member, StringMap* ou
 Result<void> read(const JsonValue& value, std::string_view member, std::optional<StringMap>* out) {
   if (value.is(ValueKind::Null)) return {};
   StringMap map;
-  if (auto done = read(value, member, &map); !done) return done;
+  DK_TRY(read(value, member, &map));
   *out = std::move(map);
   return {};
 }
@@ -164,7 +150,7 @@ Result<void> read(const JsonValue& value, std::string_view member,
     StringMap& config = (*out)[key];
     if (entry.is(ValueKind::Null)) continue;
     const std::string path = std::string(member) + "." + key.substr(0, kNameLimitBytes);
-    if (auto done = read(entry, path, &config); !done) return done;
+    DK_TRY(read(entry, path, &config));
   }
   return {};
 }
@@ -176,10 +162,9 @@ Result<void> read(const JsonValue& value, std::string_view, std::optional<Missed
   std::string policy = "latest";
   std::string window;
   for (const auto& [key, entry] : fields_of(value)) {
-    auto done = key == "policy"   ? read(entry, "missed_runs.policy", &policy)
-                : key == "window" ? read(entry, "missed_runs.window", &window)
-                                  : Result<void>();
-    if (!done) return done;
+    DK_TRY(key == "policy"   ? read(entry, "missed_runs.policy", &policy)
+           : key == "window" ? read(entry, "missed_runs.window", &window)
+                             : Result<void>());
   }
   if (policy == "skip") {
     missed.policy = MissedPolicy::Skip;
@@ -199,7 +184,7 @@ Result<void> read(const JsonValue& value, std::string_view, std::optional<Missed
 
 Result<void> read(const JsonValue& value, std::string_view member, Duration* out) {
   std::string text;
-  if (auto done = read(value, member, &text); !done) return done;
+  DK_TRY(read(value, member, &text));
   if (text.empty()) return {};
   const auto parsed = parse_duration(text);
   if (!parsed) return invalid("Job." + std::string(member) + ": " + parsed.error().message);
@@ -223,12 +208,11 @@ Result<void> read(const JsonValue& value, std::string_view, std::optional<RetryP
   if (!value.is(ValueKind::Map)) return wrong_type("retry", "an object", value);
   RetryPauses& pauses = out->emplace();
   for (const auto& [key, entry] : fields_of(value)) {
-    auto done = key == "delay"       ? read(entry, "retry.delay", &pauses.delay)
-                : key == "max_delay" ? read(entry, "retry.max_delay", &pauses.max_delay)
-                : key == "factor"    ? read_percent(entry, "retry.factor", &pauses.factor_percent)
-                : key == "jitter"    ? read_percent(entry, "retry.jitter", &pauses.jitter_percent)
-                                     : Result<void>();
-    if (!done) return done;
+    DK_TRY(key == "delay"       ? read(entry, "retry.delay", &pauses.delay)
+           : key == "max_delay" ? read(entry, "retry.max_delay", &pauses.max_delay)
+           : key == "factor"    ? read_percent(entry, "retry.factor", &pauses.factor_percent)
+           : key == "jitter"    ? read_percent(entry, "retry.jitter", &pauses.jitter_percent)
+                                : Result<void>());
   }
   return {};
 }
@@ -237,7 +221,7 @@ Result<void> read(const JsonValue& value, std::string_view member, std::vector<s
   if (value.is(ValueKind::Null)) return {};
   if (!value.is(ValueKind::List)) return wrong_type(member, "an array of strings", value);
   for (const auto& [key, entry] : value) {
-    if (auto done = read(entry, member, &out->emplace_back()); !done) return done;
+    DK_TRY(read(entry, member, &out->emplace_back()));
   }
   return {};
 }
@@ -247,9 +231,8 @@ Result<void> read_settings(const JsonValue& value, std::string_view member,
                            std::vector<std::string>* out) {
   if (!value.is(ValueKind::List)) return read(value, member, out);
   for (const auto& [key, entry] : value) {
-    auto text = setting_text(entry, member);
-    if (!text) return fail(text.error());
-    out->push_back(std::move(*text));
+    DK_ASSIGN(auto text, setting_text(entry, member));
+    out->push_back(std::move(text));
   }
   return {};
 }
@@ -261,17 +244,15 @@ Result<void> read_declared(const JsonValue& value, const std::string& member,
   if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
   for (const auto& [key, entry] : fields_of(value)) {
     if (key == "required") {
-      if (auto done = read(entry, member + ".required", &input->is_required); !done) return done;
+      DK_TRY(read(entry, member + ".required", &input->is_required));
     } else if (key == "options") {
-      if (auto done = read_settings(entry, member + ".options", &input->options); !done)
-        return done;
+      DK_TRY(read_settings(entry, member + ".options", &input->options));
     } else if (key != "default") {
       return invalid("Job." + member + ": unknown field " + go::quote(key) +
                      "; the valid fields are required, default and options");
     } else if (!entry.is(ValueKind::Null)) {
-      auto text = setting_text(entry, member + ".default");
-      if (!text) return fail(text.error());
-      input->default_value = std::move(*text);
+      DK_ASSIGN(auto text, setting_text(entry, member + ".default"));
+      input->default_value = std::move(text);
     }
   }
   return {};
@@ -281,8 +262,7 @@ Result<void> read(const JsonValue& value, std::string_view member, DeclaredInput
   if (value.is(ValueKind::Null)) return {};
   if (!value.is(ValueKind::Map)) return wrong_type(member, "an object", value);
   for (const auto& [key, entry] : fields_of(value)) {
-    auto done = read_declared(entry, std::string(member) + "." + key, &(*out)[key]);
-    if (!done) return done;
+    DK_TRY(read_declared(entry, std::string(member) + "." + key, &(*out)[key]));
   }
   return {};
 }
@@ -407,14 +387,12 @@ struct Body {
 };
 
 Result<Body> read_body(std::string_view bytes) {
-  auto source = codec::SourceText::decode(bytes);
-  if (!source) return fail(source.error());
-  const std::string_view text = source->view();
+  DK_ASSIGN(auto source, codec::SourceText::decode(bytes));
+  const std::string_view text = source.view();
   std::size_t offset = 0;
-  const auto value = codec::read_json_value(text, &offset);
-  if (!value) return fail(value.error());
-  if (!*value) return invalid("the request body is empty");
-  return Body{std::move(*source), **value,
+  DK_ASSIGN(const auto value, codec::read_json_value(text, &offset));
+  if (!value) return invalid("the request body is empty");
+  return Body{std::move(source), *value,
               offset < text.size() ? std::optional(position_in(text, offset)) : std::nullopt};
 }
 
@@ -458,12 +436,11 @@ Result<Job> read_job(const JsonValue& value, bool take_computed,
     return invalid("a job must be an object, not " + std::string(kind_name(value)));
   }
   IgnoredParts ignored(warnings);
-  const auto fields = known_fields_of(value, &ignored);
-  if (!fields) return fail(fields.error());
+  DK_ASSIGN(const auto fields, known_fields_of(value, &ignored));
   Job job;
   Job computed;
-  for (const auto& [name, entry] : *fields) {
-    if (auto done = read_member(&job, &computed, name, entry); !done) return fail(done.error());
+  for (const auto& [name, entry] : fields) {
+    DK_TRY(read_member(&job, &computed, name, entry));
     ignored.search(name, entry);
   }
   if (take_computed) {
@@ -479,14 +456,13 @@ Result<Job> read_job(const JsonValue& value, bool take_computed,
 
 Result<Job> parse_job(std::string_view text, bool take_computed,
                       std::vector<std::string>* warnings) {
-  const auto body = read_body(text);
-  if (!body) return fail(body.error());
-  if (body->more && warnings != nullptr) {
+  DK_ASSIGN(const auto body, read_body(text));
+  if (body.more && warnings != nullptr) {
     warnings->push_back(
-        body->more->to_string() +
+        body.more->to_string() +
         ": the text after the first job is ignored; send several jobs to /v1/restore");
   }
-  return body->value.is(ValueKind::Null) ? Job{} : read_job(body->value, take_computed, warnings);
+  return body.value.is(ValueKind::Null) ? Job{} : read_job(body.value, take_computed, warnings);
 }
 
 bool has_malformed_characters(std::string_view json) {
@@ -511,7 +487,7 @@ Result<RunInputsPtr> parse_run_inputs(std::string_view text) {
     return RunInputsPtr();
   RunInputs inputs;
   for (const auto& [key, entry] : members) {
-    if (auto done = read_input(entry, key, &inputs); !done) return fail(done.error());
+    DK_TRY(read_input(entry, key, &inputs));
   }
   return inputs.is_empty() ? RunInputsPtr() : std::make_shared<const RunInputs>(std::move(inputs));
 }

@@ -40,19 +40,6 @@ void append_zoned_time(std::string* out, Instant t, const TimeZone& zone) {
   *out += '"';
 }
 
-void append_map(std::string* out, const StringMap& map) {
-  *out += '{';
-  bool first = true;
-  for (const auto& [key, value] : map) {
-    if (!first) *out += ',';
-    first = false;
-    append_json_string(out, key);
-    *out += ':';
-    append_json_string(out, value);
-  }
-  *out += '}';
-}
-
 // Empty maps read back as null (spec rest-api 3.1).
 void append_value(std::string* out, const std::optional<StringMap>& map) {
   if (!map || map->empty()) {
@@ -80,13 +67,7 @@ void append_value(std::string* out, const std::vector<std::string>& names) {
     *out += "null";
     return;
   }
-  char separator = '[';
-  for (const std::string& name : names) {
-    *out += separator;
-    append_json_string(out, name);
-    separator = ',';
-  }
-  *out += ']';
+  append_texts(out, names);
 }
 
 void append_hundredths(std::string* out, std::uint32_t value) {
@@ -245,6 +226,19 @@ void append_execution_tail(std::string* out, const Execution& e, std::string_vie
 }
 
 }  // namespace
+
+void append_map(std::string* out, const StringMap& map) {
+  *out += '{';
+  bool first = true;
+  for (const auto& [key, value] : map) {
+    if (!first) *out += ',';
+    first = false;
+    append_json_string(out, key);
+    *out += ':';
+    append_json_string(out, value);
+  }
+  *out += '}';
+}
 
 void append_json_string(std::string* out, std::string_view text) {
   static constexpr char kHex[] = "0123456789abcdef";

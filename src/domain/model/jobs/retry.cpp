@@ -1,11 +1,11 @@
 #include "domain/model/jobs/retry.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string_view>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::model {
 namespace {
@@ -18,10 +18,8 @@ struct ExitCodes {
 };
 
 std::optional<std::int32_t> parse_exit_code(std::string_view text) {
-  std::int32_t code = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), code);
-  const bool is_whole = error == std::errc() && end == text.data() + text.size();
-  if (!is_whole || code < 0 || code > kLastExitCode) return std::nullopt;
+  const auto code = whole_number<std::int32_t>(text);
+  if (!code || *code < 0 || *code > kLastExitCode) return std::nullopt;
   return code;
 }
 

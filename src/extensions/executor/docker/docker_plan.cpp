@@ -6,17 +6,17 @@
 
 #include <array>
 #include <boost/json.hpp>
-#include <charconv>
 #include <climits>
 #include <cmath>
 #include <utility>
-#include <vector>
 
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/shell/memory_limit.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 
 namespace dkron::executor {
 namespace {
@@ -36,17 +36,14 @@ std::string container_owner(const RunContext& context) {
 }
 
 Result<void> add_container_program(const RunContext& context, boost::json::object* request) {
-  auto command = read_container_words(context.config, "command");
-  if (!command) return fail(command.error());
+  DK_ASSIGN(auto command, read_container_words(context.config, "command"));
   if (context.inputs != nullptr)
-    command->insert(command->end(), context.inputs->args.begin(), context.inputs->args.end());
-  if (!command->empty()) (*request)["Cmd"] = boost::json::value_from(*command);
-  const auto entrypoint = read_container_words(context.config, "entrypoint");
-  if (!entrypoint) return fail(entrypoint.error());
-  if (!entrypoint->empty()) (*request)["Entrypoint"] = boost::json::value_from(*entrypoint);
-  const auto environment = container_environment(context);
-  if (!environment) return fail(environment.error());
-  (*request)["Env"] = boost::json::value_from(*environment);
+    command.insert(command.end(), context.inputs->args.begin(), context.inputs->args.end());
+  if (!command.empty()) (*request)["Cmd"] = boost::json::value_from(command);
+  DK_ASSIGN(const auto entrypoint, read_container_words(context.config, "entrypoint"));
+  if (!entrypoint.empty()) (*request)["Entrypoint"] = boost::json::value_from(entrypoint);
+  DK_ASSIGN(const auto environment, container_environment(context));
+  (*request)["Env"] = boost::json::value_from(environment);
   (*request)["User"] = find_value(context.config, "user");
   (*request)["WorkingDir"] = find_value(context.config, "workdir");
   return {};
@@ -54,15 +51,14 @@ Result<void> add_container_program(const RunContext& context, boost::json::objec
 
 Result<void> add_container_labels(const RunContext& context, const DockerIdentity& identity,
                                   boost::json::object* request) {
-  const auto own = read_pairs(context.config, "labels");
-  if (!own) return fail(own.error());
+  DK_ASSIGN(const auto own, read_pairs(context.config, "labels"));
   boost::json::object labels{{kAttemptLabel, identity.attempt_id},
                              {kOwnerLabel, identity.owner},
                              {"dkron.job", context.job_name},
                              {"dkron.group", std::to_string(context.group)},
                              {"dkron.attempt", std::to_string(context.attempt)},
                              {"dkron.node", context.node_name}};
-  for (const std::string_view label : *own) {
+  for (const std::string_view label : own) {
     if (label.starts_with("dkron.")) return invalid("labels: the prefix \"dkron.\" is reserved");
     const std::size_t end = label.find('=');
     labels[label.substr(0, end)] = label.substr(end + 1);
@@ -74,11 +70,10 @@ Result<void> add_container_labels(const RunContext& context, const DockerIdentit
 Result<void> add_container_volumes(const Config& config, boost::json::object* request,
                                    boost::json::object* host) {
   static const RE2 kVolume("(?:[^:]+:/[^:]*(?::[^:]+)?|/[^:]*)");
-  const auto volumes = read_list(config, "volumes");
-  if (!volumes) return fail(volumes.error());
+  DK_ASSIGN(const auto volumes, read_list(config, "volumes"));
   boost::json::array binds;
   boost::json::object anonymous;
-  for (const std::string& volume : *volumes) {
+  for (const std::string& volume : volumes) {
     if (!RE2::FullMatch(volume, kVolume))
       return invalid("volumes: use SOURCE:/PATH or SOURCE:/PATH:MODE, separated by commas");
     if (volume.find(':') == std::string::npos) {
@@ -100,10 +95,8 @@ Result<void> add_container_resources(const Config& config, boost::json::object* 
     (*host)["MemorySwap"] = *bytes;
   }
   if (const std::string_view text = find_value(config, "cpus"); !text.empty()) {
-    double cpus = 0;
-    const char* end = text.data() + text.size();
-    const bool is_number = std::from_chars(text.data(), end, cpus).ptr == end;
-    if (!(is_number && cpus >= 0.01 && cpus <= kContainerCpuLimit))
+    const double cpus = whole_number<double>(text).value_or(0);
+    if (!(cpus >= 0.01 && cpus <= kContainerCpuLimit))
       return invalid("cpus: use a number from 0.01 to 4096, such as 1.5");
     (*host)["NanoCpus"] = std::llround(cpus * 1e9);
   }
@@ -137,11 +130,10 @@ Result<void> read_docker_image(const Config& config, DockerLaunch* launch) {
 Result<DockerIdentity> read_docker_identity(const RunContext& context) {
   static const RE2 kName(R"([[:alnum:]][\w.-]{1,127})");
   static const RE2 kNotInName(R"([^\w.-])", RE2::Latin1);
-  const auto grace = read_duration(context.config, "kill_grace", kCancelGrace);
-  if (!grace) return fail(grace.error());
-  if (*grace > kDockerGraceLimit) return invalid("kill_grace: use at most 24h");
+  DK_ASSIGN(const auto grace, read_duration(context.config, "kill_grace", kCancelGrace));
+  if (grace > kDockerGraceLimit) return invalid("kill_grace: use at most 24h");
   DockerIdentity identity{std::string(find_value(context.config, "name")), attempt_id(context),
-                          container_owner(context), std::chrono::ceil<seconds>(*grace)};
+                          container_owner(context), std::chrono::ceil<seconds>(grace)};
   if (identity.name.empty()) {
     std::string job = context.job_name.substr(0, kJobInContainerNameBytes);
     RE2::GlobalReplace(&job, kNotInName, "_");
@@ -157,16 +149,15 @@ Result<DockerLaunch> read_docker_launch(const RunContext& context, const DockerI
   DockerLaunch launch;
   boost::json::object request;
   boost::json::object host;
-  const auto is_privileged =
-      read_docker_image(context.config, &launch)
-          .and_then([&] { return add_container_program(context, &request); })
-          .and_then([&] { return add_container_labels(context, identity, &request); })
-          .and_then([&] { return add_container_volumes(context.config, &request, &host); })
-          .and_then([&] { return add_container_resources(context.config, &host); })
-          .and_then([&] { return read_yes_or_no(context.config, "privileged"); });
-  if (!is_privileged) return fail(is_privileged.error());
-  launch.is_privileged = *is_privileged;
-  host["Privileged"] = *is_privileged;
+  DK_ASSIGN(const auto is_privileged,
+            read_docker_image(context.config, &launch)
+                .and_then([&] { return add_container_program(context, &request); })
+                .and_then([&] { return add_container_labels(context, identity, &request); })
+                .and_then([&] { return add_container_volumes(context.config, &request, &host); })
+                .and_then([&] { return add_container_resources(context.config, &host); })
+                .and_then([&] { return read_yes_or_no(context.config, "privileged"); }));
+  launch.is_privileged = is_privileged;
+  host["Privileged"] = is_privileged;
   request["Image"] = launch.image;
   request["HostConfig"] = std::move(host);
   launch.request = boost::json::serialize(request);

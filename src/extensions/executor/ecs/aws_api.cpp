@@ -6,6 +6,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/cloud/aws_credentials.h"
 #include "lib/cloud/aws_role.h"
 #include "lib/cloud/aws_service.h"
@@ -40,13 +41,12 @@ Result<AwsIdentities::Identity> look_up_aws_identity(const AwsIdentities::Key& k
   const cloud::Query query{.parameters = {{"region", key.region}},
                            .deadline = system_clock().steady() + kAwsLookupLimit};
   cloud::CloudSession session("cannot log in to AWS", query, cloud::process_environment);
-  const auto region = cloud::find_aws_region(&session);
-  if (!region) return fail(region.error());
-  auto credentials = cloud::find_aws_credentials(&session, *region);
+  DK_ASSIGN(const auto region, cloud::find_aws_region(&session));
+  auto credentials = cloud::find_aws_credentials(&session, region);
   if (credentials && !key.role_arn.empty())
-    credentials = cloud::assume_aws_role(&session, *credentials, *region, key.role_arn);
+    credentials = cloud::assume_aws_role(&session, *credentials, region, key.role_arn);
   if (!credentials) return fail(credentials.error());
-  return AwsIdentities::Identity{*region, std::move(*credentials)};
+  return AwsIdentities::Identity{region, std::move(*credentials)};
 }
 
 Result<net::FetchOptions> sign_aws_call(const AwsCall& aws,
@@ -56,16 +56,15 @@ Result<net::FetchOptions> sign_aws_call(const AwsCall& aws,
   std::string url = cloud::process_environment(service.endpoint_variable);
   if (url.empty()) url = cloud::process_environment("AWS_ENDPOINT_URL");
   if (url.empty()) url = cloud::aws_service_url(service.name, region);
-  const auto api = cloud::split_api_url(url);
-  if (!api) return fail(api.error());
+  DK_ASSIGN(const auto api, cloud::split_api_url(url));
   net::FetchOptions options;
   options.method = "POST";
-  options.url = api->origin + api->path;
+  options.url = api.origin + api.path;
   options.body = boost::json::serialize(aws.request);
   options.headers =
       cloud::sign_aws_request({options.method,
-                               api->host,
-                               api->path,
+                               api.host,
+                               api.path,
                                {{"Content-Type", "application/x-amz-json-1.1"},
                                 {"X-Amz-Target", service.target_prefix + aws.action}},
                                options.body},
@@ -124,14 +123,12 @@ void AwsIdentities::forget(const Key& key) {
 }
 
 Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& aws) {
-  const auto identity = identities_->get(key_);
-  if (!identity) return fail(identity.error());
-  auto options = sign_aws_call(aws, *identity);
-  if (!options) return fail(options.error());
+  DK_ASSIGN(const auto identity, identities_->get(key_));
+  DK_ASSIGN(auto options, sign_aws_call(aws, identity));
   bool was_sent = false;
-  options->on_connected = [&was_sent] { was_sent = true; };
-  options->canceled = &call.interrupted();
-  const auto response = net::http_fetch(*options);
+  options.on_connected = [&was_sent] { was_sent = true; };
+  options.canceled = &call.interrupted();
+  const auto response = net::http_fetch(options);
   if (!response) {
     return fail(was_sent ? ErrorCode::OutcomeUnknown : ErrorCode::Unavailable,
                 aws.action + " failed: " + response.error().message);
@@ -145,7 +142,7 @@ Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& 
   if (error.code == ErrorCode::Forbidden) identities_->forget(key_);
   // An error about the signature quotes the request, including the session token.
   const std::string text = process::mask_text(
-      process::mask_patterns({identity->credentials.session_token}), error.message);
+      process::mask_patterns({identity.credentials.session_token}), error.message);
   return fail(error.code, aws.action + " failed: " + text.substr(0, kAwsMessageLimitBytes));
 }
 

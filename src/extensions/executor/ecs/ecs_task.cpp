@@ -11,6 +11,7 @@
 #include "extensions/executor/ecs/ecs_definition.h"
 #include "extensions/executor/ecs/ecs_log.h"
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
@@ -103,31 +104,29 @@ class EcsTask final : public RemoteWork {
   }
 
   Result<std::optional<RemoteExit>> follow(RemoteCall& call) override {
-    const auto task = describe(call);
-    if (!task) return fail(task.error());
+    DK_ASSIGN(const auto task, describe(call));
     if (watched_.name.empty()) {
-      const std::string arn(codec::find_text(&*task, "taskDefinitionArn"));
-      if (auto loaded = load_definition(call, arn); !loaded) return fail(loaded.error());
+      const std::string arn(codec::find_text(&task, "taskDefinitionArn"));
+      DK_TRY(load_definition(call, arn));
     }
-    open_log(call, *task);
-    if (!has_task_stopped(*task)) {
+    open_log(call, task);
+    if (!has_task_stopped(task)) {
       // Errors are reported when the task has stopped, if they last until then.
       const bool has_more = log_ && !log_->copy(api_, call).value_or(true);
       if (!has_more) call.pause(poll_interval_);
       poll_interval_ = std::min(poll_interval_ * 3 / 2, kLongestTaskPoll);
       return std::nullopt;
     }
-    RemoteExit exit = read_task_exit(*task, watched_.name);
-    if (exit.code || task->contains("startedAt")) finish_output(call);
+    RemoteExit exit = read_task_exit(task, watched_.name);
+    if (exit.code || task.contains("startedAt")) finish_output(call);
     if (call.interrupted()) return std::nullopt;
     return exit;
   }
 
   Result<void> stop(RemoteCall& call) override {
-    const auto task = describe(call);
-    if (!task) return fail(task.error());
+    DK_ASSIGN(const auto task, describe(call));
     // A task that is already stopping keeps its own result.
-    if (!may_be_running_ || codec::find_text(&*task, "desiredStatus") == "STOPPED") return {};
+    if (!may_be_running_ || codec::find_text(&task, "desiredStatus") == "STOPPED") return {};
     return send_stop(call).map([this] { poll_interval_ = kFirstTaskPoll; });
   }
 
@@ -135,8 +134,7 @@ class EcsTask final : public RemoteWork {
     if (may_be_running_) {
       const auto task = describe(call);
       if (!task && task.error().code != ErrorCode::NotFound) return fail(task.error());
-      if (auto stopped = may_be_running_ && task ? send_stop(call) : Result<void>(); !stopped)
-        return stopped;
+      DK_TRY(may_be_running_ && task ? send_stop(call) : Result<void>());
       may_be_running_ = false;
     }
     if (!target_.owns_definition || definition_arn_.empty()) return {};
@@ -158,9 +156,8 @@ class EcsTask final : public RemoteWork {
 
   Result<void> register_definition(RemoteCall& call, boost::json::object definition) {
     if (!target_.log_group.empty()) {
-      const auto region = api_.region();
-      if (!region) return fail(region.error());
-      add_log_configuration(target_.log_group, *region, &definition);
+      DK_ASSIGN(const auto region, api_.region());
+      add_log_configuration(target_.log_group, region, &definition);
     }
     return take_definition(send(call, "RegisterTaskDefinition", std::move(definition)));
   }
@@ -202,13 +199,12 @@ class EcsTask final : public RemoteWork {
   }
 
   Result<boost::json::object> describe(RemoteCall& call) {
-    if (auto found = arn_.empty() ? search_for_arn(call) : Result<void>(); !found)
-      return fail(found.error());
+    DK_TRY(arn_.empty() ? search_for_arn(call) : Result<void>());
     boost::json::object request{{"cluster", target_.cluster}};
     request["tasks"].emplace_array().emplace_back(arn_);
-    const auto response = api_.send(call, {AwsCall::Service::Ecs, "DescribeTasks", request});
-    if (!response) return fail(response.error());
-    const boost::json::object* task = first_object(*response, "tasks");
+    DK_ASSIGN(const auto response,
+              api_.send(call, {AwsCall::Service::Ecs, "DescribeTasks", request}));
+    const boost::json::object* task = first_object(response, "tasks");
     if (task == nullptr) return missing();
     may_be_running_ = !has_task_stopped(*task);
     return *task;

@@ -12,8 +12,10 @@
 #include "extensions/executor/broker_url.h"
 #include "extensions/executor/config_text.h"
 #include "extensions/executor/http/http_config.h"
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/process/masker.h"
 
 namespace dkron::executor {
@@ -33,12 +35,6 @@ constexpr std::string_view kGrpcReservedHeaders =
     "grpc-previous-rpc-attempts grpc-retry-pushback-ms grpc-server-stats-bin grpc-status "
     "grpc-timeout grpclb_client_stats lb-cost-bin lb-token";
 
-std::string grpc_lower_case(std::string_view text) {
-  std::string lowered(text);
-  for (char& c : lowered) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lowered;
-}
-
 bool is_grpc_name(std::string_view text, std::string_view symbols) {
   return !text.empty() && std::ranges::all_of(text, [symbols](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || symbols.find(c) != symbols.npos;
@@ -48,12 +44,11 @@ bool is_grpc_name(std::string_view text, std::string_view symbols) {
 Result<void> read_grpc_url(const Config& config, GrpcPlan* plan) {
   const std::string_view text = go::trim_space(find_value(config, "url"));
   if (text.empty()) return invalid("url is empty");
-  auto url = parse_broker_url(text);
-  if (!url) return fail(url.error());
-  if (!url->scheme.empty() && url->scheme != "grpc" && url->scheme != "grpcs")
+  DK_ASSIGN(auto url, parse_broker_url(text));
+  if (!url.scheme.empty() && url.scheme != "grpc" && url.scheme != "grpcs")
     return invalid("url: use grpc://, grpcs:// or no scheme");
-  if (url->user) return invalid("url: put credentials in headers, not in the URL");
-  const std::string& path = url->path;
+  if (url.user) return invalid("url: put credentials in headers, not in the URL");
+  const std::string& path = url.path;
   if (path.empty()) return invalid("we require at least a url and a path to do a proto request");
   const std::size_t end = path.rfind(path.find('/') == path.npos ? '.' : '/');
   plan->service = path.substr(0, end);
@@ -62,10 +57,10 @@ Result<void> read_grpc_url(const Config& config, GrpcPlan* plan) {
       text.find_first_of("?#") != text.npos) {
     return invalid("url: use the form host:port/package.Service/Method");
   }
-  plan->server.uses_tls = url->scheme == "grpcs" || read_flag(config, "tlsEnable");
-  if (url->port == 0 && !plan->server.uses_tls) return invalid("url: the port is missing");
-  if (url->port == 0) url->port = kGrpcTlsPort;
-  plan->server.address = url->address();
+  plan->server.uses_tls = url.scheme == "grpcs" || read_flag(config, "tlsEnable");
+  if (url.port == 0 && !plan->server.uses_tls) return invalid("url: the port is missing");
+  if (url.port == 0) url.port = kGrpcTlsPort;
+  plan->server.address = url.address();
   return {};
 }
 
@@ -87,10 +82,11 @@ std::optional<int> parse_grpc_code(std::string_view text) {
     if (*number < 0 || *number > std::numeric_limits<int>::max()) return std::nullopt;
     return static_cast<int>(*number);
   }
-  std::string name = grpc_lower_case(text);
+  std::string name = ascii_lower(text);
   std::erase(name, '_');
   if (name == "cancelled") name = "canceled";
-  const auto* const found = std::ranges::find(kGrpcCodeNames, name, grpc_lower_case);
+  const auto* const found = std::ranges::find(
+      kGrpcCodeNames, name, [](std::string_view one) { return ascii_lower(one); });
   if (found == kGrpcCodeNames.end()) return std::nullopt;
   return static_cast<int>(found - kGrpcCodeNames.begin());
 }
@@ -119,7 +115,7 @@ Result<std::string> decode_grpc_binary(std::string_view text) {
 }
 
 std::string grpc_header_name(std::string_view line) {
-  return grpc_lower_case(go::trim_space(line.substr(0, line.find(':'))));
+  return ascii_lower(go::trim_space(line.substr(0, line.find(':'))));
 }
 
 bool is_reserved_by_grpc(std::string_view name) {
@@ -159,8 +155,7 @@ Result<void> read_grpc_headers(const RunContext& context, GrpcPlan* plan) {
   }
   for (const std::string& line : *lines) {
     if (line.empty()) continue;
-    auto added = add_grpc_header(line, context.secrets.config.contains("headers"), plan);
-    if (!added) return added;
+    DK_TRY(add_grpc_header(line, context.secrets.config.contains("headers"), plan));
   }
   if (std::ranges::count(plan->metadata, kGrpcIdempotencyKey, &GrpcMetadata::value_type::first) ==
       0)

@@ -77,12 +77,6 @@ struct Exchange {
 };
 using ExchangePtr = std::shared_ptr<Exchange>;
 
-Result<void> append_to(const Path& path, std::string_view bytes) {
-  auto file = open_file(path, O_WRONLY | O_APPEND | O_CREAT);
-  if (!file) return fail(file.error());
-  return write_all(file->get(), bytes, path);
-}
-
 // Whether prepare() neither reads a file nor takes long.
 bool is_quick_to_prepare(const Config& config) {
   return !names_http_files(config) && std::ranges::all_of(config, [](const auto& setting) {
@@ -134,7 +128,7 @@ void show_more(Exchange& exchange) {
   if (shown.is_over) return;
   shown.has_file = true;
   // What fails here fails again at the end, where it is told.
-  static_cast<void>(append_to(exchange.spool_path, more));
+  static_cast<void>(append_to_file(exchange.spool_path, more));
 }
 
 // Completes a truncated body with its end. Returns how many bytes are missing in between.

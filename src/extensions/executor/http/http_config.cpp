@@ -6,8 +6,10 @@
 #include <boost/json.hpp>
 
 #include "lib/base/file.h"
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/net/http/http.h"
 
 namespace dkron::executor {
 namespace {
@@ -17,15 +19,6 @@ namespace json = boost::json;
 constexpr std::int64_t kTimeoutLimitSeconds = 10L * 366 * 24 * 3600;
 constexpr std::int64_t kDefaultTimeoutSeconds = 30;
 constexpr std::size_t kPemLimitBytes = std::size_t{4} << 20;
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-bool equal_names(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return lower(x) == lower(y); });
-}
 
 void warn(HttpPlan* plan, const std::string& text) {
   plan->preamble += "Warning: " + text + ".\n";
@@ -71,15 +64,16 @@ void read_tls(const Config& config, HttpPlan* plan) {
 }
 
 bool has_header(const net::Headers& headers, std::string_view name) {
-  return std::any_of(headers.begin(), headers.end(),
-                     [name](const auto& header) { return equal_names(header.first, name); });
+  return std::any_of(headers.begin(), headers.end(), [name](const auto& header) {
+    return net::is_same_header(header.first, name);
+  });
 }
 
 // A token of RFC 9110; anything else would let a header break out of its line.
 bool is_header_name(std::string_view name) {
   constexpr std::string_view kSymbols = "!#$%&'*+-.^_`|~";
   return !name.empty() && std::all_of(name.begin(), name.end(), [&](char c) {
-    const bool is_letter = lower(c) >= 'a' && lower(c) <= 'z';
+    const bool is_letter = ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z';
     return is_letter || (c >= '0' && c <= '9') || kSymbols.find(c) != std::string_view::npos;
   });
 }
@@ -93,7 +87,7 @@ bool is_header_value(std::string_view value) {
 // `Get "http://h/"`: how Go's client begins its errors.
 std::string error_prefix(const net::FetchOptions& request) {
   std::string verb = request.method;
-  std::transform(verb.begin() + 1, verb.end(), verb.begin() + 1, lower);
+  verb.replace(1, verb.npos, ascii_lower(verb.substr(1)));
   return verb + " " + go::quote(request.url) + ": ";
 }
 
@@ -185,9 +179,9 @@ std::string redacted_headers(const std::string& text) {
   for (const std::string_view item : *items) {
     const std::string_view name = item.substr(0, std::min(item.find(':'), item.size()));
     const std::string_view trimmed = go::trim_space(name);
-    const bool is_secret = equal_names(trimmed, "Authorization") ||
-                           equal_names(trimmed, "Cookie") ||
-                           equal_names(trimmed, "Proxy-Authorization");
+    const bool is_secret = net::is_same_header(trimmed, "Authorization") ||
+                           net::is_same_header(trimmed, "Cookie") ||
+                           net::is_same_header(trimmed, "Proxy-Authorization");
     shown.emplace_back(is_secret ? std::string(trimmed) + ": ***" : std::string(item));
   }
   return json::serialize(shown);

@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <utility>
 
 #include "extensions/discovery/k8s.h"
 #include "lib/base/log.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/cloud/cloud.h"
 #include "lib/codec/document.h"
 
@@ -44,14 +44,13 @@ Result<std::string> kubeconfig_pem(const codec::Node& map, const std::string& ke
   if (!text) return invalid(key + "-data is not Base64");
   const UniqueFd& file = access->files.emplace_back(::memfd_create("kubeconfig", MFD_CLOEXEC));
   if (!file.is_open()) return fail_errno("memfd_create", errno);
-  if (auto written = write_all(file.get(), *text, key); !written) return fail(written.error());
+  DK_TRY(write_all(file.get(), *text, key));
   return "/proc/self/fd/" + std::to_string(file.get());
 }
 
 Result<void> add_kube_token(const Path& file, KubeAccess* access) {
-  const auto token = read_file(file, kKubeFileLimitBytes);
-  if (!token) return fail(token.error());
-  access->options.headers = {{"Authorization", "Bearer " + std::string(go::trim_space(*token))}};
+  DK_ASSIGN(const auto token, read_file(file, kKubeFileLimitBytes));
+  access->options.headers = {{"Authorization", "Bearer " + std::string(go::trim_space(token))}};
   return {};
 }
 
@@ -61,11 +60,10 @@ Result<void> read_kube_user(const codec::Node& user, const Path& directory, Kube
       return invalid(std::string(key).append(" is not supported; use a token or a certificate"));
   }
   const auto certificate = kubeconfig_pem(user, "client-certificate", directory, access);
-  const auto key =
-      certificate ? kubeconfig_pem(user, "client-key", directory, access) : certificate;
-  if (!key) return fail(key.error());
+  DK_ASSIGN(const auto key,
+            certificate ? kubeconfig_pem(user, "client-key", directory, access) : certificate);
   access->options.certificate_file = *certificate;
-  access->options.key_file = *key;
+  access->options.key_file = key;
   if (const std::string& file = kubeconfig_field(user, "tokenFile").text; !file.empty())
     return add_kube_token(directory / file, access);
   if (const std::string& token = kubeconfig_field(user, "token").text; !token.empty())
@@ -74,12 +72,12 @@ Result<void> read_kube_user(const codec::Node& user, const Path& directory, Kube
 }
 
 Result<KubeAccess> read_kubeconfig(const Path& path, std::string name) {
-  const auto documents = read_file(path, kKubeFileLimitBytes).and_then([](const std::string& text) {
-    return codec::read_documents(codec::Format::Yaml, text);
-  });
-  if (!documents) return fail(documents.error());
-  if (documents->roots.empty()) return invalid("it is empty");
-  const codec::Node& root = documents->roots.front();
+  DK_ASSIGN(const auto documents,
+            read_file(path, kKubeFileLimitBytes).and_then([](const std::string& text) {
+              return codec::read_documents(codec::Format::Yaml, text);
+            }));
+  if (documents.roots.empty()) return invalid("it is empty");
+  const codec::Node& root = documents.roots.front();
   if (name.empty()) name = kubeconfig_field(root, "current-context").text;
   const codec::Node* context = find_kubeconfig_entry(root, "context", name);
   if (context == nullptr) return invalid("it has no context " + go::quote(name));
@@ -101,12 +99,10 @@ Result<KubeAccess> read_kubeconfig(const Path& path, std::string name) {
   access.options.verify_peer =
       kubeconfig_field(*cluster, "insecure-skip-tls-verify").text != "true";
   access.options.uses_proxy = true;
-  const auto authority =
-      kubeconfig_pem(*cluster, "certificate-authority", path.parent_path(), &access);
-  if (!authority) return fail(authority.error());
-  access.options.ca_file = *authority;
-  if (auto read = read_kube_user(*user, path.parent_path(), &access); !read)
-    return fail(read.error());
+  DK_ASSIGN(const auto authority,
+            kubeconfig_pem(*cluster, "certificate-authority", path.parent_path(), &access));
+  access.options.ca_file = authority;
+  DK_TRY(read_kube_user(*user, path.parent_path(), &access));
   return access;
 }
 
@@ -116,8 +112,7 @@ Result<KubeAccess> read_service_account(const discovery::KubernetesAccess& pod) 
   access.options.ca_file = (pod.service_account / "ca.crt").string();
   const auto name = read_file(pod.service_account / "namespace", kKubeFileLimitBytes);
   if (name) access.default_namespace = go::trim_space(*name);
-  if (auto added = add_kube_token(pod.service_account / "token", &access); !added)
-    return fail(added.error());
+  DK_TRY(add_kube_token(pod.service_account / "token", &access));
   return access;
 }
 

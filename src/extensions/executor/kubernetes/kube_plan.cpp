@@ -5,13 +5,13 @@
 
 #include <boost/json.hpp>
 #include <utility>
-#include <vector>
 
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/kubernetes/pod_state.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
@@ -42,19 +42,17 @@ std::string escape_for_kube(std::string text) {
 
 Result<void> add_pod_program(const RunContext& context, boost::json::object& container) {
   for (const char* key : {"command", "args"}) {
-    const auto words = read_container_words(context.config, key);
-    if (!words) return fail(words.error());
-    if (!words->empty()) container[key].emplace_array();
-    for (const std::string& word : *words)
+    DK_ASSIGN(const auto words, read_container_words(context.config, key));
+    if (!words.empty()) container[key].emplace_array();
+    for (const std::string& word : words)
       child_array(container, key).emplace_back(escape_for_kube(word));
   }
   if (context.inputs != nullptr) {
     for (const std::string& word : context.inputs->args)
       child_array(container, "args").emplace_back(escape_for_kube(word));
   }
-  const auto environment = container_environment(context);
-  if (!environment) return fail(environment.error());
-  for (const std::string& entry : *environment) {
+  DK_ASSIGN(const auto environment, container_environment(context));
+  for (const std::string& entry : environment) {
     const std::size_t end = entry.find('=');
     child_array(container, "env")
         .emplace_back(boost::json::object{{"name", entry.substr(0, end)},
@@ -97,10 +95,9 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
   if (const std::string_view image = find_value(config, "image"); !image.empty())
     container["image"] = image;
   if (codec::find_text(&container, "image").empty()) return invalid("image is empty");
-  const auto added = add_pod_program(context, container).and_then([&] {
+  DK_TRY(add_pod_program(context, container).and_then([&] {
     return add_pod_resources(config, container);
-  });
-  if (!added) return fail(added.error());
+  }));
   const std::string name(codec::find_text(&container, "name"));
 
   boost::json::object& spec = child_object(*pod, "spec");
@@ -123,10 +120,9 @@ Result<boost::json::object> make_pod_template(const RunContext& context,
 Result<KubeIdentity> read_kube_identity(const RunContext& context) {
   static const RE2 kNamespace("([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?");
   static const RE2 kNotInName("[^a-z0-9]", RE2::Latin1);
-  const auto start_timeout = read_duration(context.config, "start_timeout", kDefaultPodStartLimit);
-  if (!start_timeout) return fail(start_timeout.error());
-  const auto grace = read_duration(context.config, "kill_grace", kCancelGrace);
-  if (!grace) return fail(grace.error());
+  DK_ASSIGN(const auto start_timeout,
+            read_duration(context.config, "start_timeout", kDefaultPodStartLimit));
+  DK_ASSIGN(const auto grace, read_duration(context.config, "kill_grace", kCancelGrace));
   KubeTarget target{std::string(find_value(context.config, "context")),
                     std::string(find_value(context.config, "namespace"))};
   if (!RE2::FullMatch(target.name_space, kNamespace))
@@ -138,14 +134,13 @@ Result<KubeIdentity> read_kube_identity(const RunContext& context) {
                       fmt::format("dkron-{}-{}", job, id),
                       id,
                       fmt::format("{:016x}", checksum64(context.node_name)),
-                      *start_timeout,
-                      *grace};
+                      start_timeout,
+                      grace};
 }
 
 Result<std::string> make_kube_job(const RunContext& context, const KubeIdentity& identity,
                                   Duration timeout) {
-  auto pod = make_pod_template(context, identity);
-  if (!pod) return fail(pod.error());
+  DK_ASSIGN(auto pod, make_pod_template(context, identity));
   boost::json::object job{{"apiVersion", "batch/v1"}, {"kind", "Job"}};
   boost::json::object& metadata = child_object(job, "metadata");
   metadata["name"] = identity.name;
@@ -158,7 +153,7 @@ Result<std::string> make_kube_job(const RunContext& context, const KubeIdentity&
   if (timeout > Duration(0))
     spec["activeDeadlineSeconds"] =
         std::chrono::ceil<seconds>(timeout + kKubeDeadlineMargin).count();
-  spec["template"] = std::move(*pod);
+  spec["template"] = std::move(pod);
   return boost::json::serialize(job);
 }
 

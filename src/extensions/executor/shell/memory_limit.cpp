@@ -4,16 +4,11 @@
 #include <charconv>
 #include <cmath>
 
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::executor {
 namespace {
-
-std::string trim_to_upper(std::string_view text) {
-  std::string upper(go::trim_space(text));
-  for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  return upper;
-}
 
 // 0 for an unknown one.
 double unit_bytes(std::string_view unit) {
@@ -31,7 +26,7 @@ constexpr const char* kTooLarge = "memory limit too large or causes overflow";
 }  // namespace
 
 Result<std::uint64_t> parse_memory_limit(std::string_view text) {
-  const std::string value = trim_to_upper(text);
+  const std::string value = ascii_upper(go::trim_space(text));
   if (const auto bytes = go::parse_int(value)) {
     if (*bytes <= 0) return invalid(kNotPositive);
     return static_cast<std::uint64_t>(*bytes);

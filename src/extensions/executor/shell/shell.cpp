@@ -8,7 +8,6 @@
 #include "extensions/executor/shell/shell_config.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
-#include "lib/base/text/go_text.h"
 #include "lib/process/masker.h"
 #include "lib/process/memory_watch.h"
 

@@ -2,7 +2,6 @@
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/run_environment.h"
 #include "extensions/executor/shell/shell_config.h"
-#include "lib/base/text/go_text.h"
 
 namespace dkron::executor {
 namespace {

@@ -11,5 +11,6 @@ namespace dkron {
 
 Result<std::string> decode_base64(std::string_view text);
 std::string encode_base64(std::string_view bytes);
+std::string encode_base64url(std::string_view bytes);  // The alphabet for URLs, without padding.
 
 }  // namespace dkron

@@ -1,5 +1,6 @@
 #include "lib/base/text/go_json.h"
 
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::go {
@@ -8,10 +9,6 @@ namespace {
 bool is_json_space(char c) {
   return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
-bool is_hex(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
-
 // Go takes the byte for a code point.
 std::string quote_byte(char c) {
   if (c == '\'') return R"('\'')";

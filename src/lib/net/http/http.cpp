@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lib/base/text/ascii.h"
+
 namespace dkron::net {
 
 bool BodyStream::write(std::string_view bytes) {
@@ -30,17 +32,6 @@ void BodyStream::end() {
 }
 
 namespace {
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 bool percent_decode(std::string_view raw, bool plus_is_blank, std::string* decoded) {
   decoded->clear();
@@ -82,8 +73,9 @@ std::string_view to_string(Method method) {
 }
 
 bool is_same_header(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(),
-                                            [](char x, char y) { return lower(x) == lower(y); });
+  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) {
+           return ascii_lower(x) == ascii_lower(y);
+         });
 }
 
 std::string_view find_header(const Headers& headers, std::string_view name) {
@@ -144,6 +136,12 @@ std::string encode_segment(std::string_view text) {
       append_escaped(&encoded, c);
     }
   }
+  return encoded;
+}
+
+std::string percent_encode(std::string_view text) {
+  std::string encoded;
+  for (const char c : text) encoded += c == ' ' ? "%20" : encode_query({&c, 1});
   return encoded;
 }
 

@@ -107,6 +107,7 @@ bool decode_segment(std::string_view raw, std::string* decoded);
 std::string encode_segment(std::string_view text);
 // For a name or value of a query or form; blanks become '+'.
 std::string encode_query(std::string_view text);
+std::string percent_encode(std::string_view text);  // The same, with "%20" for a space.
 
 // Answers one request, exactly once, from any thread. Dropping every copy without answering sends
 // 500, so that no client waits for ever.

@@ -16,10 +16,6 @@ bool is_letter(char c) {
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
-bool is_hex(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
-}
-
 // The length of "scheme" in "scheme:..."; 0 = none, npos = a colon where the scheme should be.
 std::size_t scheme_size(std::string_view url) {
   for (std::size_t i = 0; i < url.size(); ++i) {

@@ -5,6 +5,7 @@
 
 #include "core/state/access/audit_rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "roles/api/access/routes.h"
 #include "roles/api/warnings.h"
 
@@ -19,9 +20,7 @@ Result<int> read_audit_choice(const Exchange& exchange, const std::string& name,
   if (exchange.query(name).empty()) return -1;
   const auto found = std::ranges::find(choices, exchange.query(name));
   if (found != choices.end()) return static_cast<int>(found - choices.begin());
-  std::string list;
-  for (const std::string_view choice : choices) list.append(list.empty() ? "" : ", ") += choice;
-  return invalid(name + " must be one of " + list);
+  return invalid(name + " must be one of " + joined(choices));
 }
 
 Result<Instant> read_audit_time(const Exchange& exchange, const std::string& name, Instant now) {

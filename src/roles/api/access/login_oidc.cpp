@@ -5,12 +5,12 @@
 // 127.0.0.1, and only the command has the verifier that redeems it. No other part of a redirect's
 // target comes from a request.
 #include <boost/json.hpp>
-#include <charconv>
 #include <memory>
 
 #include "extensions/oidc/code_flow.h"
 #include "extensions/oidc/encoding.h"
 #include "extensions/oidc/pkce.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/access/sessions.h"
 #include "roles/api/json_fields.h"
 
@@ -29,9 +29,8 @@ std::string public_url_of(const LoginOptions& options) {
 
 // 0 unless the text is the number of an unprivileged port.
 std::uint16_t read_loopback_port(std::string_view text) {
-  std::uint16_t port = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), port);
-  return error == std::errc() && end == text.end() && port >= 1024 ? port : 0;
+  const std::uint16_t port = whole_number<std::uint16_t>(text).value_or(0);
+  return port >= 1024 ? port : 0;
 }
 
 void redirect_browser(Exchange& exchange, std::string location) {

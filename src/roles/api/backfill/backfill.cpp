@@ -1,6 +1,5 @@
 // /v1/jobs/:job/backfill: starts, shows and cancels a job's backfill; see state/apply_backfill.cpp.
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -14,6 +13,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/routes.h"
@@ -49,11 +49,8 @@ Result<void> read_backfill_time(const JsonFields& fields, const std::string& nam
 std::uint32_t read_backfill_parallel(const JsonFields& fields) {
   const auto found = fields.find("parallel");
   if (found == fields.end()) return 1;
-  const std::string_view text = found->second.raw();
-  std::uint32_t parallel = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), parallel);
   // plan_backfill() refuses 0 and names the valid range.
-  return error == std::errc() && end == text.data() + text.size() ? parallel : 0;
+  return whole_number<std::uint32_t>(found->second.raw()).value_or(0);
 }
 
 // A misplaced dry_run would start the runs, so parameters in the query are an error.
@@ -79,16 +76,6 @@ void append_backfill_number(std::string* out, std::string_view name, std::uint64
   out->append(",\"").append(name).append("\":").append(std::to_string(number));
 }
 
-template <class Texts>
-void append_backfill_texts(std::string* out, std::string_view name, const Texts& texts) {
-  out->append(",\"").append(name).append("\":[");
-  for (const std::string& text : texts) {
-    if (out->back() != '[') *out += ',';
-    model::append_json_string(out, text);
-  }
-  *out += ']';
-}
-
 // The JSON object is left open for further fields.
 std::string backfill_json_head(const std::string& job, const store::BackfillRequest& request,
                                std::size_t total) {
@@ -110,8 +97,8 @@ Result<std::string> backfill_preview_json(const store::Reader& reader, const std
   times.reserve(plan.times.size());
   for (const Instant time : plan.times) times.push_back(format_rfc3339(time));
   std::string body = backfill_json_head(name, request, times.size());
-  append_backfill_texts(&body, "times", times);
-  append_backfill_texts(&body, "warnings", plan.warnings);
+  model::append_texts(&body.append(R"(,"times":)"), times);
+  model::append_texts(&body.append(R"(,"warnings":)"), plan.warnings);
   return body + "}";
 }
 
@@ -154,7 +141,7 @@ Result<std::string> backfill_json(const store::Reader& reader, const std::string
   }
   model::append_json_member(&body, "cancelled_by", backfill.canceled_by());
   model::append_json_member(&body, "waiting_for", waits_for);
-  append_backfill_texts(&body, "warnings", backfill.warnings());
+  model::append_texts(&body.append(R"(,"warnings":)"), backfill.warnings());
   return body + "}";
 }
 

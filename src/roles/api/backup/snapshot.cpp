@@ -5,11 +5,11 @@
 #include <atomic>
 #include <boost/json.hpp>
 #include <cerrno>
-#include <charconv>
 #include <cstdlib>
 
 #include "coordination/recover/committed_state.h"
 #include "core/archive/verify.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/routes.h"
 
@@ -20,9 +20,7 @@ namespace json = boost::json;
 
 // 0 for what is no number; no step takes that.
 std::uint64_t read_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? number : 0;
+  return whole_number(text).value_or(0);
 }
 
 // A file without a name, so that nothing stays behind whatever happens.

@@ -1,11 +1,11 @@
 // The cluster: status, members, leader, pause, statistics (spec rest-api 3.3, 3.4, 6, 7).
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <utility>
 
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -15,19 +15,6 @@ constexpr int kStatisticsDaysDefault = 30;
 constexpr int kStatisticsDaysLimit = 365;
 
 using StringMap = std::map<std::string, std::string>;
-
-void append_map(std::string* out, const StringMap& map) {
-  *out += '{';
-  bool first = true;
-  for (const auto& [key, value] : map) {
-    if (!first) *out += ',';
-    first = false;
-    model::append_json_string(out, key);
-    *out += ':';
-    model::append_json_string(out, value);
-  }
-  *out += '}';
-}
 
 std::string_view status_text(int status) {
   static constexpr std::string_view kNames[] = {"none", "alive", "leaving", "left", "failed"};
@@ -55,7 +42,7 @@ void append_member(std::string* out, const Member& member, const store::DrainedN
   *out += ",\"Addr\":";
   model::append_json_string(out, member.address);
   *out += ",\"Port\":" + std::to_string(member.port) + ",\"Tags\":";
-  append_map(out, member.tags);
+  model::append_map(out, member.tags);
   *out += ",\"Status\":" + std::to_string(member.status);
   static constexpr std::string_view kVersions[] = {"ProtocolMin", "ProtocolMax", "ProtocolCur",
                                                    "DelegateMin", "DelegateMax", "DelegateCur"};
@@ -110,11 +97,8 @@ std::string settings_json(const StatusBackend::Settings& settings) {
 }
 
 int read_days(std::string_view text) {
-  int days = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
-  if (error != std::errc() || end != text.data() + text.size() || days <= 0)
-    return kStatisticsDaysDefault;
-  return std::min(days, kStatisticsDaysLimit);
+  const int days = whole_number<int>(text).value_or(0);
+  return days <= 0 ? kStatisticsDaysDefault : std::min(days, kStatisticsDaysLimit);
 }
 
 std::string statistics_json(const std::vector<state::DayCount>& days) {
@@ -132,10 +116,10 @@ void get_agent_status(const Services& services, const ExchangePtr& exchange) {
   std::string body = "{\"agent\":{\"name\":";
   model::append_json_string(&body, services.node_name);
   body += ",\"version\":\"" + services.version + "\"},\"serf\":";
-  append_map(&body, status_map(services.cluster.gossip_status()));
+  model::append_map(&body, status_map(services.cluster.gossip_status()));
   body += ",\"tags\":";
   for (const Member& member : services.cluster.members()) {
-    if (member.name == services.node_name) append_map(&body, member.tags);
+    if (member.name == services.node_name) model::append_map(&body, member.tags);
   }
   exchange->json(200, body + "}");
 }

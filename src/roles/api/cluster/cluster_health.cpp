@@ -3,16 +3,12 @@
 #include <set>
 #include <utility>
 
+#include "lib/base/text/lists.h"
+
 namespace dkron::api {
 namespace {
 
 constexpr int kAliveMemberStatus = 1;
-
-std::string comma_separated(const std::set<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
 
 ServerHealth assess_server(const model::RaftServer& peer, const model::ClusterVersions& versions) {
   ServerHealth server{peer.id, peer.member_status, peer.is_voter, peer.lag_entries};
@@ -100,7 +96,7 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
   }
   if (!facts.drained_nodes.empty()) {
     health.warnings.push_back("drained nodes get no new runs until `dkron node undrain`: " +
-                              comma_separated(facts.drained_nodes));
+                              joined(facts.drained_nodes));
   }
   if (voters > 0 && voters % 2 == 0) {
     health.warnings.push_back("the cluster has " + std::to_string(voters) +
@@ -113,9 +109,9 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
         "snapshot-dir to s3://BUCKET/PREFIX or to another disk");
   }
   if (versions.size() > 1)
-    health.warnings.push_back("the servers run different versions: " + comma_separated(versions));
+    health.warnings.push_back("the servers run different versions: " + joined(versions));
   if (const auto old = live_dkron4_servers(facts.members); !old.empty())
-    health.warnings.push_back("Dkron 4 servers are in the gossip pool: " + comma_separated(old));
+    health.warnings.push_back("Dkron 4 servers are in the gossip pool: " + joined(old));
   return health;
 }
 

@@ -11,16 +11,6 @@
 namespace dkron::api {
 namespace {
 
-template <class Names>
-void append_names(std::string* body, std::string_view name, const Names& names) {
-  *body += ",\"" + std::string(name) + "\":[";
-  for (const std::string& one : names) {
-    if (body->back() != '[') *body += ',';
-    model::append_json_string(body, one);
-  }
-  *body += ']';
-}
-
 void append_recovery(std::string* body, const store::Recovery& recovery) {
   *body += '{';
   model::append_json_member(body, "at", format_rfc3339(model::get_time(recovery.at())));
@@ -36,8 +26,8 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
   for (const auto& [name, number] : numbers) {
     *body += ",\"" + std::string(name) + "\":" + std::to_string(number);
   }
-  append_names(body, "old_voters", recovery.old_voters());
-  append_names(body, "new_voters", recovery.new_voters());
+  model::append_texts(&body->append(R"(,"old_voters":)"), recovery.old_voters());
+  model::append_texts(&body->append(R"(,"new_voters":)"), recovery.new_voters());
   model::append_json_member(body, "text", state::describe(recovery));
   *body += '}';
 }

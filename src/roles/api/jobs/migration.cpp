@@ -1,11 +1,11 @@
 // What `dkron import` needs: checking a job without saving it, and importing a job's history.
 #include <algorithm>
-#include <charconv>
 
 #include "core/state/access/job_access.h"
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "migration.pb.h"
 #include "roles/api/jobs/routes.h"
@@ -20,10 +20,8 @@ constexpr std::size_t kImportBodyLimitBytes = 8 * model::kImportedOutputLimitByt
 
 Result<void> read_import_count(const std::string& name, std::string_view text,
                                store::JobState* results) {
-  std::int32_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (error != std::errc() || end != text.data() + text.size() || count < 0)
-    return invalid(name + " must be a whole number from 0 to 2147483647");
+  const std::int32_t count = whole_number<std::int32_t>(text).value_or(-1);
+  if (count < 0) return invalid(name + " must be a whole number from 0 to 2147483647");
   if (name == "success_count") {
     results->set_success_count(count);
   } else {

@@ -7,6 +7,7 @@
 #include "core/state/calendars/calendars.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "roles/api/jobs/expected_load.h"
 #include "roles/api/jobs/routes.h"
 
@@ -15,26 +16,6 @@ namespace {
 
 constexpr std::int64_t kUsualCount = 10;
 constexpr std::int64_t kCountLimit = 1'000;
-
-void append_texts(std::string* out, const std::vector<std::string>& texts) {
-  *out += '[';
-  for (const std::string& text : texts) {
-    if (out->back() != '[') *out += ',';
-    model::append_json_string(out, text);
-  }
-  *out += ']';
-}
-
-// "a,b"
-std::vector<std::string> read_names(std::string_view text) {
-  std::vector<std::string> names;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(','), text.size());
-    if (end > 0) names.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return names;
-}
 
 std::string offset_text(std::int32_t seconds) {
   const std::string time = format_rfc3339(Instant::from_unix(0), seconds);
@@ -95,8 +76,8 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   if (exchange->has_query("jitter") && !jitter)
     return exchange->error(400, "jitter: " + jitter.error().message);
   if (jitter) job.jitter = *jitter;
-  job.only_on = read_names(exchange->query("only_on"));
-  job.not_on = read_names(exchange->query("not_on"));
+  job.only_on = split_nonempty(exchange->query("only_on"), ',');
+  job.not_on = split_nonempty(exchange->query("not_on"), ',');
   if (auto valid = model::validate(job, TimeZone::local()); !valid)
     return exchange->error(valid.error());
   const store::Reader& reader = services.store.reader();
@@ -138,9 +119,9 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   if (next.empty())
     notes.emplace_back("the schedule has no future times, so the job does not run automatically");
   std::string body = "{\"next\":";
-  append_texts(&body, next);
+  model::append_texts(&body, next);
   body += ",\"notes\":";
-  append_texts(&body, notes);
+  model::append_texts(&body, notes);
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
     const auto load = expected_load(reader, services.index, services.clock.wall());
     if (!load) return exchange->error(load.error());

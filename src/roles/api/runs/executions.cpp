@@ -1,10 +1,10 @@
 // Executions of a job, and what runs now (spec rest-api 5, 6.6).
 #include <algorithm>
-#include <charconv>
 
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
 
@@ -33,10 +33,7 @@ Less order_by(std::string_view field) {
 
 // -1, no limit, for what is not a number and for negative ones.
 std::int64_t read_output_limit(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  const bool ok = !text.empty() && error == std::errc() && end == text.data() + text.size();
-  return ok && value >= 0 ? value : -1;
+  return std::max<std::int64_t>(whole_number<std::int64_t>(text).value_or(-1), -1);
 }
 
 // Above it the outputs of a list are left out, and marked as cut like those of output_size_limit:

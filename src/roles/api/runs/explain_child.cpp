@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "lib/base/try.h"
 
 namespace dkron::api {
 namespace {
@@ -40,23 +40,20 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Princ
   if (!auth::may(caller, auth::Capability::Read, name))
     return ParentRun{"a job that you may not read"};
   ParentRun found{name + ", which has no recorded run up to that time"};
-  const auto job = state::find_job(reader, name);
-  if (!job) return fail(job.error());
-  if (!*job) return found;
-  const auto runs = state::list_runs(reader, (*job)->uid);
-  if (!runs) return fail(runs.error());
-  for (const RunRecord& run : *runs) {
+  DK_ASSIGN(const auto job, state::find_job(reader, name));
+  if (!job) return found;
+  DK_ASSIGN(const auto runs, state::list_runs(reader, job->uid));
+  for (const RunRecord& run : runs) {
     if (chain_start(run) <= at) found.run = run;
   }
   if (found.run) found.clause = name + ", " + result_clause(*found.run);
 
-  const std::vector<std::string> parents = (*job)->all_parents();
+  const std::vector<std::string> parents = job->all_parents();
   if (parents.size() != 1 || depth == kAncestorsLimit) return found;
-  auto above = find_parent_run(reader, caller, parents.front(), at, depth + 1);
-  if (!above) return above;
-  if (!above->run || (found.run && found.run->root_group >= above->run->root_group)) return found;
+  DK_ASSIGN(auto above, find_parent_run(reader, caller, parents.front(), at, depth + 1));
+  if (!above.run || (found.run && found.run->root_group >= above.run->root_group)) return found;
   // The chain stopped before it reached this parent.
-  return ParentRun{name + ", which runs after " + above->clause, above->run};
+  return ParentRun{name + ", which runs after " + above.clause, above.run};
 }
 
 }  // namespace
@@ -66,16 +63,14 @@ Result<std::string> explain_child(const store::Reader& reader, const auth::Princ
   std::string text;
   std::int64_t root_group = 0;
   for (const std::string& name : job.all_parents()) {
-    const auto parent = find_parent_run(reader, caller, name, at, 0);
-    if (!parent) return fail(parent.error());
-    text += (text.empty() ? "Runs after " : ", and after ") + parent->clause;
-    if (parent->run) root_group = std::max(root_group, parent->run->root_group);
+    DK_ASSIGN(const auto parent, find_parent_run(reader, caller, name, at, 0));
+    text += (text.empty() ? "Runs after " : ", and after ") + parent.clause;
+    if (parent.run) root_group = std::max(root_group, parent.run->root_group);
   }
   text += ".";
-  const auto runs = state::list_runs(reader, job.uid);
-  if (!runs) return fail(runs.error());
-  const auto own = std::ranges::find(*runs, root_group, &RunRecord::root_group);
-  if (own != runs->end() && own->has_node)
+  DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
+  const auto own = std::ranges::find(runs, root_group, &RunRecord::root_group);
+  if (own != runs.end() && own->has_node)
     text += " It was then launched as run " + std::to_string(own->group) + ".";
   return text;
 }

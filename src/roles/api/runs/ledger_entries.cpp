@@ -11,6 +11,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 
 namespace dkron::api {
 namespace {
@@ -52,13 +53,11 @@ class LedgerCorrector {
  public:
   static Result<LedgerCorrector> read(const store::Reader& reader, const model::Job& job,
                                       Instant now) {
-    const auto runs = state::list_runs(reader, job.uid);
-    if (!runs) return fail(runs.error());
-    const auto pause = state::read_scheduler_pause(reader);
-    if (!pause) return fail(pause.error());
+    DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
+    DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
     LedgerCorrector corrector;
     // A run for a time in the future was launched by a wrong clock, and that time is still to come.
-    for (const state::RunRecord& run : *runs) {
+    for (const state::RunRecord& run : runs) {
       corrector.results_.emplace(run.group, run.result());
       if (run.has_node && !run.scheduled_at.is_zero() && run.scheduled_at <= now)
         corrector.runs_.emplace(run.scheduled_at, run.group);
@@ -66,7 +65,7 @@ class LedgerCorrector {
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
-    if (*pause) {
+    if (pause) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
     } else if (job.wait_for_node > Duration(0) && now - job.next > kLaunchDelay) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
@@ -186,42 +185,36 @@ class LedgerCorrector {
 
 Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader,
                                                      const model::Job& job, Instant now) {
-  const auto corrector = LedgerCorrector::read(reader, job, now);
-  if (!corrector) return fail(corrector.error());
-  const auto page = state::list_ledger(reader, job.uid, 0, UINT64_MAX);
-  if (!page) return fail(page.error());
-  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
-  if (!backfilled) return fail(backfilled.error());
+  DK_ASSIGN(const auto corrector, LedgerCorrector::read(reader, job, now));
+  DK_ASSIGN(const auto page, state::list_ledger(reader, job.uid, 0, UINT64_MAX));
+  DK_ASSIGN(const auto backfilled, state::list_backfilled_runs(reader, job.uid));
   std::vector<LedgerEntry> entries;
-  for (const auto& run : *backfilled) entries.push_back(backfill_entry(run));
-  for (LedgerEntry& entry : corrector->correct(page->rows)) entries.push_back(std::move(entry));
+  for (const auto& run : backfilled) entries.push_back(backfill_entry(run));
+  for (LedgerEntry& entry : corrector.correct(page.rows)) entries.push_back(std::move(entry));
   sort_newest_first(&entries);
   return entries;
 }
 
 Result<std::optional<LedgerEntry>> find_backfill_entry(const store::Reader& reader,
                                                        const model::Job& job, Instant at) {
-  const auto backfilled = state::list_backfilled_runs(reader, job.uid);
-  if (!backfilled) return fail(backfilled.error());
-  const auto run = backfilled->find(at);
-  return run == backfilled->end() ? std::nullopt : std::optional(backfill_entry(*run));
+  DK_ASSIGN(const auto backfilled, state::list_backfilled_runs(reader, job.uid));
+  const auto run = backfilled.find(at);
+  return run == backfilled.end() ? std::nullopt : std::optional(backfill_entry(*run));
 }
 
 Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader,
                                                      const model::Job& job, Instant at,
                                                      Instant now) {
-  const auto corrector = LedgerCorrector::read(reader, job, now);
-  if (!corrector) return fail(corrector.error());
-  const auto row = state::find_outcome(reader, job.uid, at);
-  if (!row) return fail(row.error());
+  DK_ASSIGN(const auto corrector, LedgerCorrector::read(reader, job, now));
+  DK_ASSIGN(const auto row, state::find_outcome(reader, job.uid, at));
   std::vector<LedgerRow> rows;
-  if (*row) rows.push_back(**row);
+  if (row) rows.push_back(*row);
   std::optional<LedgerEntry> found;
-  for (LedgerEntry& entry : corrector->correct(rows)) {
+  for (LedgerEntry& entry : corrector.correct(rows)) {
     if (at < get_time(entry.row.first()) || at > get_time(entry.row.last())) continue;
     if (!found || entry.has_run()) found = std::move(entry);
   }
-  return found ? found : corrector->find_run(at);
+  return found ? found : corrector.find_run(at);
 }
 
 }  // namespace dkron::api

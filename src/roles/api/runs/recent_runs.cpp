@@ -3,6 +3,7 @@
 
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "lib/base/try.h"
 #include "roles/api/runs/routes.h"
 
 namespace dkron::api {
@@ -12,11 +13,10 @@ constexpr std::size_t kRecentRunsJobLimit = 100;
 constexpr std::size_t kRecentRunsPerJob = 10;
 
 Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::uint64_t uid) {
-  const auto records = state::list_runs(reader, uid);
-  if (!records) return fail(records.error());
+  DK_ASSIGN(const auto records, state::list_runs(reader, uid));
   boost::json::array runs;
-  for (auto record = records->rbegin();
-       record != records->rend() && runs.size() < kRecentRunsPerJob; ++record) {
+  for (auto record = records.rbegin(); record != records.rend() && runs.size() < kRecentRunsPerJob;
+       ++record) {
     const Instant launched_at = Instant::from_unix_nanos(record->group);
     boost::json::object run{{"group", std::to_string(record->group)},
                             {"result", record->result()},
@@ -43,12 +43,10 @@ Result<std::string> read_recent_runs(const store::Reader& reader, const Exchange
   boost::json::object jobs;
   for (const std::string& name : names) {
     if (!exchange.grant().allows(auth::Capability::Read, name)) continue;
-    const auto job = state::find_job(reader, name);
-    if (!job) return fail(job.error());
-    if (!*job) continue;
-    auto runs = list_recent_runs(reader, (*job)->uid);
-    if (!runs) return fail(runs.error());
-    jobs[name] = std::move(*runs);
+    DK_ASSIGN(const auto job, state::find_job(reader, name));
+    if (!job) continue;
+    DK_ASSIGN(auto runs, list_recent_runs(reader, job->uid));
+    jobs[name] = std::move(runs);
   }
   return boost::json::serialize(jobs);
 }

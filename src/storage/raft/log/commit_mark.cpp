@@ -2,12 +2,12 @@
 
 #include <fcntl.h>
 
-#include <charconv>
 #include <cstdio>
 
 #include "lib/base/checksum.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/base/text/numbers.h"
 #include "storage/raft/uv_timer.h"
 
 namespace dkron::raft {
@@ -32,10 +32,7 @@ std::string text_of(const Committed& committed) {
 }
 
 std::uint64_t number_at(std::string_view text, std::size_t offset) {
-  std::uint64_t number = 0;
-  const std::string_view digits = text.substr(std::min(offset, text.size()), kDigits);
-  std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  return number;
+  return leading_number(text.substr(std::min(offset, text.size()), kDigits));
 }
 
 }  // namespace

@@ -239,10 +239,6 @@ std::uint64_t LogContents::last_term() const {
   return entries.empty() ? 0 : entries.back().term;
 }
 
-Instant last_news(const Path& directory) {
-  return read_commit_mark(directory).at;
-}
-
 Result<LogContents> read_log(const Path& directory, const Path& scratch) {
   auto names = find_log_files(directory);
   if (!names) return fail(names.error());

@@ -59,9 +59,6 @@ struct LogContents {
   std::uint64_t last_term() const;
 };
 
-// When the server of this directory last heard of a change; zero: not known.
-Instant last_news(const Path& directory);
-
 // `scratch` is a directory that this call makes and removes. Corrupt: libraft's words, for a log
 // with a hole, a damaged segment or a damaged snapshot. NotFound: there is no such directory.
 Result<LogContents> read_log(const Path& directory, const Path& scratch);

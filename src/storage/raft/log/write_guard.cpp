@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdlib>
 #include <memory>
 #include <system_error>
@@ -12,6 +11,7 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "lib/base/text/numbers.h"
 #include "storage/raft/errors.h"
 #include "storage/raft/tracer.h"
 
@@ -32,8 +32,7 @@ constexpr auto kFailedUpkeepTraces = std::to_array<std::string_view>(
 std::string describe_write_failure(std::string_view detail) {
   static constexpr std::string_view kHead = "write failed: -";
   if (!detail.starts_with(kHead)) return std::string(detail);
-  int reason = 0;
-  std::from_chars(detail.data() + kHead.size(), detail.data() + detail.size(), reason);
+  const int reason = leading_number<int>(detail.substr(kHead.size()));
   return "write failed: " + std::generic_category().message(reason);
 }
 

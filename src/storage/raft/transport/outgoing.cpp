@@ -2,9 +2,9 @@
 
 #include <netdb.h>
 
-#include <charconv>
 #include <utility>
 
+#include "lib/base/text/numbers.h"
 #include "storage/raft/transport/stream.h"
 
 namespace dkron::raft {
@@ -55,8 +55,7 @@ void OutgoingConnection::on_dialed(Result<UniqueFd> connection) {
 
 // Addresses in numbers need no resolver, whose threads libraft shares for its disk work.
 int OutgoingConnection::begin(const HostPort& target) {
-  int port = 0;
-  std::from_chars(target.port.data(), target.port.data() + target.port.size(), port);
+  const int port = leading_number<int>(target.port);
   sockaddr_in v4 = {};
   if (uv_ip4_addr(target.host.c_str(), port, &v4) == 0) {
     return connect_to(reinterpret_cast<const sockaddr*>(&v4));

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "domain/config/config.h"
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/progress_bar.h"
@@ -41,12 +41,12 @@ Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
   const auto from = read_job_time(client, name, flags.get("from", kBackfillOptions));
-  const auto to = from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from;
-  if (!to) return fail(to.error());
+  DK_ASSIGN(const auto to,
+            from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from);
   request["from"] = format_rfc3339(from->first);
   // Today's date ends now.
   const Instant now = system_clock().wall().floor_seconds();
-  request["to"] = format_rfc3339(std::clamp(now, to->first, to->last));
+  request["to"] = format_rfc3339(std::clamp(now, to.first, to.last));
   auto response =
       object_from(client.call("POST", job_path(name) + "/backfill", json::serialize(request)));
   if (!response) return response;
@@ -88,19 +88,17 @@ Result<json::object> wait_for_backfill(const ApiClient& client, const std::strin
     if (!ApiClient::is_success(*response))
       return fail(ErrorCode::Io, ApiClient::error_text(*response));
     reached_at = system_clock().steady();
-    auto current = object_from(response->body);
-    if (!current) return current;
-    if (text_of(*current, "id") != text_of(backfill, "id"))
+    DK_ASSIGN(auto current, object_from(response->body));
+    if (text_of(current, "id") != text_of(backfill, "id"))
       return fail(ErrorCode::Conflict, "the backfill has ended, and another one has started");
-    backfill = std::move(*current);
+    backfill = std::move(current);
   }
   return backfill;
 }
 
 Result<int> backfill_job(const Flags& flags) {
   const auto name = single_name(flags);
-  const auto as_json = name ? wants_json(flags, kBackfillOptions) : fail(name.error());
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, name ? wants_json(flags, kBackfillOptions) : fail(name.error()));
   const ApiClient client = client_of(flags);
   auto backfill = flags.has("from")
                       ? start_backfill(flags, client, *name)
@@ -109,7 +107,7 @@ Result<int> backfill_job(const Flags& flags) {
   const bool waits = flags.is_on("wait");
   if (backfill && waits) backfill = wait_for_backfill(client, *name, std::move(*backfill));
   if (!backfill) return fail(backfill.error());
-  if (*as_json) {
+  if (as_json) {
     print_line(formatted(flags, json::serialize(*backfill)));
   } else if (flags.is_on("dry-run")) {
     print_line(backfill_preview_text(*backfill));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/archive/s3_files.h"
+#include "lib/base/try.h"
 
 namespace dkron::cli {
 
@@ -11,35 +12,31 @@ Result<SnapshotLocation> SnapshotLocation::of(const std::string& name) {
   location.name_ = name;
   location.file_ = name;
   if (!config::is_s3_url(name)) return location;
-  auto remote = config::parse_s3_url(name);
-  if (!remote) return fail(remote.error());
-  if (remote->key.empty() || remote->key.ends_with('/'))
+  DK_ASSIGN(auto remote, config::parse_s3_url(name));
+  if (remote.key.empty() || remote.key.ends_with('/'))
     return invalid(name + " does not name a file; `dkron snapshot list` shows those that exist");
-  auto scratch = Scratch::make();
-  if (!scratch) return fail(scratch.error());
-  location.scratch_ = std::move(*scratch);
+  DK_ASSIGN(auto scratch, Scratch::make());
+  location.scratch_ = std::move(scratch);
   location.file_ = location.scratch_->path() / "snapshot";
-  location.remote_ = std::move(*remote);
+  location.remote_ = std::move(remote);
   return location;
 }
 
 Result<SnapshotLocation> SnapshotLocation::fetch(const std::string& name) {
   auto location = of(name);
   if (!location || !location->remote_) return location;
-  auto client = archive::S3Client::open(location->remote_->bucket);
-  if (!client) return fail(client.error());
-  const auto read = archive::download_file(*client, *location->remote_, location->file_);
+  DK_ASSIGN(auto client, archive::S3Client::open(location->remote_->bucket));
+  const auto read = archive::download_file(client, *location->remote_, location->file_);
   return read ? location : fail(read.error());
 }
 
 Result<void> SnapshotLocation::store() const {
   if (!remote_) return {};
-  auto client = archive::S3Client::open(remote_->bucket);
-  if (!client) return fail(client.error());
+  DK_ASSIGN(auto client, archive::S3Client::open(remote_->bucket));
   // In some stores, an object hides those whose prefix it is. Listing may not be permitted.
-  if (const auto files = archive::list_objects(*client, *remote_); files && !files->empty())
+  if (const auto files = archive::list_objects(client, *remote_); files && !files->empty())
     return invalid(name_ + " is a directory; add a file name, as in " + name_ + "/NAME.snapshot");
-  return archive::upload_file(*client, file_, *remote_);
+  return archive::upload_file(client, file_, *remote_);
 }
 
 }  // namespace dkron::cli

@@ -18,6 +18,8 @@
 #include "core/state/subject.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_support.h"
@@ -50,11 +52,10 @@ class Upload {
       : client_(client), path_("/v1/snapshot/restore/" + std::to_string(make_id())) {}
 
   Result<void> run(const Path& file) {
-    auto pages = archive::Pages::open(file);
-    if (!pages) return fail(pages.error());
-    if (auto begun = ask("POST", path_, {}); !begun) return begun;
+    DK_ASSIGN(auto pages, archive::Pages::open(file));
+    DK_TRY(ask("POST", path_, {}));
     std::error_code ignored;
-    auto sent = send(&*pages, std::filesystem::file_size(file, ignored));
+    auto sent = send(&pages, std::filesystem::file_size(file, ignored));
     if (!sent) (void)client_.ask("DELETE", path_);  // It would be given up later anyway.
     return sent;
   }
@@ -72,10 +73,9 @@ class Upload {
     std::uint64_t number = 0;
     std::string page;
     while (true) {
-      const auto found = pages->next(&page);
-      if (!found) return fail(found.error());
-      if (!*found) return ask("POST", path_ + "/finish?pages=" + std::to_string(number), {});
-      if (auto sent = ask("PUT", path_ + "/" + std::to_string(++number), page); !sent) return sent;
+      DK_ASSIGN(const auto found, pages->next(&page));
+      if (!found) return ask("POST", path_ + "/finish?pages=" + std::to_string(number), {});
+      DK_TRY(ask("PUT", path_ + "/" + std::to_string(++number), page));
       sent_bytes += page.size();
       progress.update(static_cast<double>(sent_bytes) / static_cast<double>(file_bytes));
     }
@@ -103,8 +103,7 @@ class Upload {
 
 void print_difference(const char* what, const archive::Difference::Objects& objects) {
   if (objects.count == 0) return;
-  std::string names;
-  for (const std::string& name : objects.names) names += (names.empty() ? "" : ", ") + name;
+  std::string names = joined(objects.names);
   if (objects.count > objects.names.size()) names += " ...";
   print_line("    " + std::to_string(objects.count) + " " + what + ": " + names);
 }
@@ -142,26 +141,23 @@ Result<SnapshotLocation> reserve_safety_file(const std::string& file) {
 }
 
 Result<void> check(const Path& file) {
-  const auto verified = archive::verify(file);
-  if (!verified) return fail(verified.error());
-  if (verified->report.problems.empty()) return {};
+  DK_ASSIGN(const auto verified, archive::verify(file));
+  if (verified.report.problems.empty()) return {};
   return fail(ErrorCode::Corrupt, file.string() + ": the snapshot cannot be restored: " +
-                                      verified->report.problems.front());
+                                      verified.report.problems.front());
 }
 
 Result<void> show_difference(const Path& before, const Path& after,
                              const archive::Contents& present) {
-  const auto difference = archive::compare(before, after);
-  if (!difference) return fail(difference.error());
-  const auto reader = archive::Reader::open(after);
-  if (!reader) return fail(reader.error());
-  const archive::Meta& meta = (*reader)->meta();
+  DK_ASSIGN(const auto difference, archive::compare(before, after));
+  DK_ASSIGN(const auto reader, archive::Reader::open(after));
+  const archive::Meta& meta = reader->meta();
   print_line("The cluster state (" + count_text(present.meta.jobs, "job") +
              ") will be replaced with the snapshot from " + to_seconds_text(meta.time) + " (" +
              count_text(meta.jobs, "job") + "):");
   if (meta.cluster_id != present.meta.cluster_id)
     print_line("  the snapshot is from a different cluster");
-  for (const auto& [prefix, objects] : *difference) {
+  for (const auto& [prefix, objects] : difference) {
     const state::RowKind& kind = *state::find_row_kind(prefix);
     if (kind.restore == state::Restore::Merged) {
       print_line("  " + std::string(kind.json_name) + ": the current ones are kept");
@@ -197,15 +193,15 @@ Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
         ErrorCode::Conflict,
         data.string() + " is not empty: a new cluster requires a new or empty data directory");
   }
-  if (auto checked = check(file); !checked) return fail(checked.error());
-  if (auto made = make_directories(data); !made) return fail(made.error());
-  if (auto removed = recover::give_up(data); !removed) return fail(removed.error());
+  DK_TRY(check(file));
+  DK_TRY(make_directories(data));
+  DK_TRY(recover::give_up(data));
   auto cluster =
       archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs);
   const auto decided = cluster ? recover::decide(data) : recover::give_up(data);
   if (!cluster) return cluster;
   if (!decided) return fail(decided.error());
-  if (auto finished = recover::finish(data); !finished) return fail(finished.error());
+  DK_TRY(recover::finish(data));
   return cluster;
 }
 
@@ -215,12 +211,11 @@ Result<int> make_new_cluster(const Path& file, const Flags& flags) {
   if (directory.empty() || node_name.empty())
     return usage_error("--as-new-cluster requires --data-dir and --node-name");
   const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
-  const auto cluster =
-      fill_directory(file, directory, node_name,
-                     is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere);
-  if (!cluster) return fail(cluster.error());
+  DK_ASSIGN(const auto cluster,
+            fill_directory(file, directory, node_name,
+                           is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere));
   print_line("created data directory " + directory + " for server " + node_name +
-             " in new cluster " + std::to_string(*cluster));
+             " in new cluster " + std::to_string(cluster));
   print_line("start it with: dkron agent --server --node-name=" + node_name +
              " --data-dir=" + directory);
   if (!is_disabled)
@@ -236,16 +231,14 @@ std::span<const Option> restore_options() {
 }
 
 Result<int> restore_snapshot(const Flags& flags) {
-  const auto source = single_file(flags).and_then(SnapshotLocation::fetch);
-  if (!source) return fail(source.error());
-  const Path& file = source->file();
+  DK_ASSIGN(const auto source, single_file(flags).and_then(SnapshotLocation::fetch));
+  const Path& file = source.file();
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
-  if (auto checked = check(file); !checked) return fail(checked.error());
+  DK_TRY(check(file));
   const ApiClient servers = client_of(flags);
-  const auto reserved = reserve_safety_file(source->name());
-  if (!reserved) return fail(reserved.error());
-  const Path& safety = reserved->file();
+  DK_ASSIGN(const auto reserved, reserve_safety_file(source.name()));
+  const Path& safety = reserved.file();
   std::error_code ignored;
   const auto present = save_snapshot(servers, safety, false);
   if (!present) {
@@ -257,7 +250,7 @@ Result<int> restore_snapshot(const Flags& flags) {
   const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
                              without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
-  if (auto shown = show_difference(safety, file, *present); !shown) return fail(shown.error());
+  DK_TRY(show_difference(safety, file, *present));
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
     std::filesystem::remove(safety, ignored);
@@ -266,13 +259,13 @@ Result<int> restore_snapshot(const Flags& flags) {
     return 1;
   }
   // Anew: while the question stood, the cluster went on.
-  if (auto saved = save_snapshot(client, safety, false); !saved) return fail(saved.error());
-  if (auto stored = reserved->store(); !stored)
+  DK_TRY(save_snapshot(client, safety, false));
+  if (auto stored = reserved.store(); !stored)
     return fail(stored.error().code, stored.error().message + "; nothing was changed");
-  print_line("saved the current state to " + reserved->name());
+  print_line("saved the current state to " + reserved.name());
   std::fflush(stdout);  // What follows takes its time.
-  if (auto sent = Upload(client).run(file); !sent) return fail(sent.error());
-  print_line("restored " + source->name());
+  DK_TRY(Upload(client).run(file));
+  print_line("restored " + source.name());
   std::fflush(stdout);
   std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());
   return 0;

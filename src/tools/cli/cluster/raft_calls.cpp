@@ -5,6 +5,8 @@
 #include <cstdlib>
 
 #include "lib/base/log.h"
+#include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/rpc_call.h"
@@ -53,25 +55,16 @@ std::string force_query(bool force) {
 
 Result<void> send_cluster_change(const ApiClient& client, const std::string& method,
                                  const std::string& path) {
-  const auto response = client.ask(method, path);
-  if (!response) return fail(response.error());
-  if (ApiClient::is_success(*response)) return {};
-  if (response->status == 405 || response->body == "404 page not found") {
+  DK_ASSIGN(const auto response, client.ask(method, path));
+  if (ApiClient::is_success(response)) return {};
+  if (response.status == 405 || response.body == "404 page not found") {
     return fail(ErrorCode::Unsupported, "the server at " + without_credentials(client.base_url()) +
                                             " does not support " + method + " " + path +
                                             ". Upgrade it, or use --rpc-addr");
   }
-  const std::string text = ApiClient::error_text(*response);
+  const std::string text = ApiClient::error_text(response);
   const std::string hint(unknown_peer_hint(text));
   return fail(ErrorCode::Internal, hint.empty() ? text : text + " (hint: " + hint + ")");
-}
-
-std::optional<std::uint64_t> find_count(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains(name);
-  if (value == nullptr) return std::nullopt;
-  json::error_code error;
-  const auto count = value->to_number<std::uint64_t>(error);
-  return error ? std::nullopt : std::optional(count);
 }
 
 model::RaftServer read_raft_server(const json::object& row) {
@@ -82,8 +75,8 @@ model::RaftServer read_raft_server(const json::object& row) {
   server.is_leader = text_of(row, "state") == "leader";
   server.is_voter = is_true(row, "voter");
   server.member_status = text_of(row, "member_status");
-  server.lag_entries = find_count(row, "lag_entries");
-  if (const auto contact_ms = find_count(row, "last_contact_ms"))
+  server.lag_entries = codec::find_count(row, "lag_entries");
+  if (const auto contact_ms = codec::find_count(row, "last_contact_ms"))
     server.silent_for = milliseconds(static_cast<std::int64_t>(*contact_ms));
   return server;
 }
@@ -95,7 +88,7 @@ Result<model::RaftConfiguration> read_raft_configuration(const json::value& valu
   if (servers == nullptr || !servers->is_array())
     return fail(ErrorCode::Corrupt, "the server's response has no list of servers");
   model::RaftConfiguration configuration;
-  configuration.index = find_count(*body, "index").value_or(0);
+  configuration.index = codec::find_count(*body, "index").value_or(0);
   configuration.answered_by = text_of(*body, "answered_by");
   configuration.why_no_leader = text_of(*body, "why_no_leader");
   for (const json::value& row : servers->get_array()) {
@@ -118,9 +111,8 @@ Result<model::RaftConfiguration> fetch_raft_configuration(const Flags& flags) {
           client.raft_configuration(to, std::move(done));
         });
   }
-  const auto client = open_raft_client(flags);
-  if (!client) return fail(client.error());
-  return client->call("GET", "/v1/peers").and_then(parse).and_then(read_raft_configuration);
+  DK_ASSIGN(const auto client, open_raft_client(flags));
+  return client.call("GET", "/v1/peers").and_then(parse).and_then(read_raft_configuration);
 }
 
 Result<void> request_peer_removal(const Flags& flags, const std::string& id, bool force) {
@@ -134,10 +126,9 @@ Result<void> request_peer_removal(const Flags& flags, const std::string& id, boo
                              client.remove_peer(to, id, force, std::move(done));
                            });
   }
-  const auto client = open_raft_client(flags);
-  if (!client) return fail(client.error());
-  announce(shown_servers(*client));
-  return send_cluster_change(*client, "DELETE",
+  DK_ASSIGN(const auto client, open_raft_client(flags));
+  announce(shown_servers(client));
+  return send_cluster_change(client, "DELETE",
                              "/v1/peers/" + net::encode_segment(id) + force_query(force));
 }
 
@@ -148,10 +139,9 @@ Result<void> request_leadership_transfer(const Flags& flags, const std::string& 
                              client.transfer_leadership(address, to, std::move(done));
                            });
   }
-  const auto client = open_raft_client(flags);
-  if (!client) return fail(client.error());
+  DK_ASSIGN(const auto client, open_raft_client(flags));
   const std::string query = to.empty() ? "" : "?to=" + net::encode_query(to);
-  return send_cluster_change(*client, "POST", "/v1/leader/transfer" + query);
+  return send_cluster_change(client, "POST", "/v1/leader/transfer" + query);
 }
 
 Result<void> request_node_removal(const Flags& flags, const std::string& node, bool force) {
@@ -165,10 +155,9 @@ Result<void> request_node_removal(const Flags& flags, const std::string& node, b
                              client.force_leave(to, node, force, std::move(done));
                            });
   }
-  const auto client = open_raft_client(flags);
-  if (!client) return fail(client.error());
-  announce(shown_servers(*client));
-  return send_cluster_change(*client, "DELETE",
+  DK_ASSIGN(const auto client, open_raft_client(flags));
+  announce(shown_servers(client));
+  return send_cluster_change(client, "DELETE",
                              "/v1/members/" + net::encode_segment(node) + force_query(force));
 }
 
@@ -180,15 +169,14 @@ Result<std::string> request_leave(const Flags& flags, bool force) {
   };
   Result<void> left;
   if (selects_api(flags)) {
-    const auto client = open_raft_client(flags);
-    if (!client) return fail(client.error());
-    if (client->base_urls().size() > 1) {
+    DK_ASSIGN(const auto client, open_raft_client(flags));
+    if (client.base_urls().size() > 1) {
       return usage_error(
           "--api-addr lists several servers, so it is unclear which one should leave. Give only "
           "the address of that server, or remove a failed node with --node NAME");
     }
-    announce(shown_servers(*client));
-    left = send_cluster_change(*client, "POST", "/v1/leave" + force_query(force));
+    announce(shown_servers(client));
+    left = send_cluster_change(client, "POST", "/v1/leave" + force_query(force));
   } else {
     left =
         call_node<void>(flags, "Leave", [&](rpc::Client& client, const std::string& to, auto done) {

@@ -7,7 +7,9 @@
 
 #include "coordination/recover/fence.h"
 #include "coordination/recover/outdated_mark.h"
+#include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
 namespace dkron::cli {
@@ -25,14 +27,6 @@ constexpr std::array kMergeOptions{kApiAddr, kFencedServer};
 constexpr std::array kRejoinOptions{kApiAddr, kStoppedDirectory, kRejoinYes};
 // Both sides send all of their jobs.
 constexpr Duration kCompareTimeout = minutes(2);
-
-Result<json::object> to_object(const std::string& body) {
-  auto value = parse(body);
-  if (!value) return fail(value.error());
-  if (!value->is_object())
-    return fail(ErrorCode::Corrupt, "the server's response is not an object");
-  return std::move(value->get_object());
-}
 
 std::string difference_text(const json::object& job, const std::string& server) {
   const std::string kind = text_of(job, "difference");
@@ -70,14 +64,13 @@ std::string diff_text(const json::object& diff) {
 }
 
 Result<int> run_diff(const Flags& flags) {
-  const auto as_json = wants_json(flags, kDiffOptions);
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, wants_json(flags, kDiffOptions));
   const auto body = client_of(flags).call(
       "GET", "/v1/recovery/diff?server=" + net::encode_query(flags.get("server", kDiffOptions)), {},
       kCompareTimeout);
-  const auto diff = body.and_then(to_object);
+  const auto diff = body.and_then(object_from);
   if (!diff) return failed(diff.error());
-  print_line(*as_json ? formatted(flags, *body) : diff_text(*diff));
+  print_line(as_json ? formatted(flags, *body) : diff_text(*diff));
   return 0;
 }
 
@@ -89,7 +82,7 @@ Result<int> run_merge(const Flags& flags) {
   const auto merged =
       client_of(flags)
           .call("POST", "/v1/recovery/merge", json::serialize(request), kCompareTimeout)
-          .and_then(to_object);
+          .and_then(object_from);
   if (!merged) return failed(merged.error());
   for (const std::string& job : jobs)
     print_line("Copied job " + job + " from " + text_of(*merged, "server") + " to the cluster.");
@@ -106,26 +99,25 @@ bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
 
 Result<int> rejoin_stopped(const Flags& flags) {
   if (!flags.positional.empty()) return usage_error("give either SERVER or --data-dir, not both");
-  const auto data = data_directory(flags);
-  if (!data) return fail(data.error());
-  const auto fence = recover::read_fence(*data);
-  if (fence && !*fence && !recover::is_marked_outdated(*data) && !recover::is_decided(*data)) {
-    return fail(ErrorCode::Conflict, data->string() +
+  DK_ASSIGN(const auto data, data_directory(flags));
+  const auto fence = recover::read_fence(data);
+  if (fence && !*fence && !recover::is_marked_outdated(data) && !recover::is_decided(data)) {
+    return fail(ErrorCode::Conflict, data.string() +
                                          " is not the data directory of a fenced server or of a "
                                          "refused recovery. Nothing was changed");
   }
-  if (auto owned = become_owner(*data); !owned) return fail(owned.error());
-  const auto lock = lock_file(*data / "LOCK");
+  DK_TRY(become_owner(data));
+  const auto lock = lock_file(data / "LOCK");
   if (!lock) {
     return failed(
         {lock.error().code, "use --api-addr, or stop the server first: " + lock.error().message});
   }
-  if (recover::is_decided(*data)) {
+  if (recover::is_decided(data)) {
     return fail(ErrorCode::Conflict,
                 "an earlier change was interrupted. Start the server to complete it");
   }
   if (!is_rejoin_confirmed("this server", flags)) return 1;
-  const auto backup = recover::reset(*data, {}, fence && *fence ? (*fence)->epoch : 0);
+  const auto backup = recover::reset(data, {}, fence && *fence ? (*fence)->epoch : 0);
   if (!backup) return failed(backup.error());
   print_line("This server was reset. The previous data is kept in " + backup->string() +
              "\nStart the server now.");
@@ -137,7 +129,7 @@ Result<int> run_rejoin(const Flags& flags) {
   const ApiClient client = client_of(flags);
   if (flags.positional.empty() && client.base_urls().size() > 1)
     return usage_error("with several addresses, name the server that is to rejoin");
-  const auto status = client.call("GET", "/v1/recovery").and_then(to_object);
+  const auto status = client.call("GET", "/v1/recovery").and_then(object_from);
   if (!status) return failed(status.error());
   const std::string node = text_of(*status, "node");
   if (flags.positional.empty() && !is_true(*status, "fenced"))

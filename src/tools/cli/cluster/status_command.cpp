@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
@@ -17,11 +18,6 @@ namespace {
 constexpr std::array kStatusOptions{kApiAddr, kFormat};
 constexpr int kExitDegraded = 1;
 constexpr int kExitUnavailable = 2;
-
-std::string text_or_dash(const json::object& object, std::string_view name) {
-  const std::string text = text_of(object, name);
-  return text.empty() ? "-" : text;
-}
 
 std::string status_notes(const json::object& health, std::string_view name,
                          const std::string& label) {
@@ -53,23 +49,20 @@ std::string status_report(const json::object& health) {
 }
 
 Result<int> print_cluster_status(const Flags& flags, bool as_json) {
-  const auto body = client_of(flags).call("GET", "/v1/cluster/health");
-  if (!body) return fail(body.error());
-  const auto value = parse(*body);
-  if (!value) return fail(value.error());
-  const json::object* health = value->if_object();
+  DK_ASSIGN(const auto body, client_of(flags).call("GET", "/v1/cluster/health"));
+  DK_ASSIGN(const auto value, parse(body));
+  const json::object* health = value.if_object();
   if (health == nullptr || !health->contains("status"))
     return fail(ErrorCode::Corrupt, "the server's response has no status");
-  print_line(as_json ? formatted(flags, *body) : status_report(*health));
+  print_line(as_json ? formatted(flags, body) : status_report(*health));
   const std::string status = text_of(*health, "status");
   if (status == "healthy") return 0;
   return status == "degraded" ? kExitDegraded : kExitUnavailable;
 }
 
 Result<int> run_status(const Flags& flags) {
-  const auto as_json = wants_json(flags, kStatusOptions);
-  if (!as_json) return fail(as_json.error());
-  const auto exit_status = print_cluster_status(flags, *as_json);
+  DK_ASSIGN(const auto as_json, wants_json(flags, kStatusOptions));
+  const auto exit_status = print_cluster_status(flags, as_json);
   if (exit_status) return *exit_status;
   // Returning the error would exit with 1, which means "degraded".
   std::fprintf(stderr, "Error: %s\n",

@@ -1,10 +1,10 @@
 // `dkron job convert`: job files from the files of other schedulers.
-#include <algorithm>
 #include <array>
 #include <utility>
 
 #include "lib/base/clock.h"
 #include "lib/base/time_zone.h"
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/jobfile/convert/conversion.h"
 
@@ -46,26 +46,22 @@ Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const s
   if (flags.has("system"))
     options.has_user_field = config::read_bool(flags.get("system", kJobConvertOptions));
   if (!flags.has("tag")) return options;
-  auto tags = read_node_tags(list_values(flags, "tag"));
-  if (!tags) return fail(tags.error());
-  options.tags = std::move(*tags);
+  DK_ASSIGN(auto tags, read_node_tags(list_values(flags, "tag")));
+  options.tags = std::move(tags);
   return options;
 }
 
 Result<int> convert_job_files(const Flags& flags) {
   const std::string from = flags.get("from", kJobConvertOptions);
-  const auto options = read_convert_options(flags, from);
-  if (!options) return fail(options.error());
-  const auto as_json = wants_json_file(flags);
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto options, read_convert_options(flags, from));
+  DK_ASSIGN(const auto as_json, wants_json_file(flags));
   if (flags.positional.empty()) return usage_error("expected a file, or - for standard input");
   std::vector<jobfile::InputFile> files;
   for (const std::string& name : flags.positional) {
-    auto bytes = read_input(name);
-    if (!bytes) return fail(bytes.error());
-    files.push_back({name, std::move(*bytes)});
+    DK_ASSIGN(auto bytes, read_input(name));
+    files.push_back({name, std::move(bytes)});
   }
-  jobfile::Conversion conversion(*options, executors_for_checks(), system_clock().wall());
+  jobfile::Conversion conversion(options, executors_for_checks(), system_clock().wall());
   if (from == "systemd") {
     jobfile::convert_systemd(files, &conversion);
   } else {
@@ -75,7 +71,7 @@ Result<int> convert_job_files(const Flags& flags) {
   print_notes("warning: ", conversion.warnings());
   print_notes("error: ", conversion.errors());
   if (conversion.job_count() == 0) return fail(ErrorCode::NotFound, "no job was converted");
-  return print_job_file(jobfile::write_job_file(conversion.entries(), *as_json)).map([&](int) {
+  return print_job_file(jobfile::write_job_file(conversion.entries(), as_json)).map([&](int) {
     return conversion.errors().empty() ? 0 : 1;
   });
 }

@@ -2,12 +2,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <array>
 #include <set>
 #include <utility>
 
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
 #include "tools/cli/jobs/job_support.h"
@@ -48,51 +48,46 @@ Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStor
   std::vector<model::Job> jobs;
   for (const std::string& name : std::set(flags.positional.begin(), flags.positional.end())) {
     if (name.empty()) return usage_error("a job name must not be empty");
-    auto job = require_stored(store.find_job(name), "job", name);
-    if (!job) return fail(job.error());
-    jobs.push_back(std::move(*job));
+    DK_ASSIGN(auto job, require_stored(store.find_job(name), "job", name));
+    jobs.push_back(std::move(job));
   }
   return jobs;
 }
 
 Result<int> export_jobs(const Flags& flags) {
-  const auto as_json = wants_json_file(flags);
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, wants_json_file(flags));
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
-  auto jobs = select_exported_jobs(flags, store);
-  if (!jobs) return fail(jobs.error());
+  DK_ASSIGN(auto jobs, select_exported_jobs(flags, store));
   std::set<std::string> calendars;
   if (flags.positional.empty() && !flags.has("set")) {
     const auto all = store.list_calendar_names();
     if (!all) print_notes("warning: ", {"unused calendars are left out: " + all.error().message});
     if (all) calendars.insert(all->begin(), all->end());
   }
-  for (const model::Job& job : *jobs) {
+  for (const model::Job& job : jobs) {
     calendars.insert(job.only_on.begin(), job.only_on.end());
     calendars.insert(job.not_on.begin(), job.not_on.end());
   }
   std::vector<jobfile::FileEntry> entries;
   for (const std::string& name : calendars) {
-    const auto calendar = require_stored(store.find_calendar(name), "calendar", name);
-    if (!calendar) return fail(calendar.error());
-    entries.push_back({jobfile::canonical_calendar(name, *calendar, now)});
+    DK_ASSIGN(const auto calendar, require_stored(store.find_calendar(name), "calendar", name));
+    entries.push_back({jobfile::canonical_calendar(name, calendar, now)});
   }
-  for (model::Job& job : *jobs) {
+  for (model::Job& job : jobs) {
     jobfile::assign_set("", &job);
     // What the failure limit did is state, not part of the definition.
     if (!job.disabled_reason.empty()) job.disabled = false;
     entries.push_back({jobfile::canonical_job(job)});
   }
-  return print_job_file(jobfile::write_job_file(std::move(entries), *as_json));
+  return print_job_file(jobfile::write_job_file(std::move(entries), as_json));
 }
 
 Result<model::Job> find_revision(const JobStore& store, const std::string& name,
                                  const std::string& number) {
-  const auto revisions = store.list_revisions(name);
-  if (!revisions) return fail(revisions.error());
+  DK_ASSIGN(const auto revisions, store.list_revisions(name));
   std::vector<std::string> numbers;
-  for (const JobStore::Revision& revision : *revisions) {
+  for (const JobStore::Revision& revision : revisions) {
     if (revision.number == number) return revision.job;
     numbers.push_back(revision.number);
   }
@@ -101,30 +96,26 @@ Result<model::Job> find_revision(const JobStore& store, const std::string& name,
 }
 
 Result<int> roll_back_job(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
+  DK_ASSIGN(const auto name, single_name(flags));
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
   const std::string number = flags.get("to", kJobRollbackOptions);
-  const auto earlier = find_revision(store, *name, number);
-  if (!earlier) return fail(earlier.error());
-  const auto plan = jobfile::make_rollback_plan(*earlier, "revision " + number, now,
-                                                executors_for_checks(), store);
-  if (!plan) return fail(plan.error());
-  print_notes("error: ", plan->errors);
-  if (!plan->errors.empty())
+  DK_ASSIGN(const auto earlier, find_revision(store, name, number));
+  DK_ASSIGN(const auto plan, jobfile::make_rollback_plan(earlier, "revision " + number, now,
+                                                         executors_for_checks(), store));
+  print_notes("error: ", plan.errors);
+  if (!plan.errors.empty())
     return fail(ErrorCode::Conflict, "the revision cannot be restored; nothing was changed");
-  const jobfile::JobStep& step = plan->jobs.front();
+  const jobfile::JobStep& step = plan.jobs.front();
   print(jobfile::describe_step(step, {executors_for_checks(), store.guess_server_zone(), now}));
   if (step.action == jobfile::Action::Keep) {
-    print_line(fmt::format("job {} is already as in revision {}", *name, number));
+    print_line(fmt::format("job {} is already as in revision {}", name, number));
   } else if (!config::read_bool(flags.get("dry-run", kJobRollbackOptions))) {
-    const auto warning = store.carry_out(step);
-    if (!warning) return fail(warning.error());
-    print_line(fmt::format("job {} rolled back to revision {}", *name, number));
-    if (!warning->empty()) print_line("  warning: " + *warning);
+    DK_ASSIGN(const auto warning, store.carry_out(step));
+    print_line(fmt::format("job {} rolled back to revision {}", name, number));
+    if (!warning.empty()) print_line("  warning: " + warning);
   }
-  if (step.after->disabled != earlier->disabled) {
+  if (step.after->disabled != earlier.disabled) {
     print_line(step.after->disabled ? "  note: it stays disabled; use `dkron job enable`"
                                     : "  note: it stays enabled; use `dkron job disable`");
   }

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "domain/config/config.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
@@ -33,14 +33,12 @@ constexpr std::array kExecutionsOptions{
 using JobNames = std::set<std::string>;
 
 Result<JobNames> find_running_jobs(const Flags& flags) {
-  const auto response = client_of(flags).get_list("/v1/busy");
-  if (!response) return fail(response.error());
-  const auto executions = array_from(response->body);
-  if (!executions) return fail(executions.error());
-  if (const std::string why(net::find_header(response->headers, "X-Dkron-Partial")); !why.empty())
+  DK_ASSIGN(const auto response, client_of(flags).get_list("/v1/busy"));
+  DK_ASSIGN(const auto executions, array_from(response.body));
+  if (const std::string why(net::find_header(response.headers, "X-Dkron-Partial")); !why.empty())
     print_notes("warning: ", {"some running jobs may not be shown as running: " + why});
   JobNames names;
-  for (const json::value& execution : *executions) {
+  for (const json::value& execution : executions) {
     if (execution.is_object()) names.insert(text_of(execution.get_object(), "job_name"));
   }
   return names;
@@ -77,21 +75,18 @@ Result<std::string> status_query(const std::string& status) {
 
 // The server cannot filter by the running state.
 Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
-  const auto as_json = wants_json(flags, kJobListOptions);
-  if (!as_json) return fail(as_json.error());
-  const auto running = find_running_jobs(flags);
-  if (!running) return fail(running.error());
-  auto all = array_from(client_of(flags).get_list(path).map(&net::FetchResult::body));
-  if (!all) return fail(all.error());
+  DK_ASSIGN(const auto as_json, wants_json(flags, kJobListOptions));
+  DK_ASSIGN(const auto running, find_running_jobs(flags));
+  DK_ASSIGN(auto all, array_from(client_of(flags).get_list(path).map(&net::FetchResult::body)));
   const std::int64_t limit =
       flags.has("limit") ? config::read_int(flags.get("limit", kJobListOptions)) : INT64_MAX;
   json::array jobs;
-  for (json::value& job : *all) {
-    if (job.is_object() && running->contains(text_of(job.get_object(), "name")) &&
+  for (json::value& job : all) {
+    if (job.is_object() && running.contains(text_of(job.get_object(), "name")) &&
         std::ssize(jobs) < limit)
       jobs.push_back(std::move(job));
   }
-  print_line(*as_json ? formatted(flags, json::serialize(jobs)) : job_table(jobs, *running));
+  print_line(as_json ? formatted(flags, json::serialize(jobs)) : job_table(jobs, running));
   return 0;
 }
 
@@ -102,9 +97,8 @@ Result<int> list_jobs(const Flags& flags) {
   if (flags.get("status", kJobListOptions) == "running") return list_running_jobs(flags, path);
   if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
   if (flags.has("status")) {
-    const auto query = status_query(flags.get("status", kJobListOptions));
-    if (!query) return fail(query.error());
-    path += *query;
+    DK_ASSIGN(const auto query, status_query(flags.get("status", kJobListOptions)));
+    path += query;
   }
   return print_list(flags, kJobListOptions, path, [&flags](const json::array& jobs) {
     const auto running = find_running_jobs(flags);
@@ -142,12 +136,11 @@ std::string execution_table(const json::array& executions, bool with_output) {
 }
 
 Result<int> list_executions(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
+  DK_ASSIGN(const auto name, single_name(flags));
   const bool with_output = config::read_bool(flags.get("output", kExecutionsOptions));
   return print_list(
       flags, kExecutionsOptions,
-      job_path(*name) + "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions),
+      job_path(name) + "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions),
       [with_output](const json::array& found) { return execution_table(found, with_output); });
 }
 

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "domain/config/config.h"
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
@@ -79,11 +79,9 @@ bool is_waiting_for_node(const ApiClient& client, const std::string& name) {
 
 Result<int> show_job_status(const Flags& flags) {
   const auto name = single_name(flags);
-  const auto as_json = name ? wants_json(flags, kJobStatusOptions) : fail(name.error());
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, name ? wants_json(flags, kJobStatusOptions) : fail(name.error()));
   const ApiClient client = client_of(flags);
-  const auto job = object_from(client.call("GET", job_path(*name)));
-  if (!job) return fail(job.error());
+  DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(*name))));
   const auto executions =
       array_from(client.get_list(job_path(*name) + "/executions?output_size_limit=0")
                      .map(&net::FetchResult::body));
@@ -101,28 +99,28 @@ Result<int> show_job_status(const Flags& flags) {
   }
   const auto backfill = object_from(client.call("GET", job_path(*name) + "/backfill"));
   const char* state = !running.empty()                     ? "running"
-                      : is_true(*job, "disabled")          ? "disabled"
+                      : is_true(job, "disabled")           ? "disabled"
                       : is_waiting_for_node(client, *name) ? "waiting"
                                                            : "idle";
   const json::object status{{"state", state},
-                            {"job", *job},
+                            {"job", job},
                             {"running", std::move(running)},
                             {"last_execution", std::move(last)},
                             {"backfill", backfill ? json::value(*backfill) : json::value()}};
-  print_line(*as_json ? formatted(flags, json::serialize(status))
-                      : job_status_text(status, system_clock().wall()));
+  print_line(as_json ? formatted(flags, json::serialize(status))
+                     : job_status_text(status, system_clock().wall()));
   return 0;
 }
 
 // Objects with the fields job and time.
 Result<json::array> find_next_times(const Flags& flags, const std::string& count) {
   const bool is_for_all = flags.positional.empty();
-  const auto found = array_from(client_of(flags).call(
-      "GET", is_for_all ? "/v1/jobs?_sort=due&_order=ASC&_start=0&_end=" + count
-                        : job_path(flags.positional.front()) + "/next?count=" + count));
-  if (!found) return fail(found.error());
+  DK_ASSIGN(const auto found,
+            array_from(client_of(flags).call(
+                "GET", is_for_all ? "/v1/jobs?_sort=due&_order=ASC&_start=0&_end=" + count
+                                  : job_path(flags.positional.front()) + "/next?count=" + count)));
   json::array times;
-  for (const json::value& value : *found) {
+  for (const json::value& value : found) {
     if (!is_for_all) {
       times.push_back(json::object{{"job", flags.positional.front()}, {"time", value}});
     } else if (const json::object* job = value.if_object();
@@ -135,22 +133,20 @@ Result<json::array> find_next_times(const Flags& flags, const std::string& count
 }
 
 Result<int> show_next_times(const Flags& flags) {
-  const auto as_json = wants_json(flags, kJobNextOptions);
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, wants_json(flags, kJobNextOptions));
   const std::int64_t count = config::read_int(flags.get("count", kJobNextOptions));
   if (count < 1 || count > 1'000) return usage_error("--count must be between 1 and 1000");
-  const auto times = find_next_times(flags, std::to_string(count));
-  if (!times) return fail(times.error());
+  DK_ASSIGN(const auto times, find_next_times(flags, std::to_string(count)));
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : *times) {
+  for (const json::value& value : times) {
     const json::object& entry = value.get_object();
     // The server gives the times of one job in its own time zone.
     rows.push_back({text_of(entry, "job"),
                     flags.positional.empty() ? time_of(entry, "time") : text_of(entry, "time"),
                     relative_time(instant_of(entry, "time"), now)});
   }
-  print_line(*as_json       ? formatted(flags, json::serialize(*times))
+  print_line(as_json        ? formatted(flags, json::serialize(times))
              : rows.empty() ? "No runs are scheduled."
                             : format_table({"JOB", "TIME", "WHEN"}, rows));
   return 0;

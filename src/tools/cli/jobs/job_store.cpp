@@ -1,9 +1,9 @@
 #include "tools/cli/jobs/job_store.h"
 
-#include <algorithm>
 #include <boost/json.hpp>
 
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/jobfile/canonical.h"
@@ -62,12 +62,10 @@ Result<jobfile::Stored<model::Job>> to_stored_job(const Result<net::FetchResult>
 
 template <class T, class Read>
 Result<std::vector<T>> fetch_each(const ApiClient& client, const std::string& path, Read read) {
-  const auto response = client.get_list(path);
-  if (!response) return fail(response.error());
-  const auto list = view_response(response->body, codec::ValueKind::List);
-  if (!list) return fail(list.error());
+  DK_ASSIGN(const auto response, client.get_list(path));
+  DK_ASSIGN(const auto list, view_response(response.body, codec::ValueKind::List));
   std::vector<T> all;
-  for (const auto& entry : *list) {
+  for (const auto& entry : list) {
     Result<T> item = read(entry.value);
     if (!item) return fail(item.error());
     all.push_back(std::move(*item));
@@ -159,12 +157,11 @@ Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const
 }
 
 Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
-  const auto condition = condition_for(step);
-  if (!condition) return fail(condition.error());
+  DK_ASSIGN(const auto condition, condition_for(step));
   return warning_of_write(
       step.after ? client_.ask("POST", "/v1/jobs", jobfile::job_request_body(*step.after),
-                               seconds(30), *condition)
-                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), *condition));
+                               seconds(30), condition)
+                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition));
 }
 
 // A list has no revisions, so the job is read again for its ETag.
@@ -172,9 +169,8 @@ Result<net::Headers> JobStore::condition_for(const jobfile::JobStep& step) const
   if (step.may_exist) return net::Headers();
   if (!step.before) return net::Headers{{"If-None-Match", "*"}};
   const auto response = client_.ask("GET", job_path(step.name));
-  const auto current = to_stored_job(response);
-  if (!current) return fail(current.error());
-  if (!current->value || !jobfile::is_same_job(*current->value, *step.before))
+  DK_ASSIGN(const auto current, to_stored_job(response));
+  if (!current.value || !jobfile::is_same_job(*current.value, *step.before))
     return fail(ErrorCode::Conflict, kChangedSincePlan);
   const std::string_view tag = net::find_header(response->headers, "ETag");
   return tag.empty() ? net::Headers() : net::Headers{{"If-Match", std::string(tag)}};

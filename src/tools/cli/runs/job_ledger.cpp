@@ -5,6 +5,7 @@
 #include <set>
 
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
@@ -18,11 +19,6 @@ constexpr std::array kJobExplainOptions{
     kApiAddr, kFormat, Option{"at", Type::String, "", "The same as the argument TIME"}};
 constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
 
-std::string cell_of(const json::object& object, std::string_view field) {
-  const std::string text = text_of(object, field);
-  return text.empty() ? "-" : text;
-}
-
 std::string ledger_table(const json::array& ledger) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : ledger) {
@@ -31,18 +27,17 @@ std::string ledger_table(const json::array& ledger) {
     const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
     rows.push_back({time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
                     text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
-                    text_of(*row, "outcome"), cell_of(*row, "result"), cell_of(*row, "group"),
-                    cell_of(*row, "reason")});
+                    text_of(*row, "outcome"), text_or_dash(*row, "result"),
+                    text_or_dash(*row, "group"), text_or_dash(*row, "reason")});
   }
   return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
 }
 
 Result<int> show_ledger(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
+  DK_ASSIGN(const auto name, single_name(flags));
   return print_list(
       flags, kJobLedgerOptions,
-      job_path(*name) + "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions),
+      job_path(name) + "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions),
       ledger_table);
 }
 
@@ -52,23 +47,24 @@ Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
   const bool has_argument = flags.positional.size() > 1;
   if (flags.has("at") && has_argument) return usage_error("give either TIME or --at, not both");
   const bool has_time = flags.has("at") || has_argument;
-  const auto span = has_time ? read_job_time(client, name,
-                                             has_argument ? flags.positional[1]
-                                                          : flags.get("at", kJobExplainOptions))
-                             : TimeSpan{Instant(), system_clock().wall()};
-  if (!span) return fail(span.error());
-  if (span->first == span->last) return span->first;
-  const auto rows = array_from(
-      client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
-          .map(&net::FetchResult::body));
-  if (!rows) return fail(rows.error());
-  for (const json::value& row : *rows) {
+  DK_ASSIGN(const auto span, has_time
+                                 ? read_job_time(client, name,
+                                                 has_argument ? flags.positional[1]
+                                                              : flags.get("at", kJobExplainOptions))
+                                 : TimeSpan{Instant(), system_clock().wall()});
+  if (span.first == span.last) return span.first;
+  DK_ASSIGN(
+      const auto rows,
+      array_from(
+          client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
+              .map(&net::FetchResult::body)));
+  for (const json::value& row : rows) {
     for (const char* field : {"until", "scheduled_at"}) {
       const Instant time = row.is_object() ? instant_of(row.get_object(), field) : Instant();
-      if (!has_time || (time >= span->first && time <= span->last)) return time;
+      if (!has_time || (time >= span.first && time <= span.last)) return time;
     }
   }
-  return has_time ? span->first : span->last.floor_seconds();
+  return has_time ? span.first : span.last.floor_seconds();
 }
 
 std::string disabled_note(const ApiClient& client, const std::string& name) {
@@ -80,22 +76,19 @@ std::string disabled_note(const ApiClient& client, const std::string& name) {
 
 Result<int> explain_time(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected a job name and an optional time");
-  const auto as_json = wants_json(flags, kJobExplainOptions);
-  if (!as_json) return fail(as_json.error());
+  DK_ASSIGN(const auto as_json, wants_json(flags, kJobExplainOptions));
   const ApiClient client = client_of(flags);
-  const auto at = time_to_explain(flags, client);
-  if (!at) return fail(at.error());
+  DK_ASSIGN(const auto at, time_to_explain(flags, client));
   const auto body = client.call("GET", job_path(flags.positional.front()) +
-                                           "/explain?at=" + net::encode_query(format_rfc3339(*at)));
-  const auto explanation = object_from(body);
-  if (!explanation) return fail(explanation.error());
-  std::string text = time_of(*explanation, "at") + ": " + text_of(*explanation, "text");
-  const json::value* row = explanation->if_contains("row");
+                                           "/explain?at=" + net::encode_query(format_rfc3339(at)));
+  DK_ASSIGN(const auto explanation, object_from(body));
+  std::string text = time_of(explanation, "at") + ": " + text_of(explanation, "text");
+  const json::value* row = explanation.if_contains("row");
   const std::string result =
       row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
   if (!result.empty()) text += " Result: " + result + ".";
-  print_line(*as_json ? formatted(flags, *body)
-                      : text + disabled_note(client, flags.positional.front()));
+  print_line(as_json ? formatted(flags, *body)
+                     : text + disabled_note(client, flags.positional.front()));
   return 0;
 }
 
@@ -128,16 +121,15 @@ std::string history_table(const json::array& versions) {
     const json::object* before = job_of_version(versions, i + 1);
     const json::object& version = versions[i].get_object();
     rows.push_back({text_of(version, "revision"), time_of(version, "changed_at"),
-                    cell_of(version, "changed_by"),
+                    text_or_dash(version, "changed_by"),
                     before != nullptr ? changed_fields(*before, *job) : "(oldest revision)"});
   }
   return format_table({"REVISION", "CHANGED", "BY", "FIELDS"}, rows);
 }
 
 Result<int> show_history(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
-  return print_list(flags, kJobHistoryOptions, job_path(*name) + "/history", history_table);
+  DK_ASSIGN(const auto name, single_name(flags));
+  return print_list(flags, kJobHistoryOptions, job_path(name) + "/history", history_table);
 }
 
 }  // namespace

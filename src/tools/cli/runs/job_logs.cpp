@@ -7,7 +7,7 @@
 #include <optional>
 #include <utility>
 
-#include "domain/config/config.h"
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -61,12 +61,10 @@ class OutputFollower {
   explicit OutputFollower(std::optional<Tail> tail) : tail_(tail) {}
 
   Result<bool> follow(const ApiClient& client, const std::string& path) {
-    const auto followed =
-        client.download(path + "/output?follow=true", [this](std::string_view bytes) {
-          take(bytes);
-          return true;
-        });
-    if (!followed) return fail(followed.error());
+    DK_TRY(client.download(path + "/output?follow=true", [this](std::string_view bytes) {
+      take(bytes);
+      return true;
+    }));
     if (success_) return *success_;
     return fail(ErrorCode::Unavailable, "the connection closed before the attempt finished");
   }
@@ -119,28 +117,25 @@ Result<int> show_logs(const Flags& flags) {
   const std::int64_t lines = config::read_int(flags.get("tail", kLogsOptions));
   if (lines < 0) return usage_error("--tail must not be negative");
   const ApiClient client = client_of(flags);
-  const auto path = execution_path(client, flags);
-  if (!path) return fail(path.error());
+  DK_ASSIGN(const auto path, execution_path(client, flags));
   const bool follows = config::read_bool(flags.get("follow", kLogsOptions));
   const bool has_tail = flags.has("tail");
   std::string existing;
   if (has_tail || !follows) {
-    const auto read = client.download(*path + "/output", [&](std::string_view bytes) {
+    DK_TRY(client.download(path + "/output", [&](std::string_view bytes) {
       existing += bytes;
       if (!has_tail) print(std::exchange(existing, {}));
       return true;
-    });
-    if (!read) return fail(read.error());
+    }));
   }
   if (!follows) {
     print(last_lines(existing, lines));
     return 0;
   }
-  const auto success =
-      OutputFollower(has_tail ? std::optional(Tail{lines, existing.size()}) : std::nullopt)
-          .follow(client, *path);
-  if (!success) return fail(success.error());
-  return *success ? 0 : 1;
+  DK_ASSIGN(const auto success,
+            OutputFollower(has_tail ? std::optional(Tail{lines, existing.size()}) : std::nullopt)
+                .follow(client, path));
+  return success ? 0 : 1;
 }
 
 }  // namespace

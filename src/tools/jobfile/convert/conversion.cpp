@@ -9,6 +9,7 @@
 #include "lib/base/checksum.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/check.h"
 #include "tools/jobfile/tree.h"

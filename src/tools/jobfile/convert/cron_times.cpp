@@ -5,6 +5,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "tools/jobfile/convert/times.h"
 
 namespace dkron::jobfile {

@@ -9,6 +9,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/convert/conversion.h"
 

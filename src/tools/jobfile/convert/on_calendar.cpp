@@ -2,11 +2,11 @@
 // [ZONE].
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/time_zone.h"
 #include "tools/jobfile/convert/times.h"
 

@@ -87,13 +87,6 @@ Values value_range(int first, int last, int step) {
   return values;
 }
 
-std::vector<std::string_view> split_at(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (std::size_t start = 0; start <= text.size(); start += parts.back().size() + 1)
-    parts.push_back(text.substr(start, text.find(separator, start) - start));
-  return parts;
-}
-
 Result<int> read_number(std::string_view text) {
   if (text.empty() || text.size() > 9 || !std::ranges::all_of(text, go::is_digit))
     return invalid(go::quote(text.substr(0, 64)) + " is not a whole number");

@@ -16,7 +16,6 @@ using Values = std::set<int>;
 
 // From `first` to `last`, both included.
 Values value_range(int first, int last, int step = 1);
-std::vector<std::string_view> split_at(std::string_view text, char separator);
 // Up to nine digits, without a sign.
 Result<int> read_number(std::string_view text);
 // An English name of three or more letters, in any case. Sunday is 0, January 1. Otherwise -1.

@@ -11,6 +11,8 @@
 #include "domain/model/jobs/job.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -199,9 +201,8 @@ Result<std::vector<std::string>> split_unit_words(std::string_view text) {
     if (!is_separator && !is_in_word) words.emplace_back();
     is_in_word = !is_separator;
     if (c == '\\') {
-      const auto escaped = take_escape(&text);
-      if (!escaped) return fail(escaped.error());
-      words.back() += *escaped;
+      DK_ASSIGN(const auto escaped, take_escape(&text));
+      words.back() += escaped;
     } else if (quote == 0 ? c == '"' || c == '\'' : c == quote) {
       quote = quote == 0 ? c : '\0';
     } else if (!is_separator) {
@@ -213,19 +214,18 @@ Result<std::vector<std::string>> split_unit_words(std::string_view text) {
 }
 
 Result<ShellCommands> to_shell_commands(std::string_view line, const model::StringMap& known) {
-  const auto words = split_unit_words(line);
-  if (!words) return fail(words.error());
+  DK_ASSIGN(const auto words, split_unit_words(line));
   // A quoted semicolon is an argument, but it looks like a separator once its quotes are gone.
   if (line.find("\";\"") != line.npos || line.find("';'") != line.npos)
     return invalid("write a semicolon that is an argument as \\;");
   ShellCommands result;
   std::size_t total_bytes = 0;
-  for (auto first = words->begin(); first != words->end();) {
-    const auto last = std::find(first, words->end(), ";");
-    auto command = to_single_command({first, last}, known, &result.split_variables, &total_bytes);
-    if (!command) return fail(command.error());
-    result.commands.push_back(std::move(*command));
-    first = last == words->end() ? last : last + 1;
+  for (auto first = words.begin(); first != words.end();) {
+    const auto last = std::find(first, words.end(), ";");
+    DK_ASSIGN(auto command,
+              to_single_command({first, last}, known, &result.split_variables, &total_bytes));
+    result.commands.push_back(std::move(command));
+    first = last == words.end() ? last : last + 1;
   }
   return result;
 }
