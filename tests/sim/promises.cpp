@@ -54,6 +54,8 @@ void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
     if (kind == state::Kind::Miss) check_miss(decode<store::MissCommand>(payload));
     if (kind == state::Kind::FinishRestore)
       forget_future(get_time(decode<store::FinishRestoreCommand>(payload).decided_until()));
+    if (kind == state::Kind::SetNext)
+      forget_future(get_time(decode<store::SetNextCommand>(payload).now()));
     if (kind == state::Kind::BackfillRun) check_backfill_run(payload);
     if (kind == state::Kind::Launch) {
       check_launch(decode<store::LaunchCommand>(payload),
@@ -110,7 +112,7 @@ void Promises::on_change(const state::StateReplaced& /*change*/) {
   }
 }
 
-// A restore assumes that times far ahead of its clock were launched by a wrong one.
+// The leader assumes that times far ahead of its clock were launched by a wrong one.
 void Promises::forget_future(Instant now) {
   for (auto& [uid, history] : jobs_) {
     auto& started = history.started;

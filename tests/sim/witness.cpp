@@ -89,6 +89,10 @@ void Witness::read_entry(const Entry& entry) {
       jobs_.erase(deleted->uid);
     } else if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
       touched.insert(changed->summary.uid);
+      // A skipped child run has a ledger row too.
+      const auto job = jobs_.find(changed->summary.uid);
+      if (job != jobs_.end() && job->second.next.is_zero() && !changed->definition_changed)
+        job->second.newest = std::max(job->second.newest, changed->summary.last_instant);
     } else if (std::holds_alternative<state::StateReplaced>(change)) {
       on_restore();
     }
@@ -132,8 +136,10 @@ void Witness::trace_entry(const Entry& entry) const {
 }
 
 void Witness::read_command(const raft::Command& command, const raft::Outcome& outcome) {
-  // The same request again has the outcome of the first.
-  if (command.request_id != 0 && !requests_.insert(command.request_id).second) return;
+  // The same request again has the outcome of the first, unless that was refused.
+  if (requests_.contains(command.request_id)) return;
+  if (command.request_id != 0 && outcome.code == ErrorCode::Ok)
+    requests_.insert(command.request_id);
   switch (static_cast<state::Kind>(command.kind)) {
     case state::Kind::Launch:
       on_launch(decode<store::LaunchCommand>(command.payload), outcome);
