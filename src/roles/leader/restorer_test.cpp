@@ -21,7 +21,7 @@ TEST(Restorer, a_slow_clock_repeats_no_time_of_an_earlier_restore_or_a_deleted_j
     return model::get_time(state::read_restore(leader.bench.store.reader())->decided_until());
   };
   const Instant first = restore(1);
-  leader.clock.step_wall(minutes(-2));
+  leader.clock.wall_now = leader.clock.wall() + minutes(-2);
   EXPECT_EQ(restore(2), first);
   leader.bench.set_job(runner::testing_support::job_named("a"));
   leader.bench.launch("a", first.unix_seconds() + 30 - runner::testing_support::kStart);
@@ -29,7 +29,7 @@ TEST(Restorer, a_slow_clock_repeats_no_time_of_an_earlier_restore_or_a_deleted_j
   deletion.set_name("a");
   leader.bench.apply(state::Kind::DeleteJob, deletion);
   EXPECT_EQ(restore(4), first + seconds(30));
-  leader.clock.step_wall(hours(-1));
+  leader.clock.wall_now = leader.clock.wall() + hours(-1);
   EXPECT_EQ(restore(3), leader.clock.wall()) << "the first clock was wrong";
 }
 
