@@ -64,13 +64,13 @@ Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft
 
   const std::weak_ptr<Replica*> weak = self_;
   raft.post = loop_.poster();
-  DK_ASSIGN(
-      auto machine, state::Machine::open(*store_, [weak, post = raft.post](state::Changes changes,
-                                                                           std::uint64_t index) {
-        post([weak, index, changes = std::make_shared<state::Changes>(std::move(changes))] {
-          if (const auto self = weak.lock()) (*self)->on_applied(*changes, index);
-        });
-      }));
+  DK_ASSIGN(auto machine,
+            state::Machine::open(*store_, [weak, post = raft.post](state::Changes changes,
+                                                                   std::uint64_t index) {
+              post([weak, index, changes = std::make_shared<state::Changes>(std::move(changes))] {
+                if (const auto self = weak.lock()) (*self)->on_applied(*changes, index);
+              });
+            }));
   machine_ = std::move(machine);
 
   raft.on_change = [weak] {

@@ -189,6 +189,7 @@ Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader
   DK_ASSIGN(const auto page, state::list_ledger(reader, job.uid, 0, UINT64_MAX));
   DK_ASSIGN(const auto backfilled, state::list_backfilled_runs(reader, job.uid));
   std::vector<LedgerEntry> entries;
+  entries.reserve(backfilled.size() + page.rows.size());
   for (const auto& run : backfilled) entries.push_back(backfill_entry(run));
   for (LedgerEntry& entry : corrector.correct(page.rows)) entries.push_back(std::move(entry));
   sort_newest_first(&entries);
