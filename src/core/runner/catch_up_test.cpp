@@ -66,6 +66,7 @@ TEST_P(CatchUpTest, times_that_a_stalled_leader_missed_run_one_after_another) {
 }
 
 TEST_P(CatchUpTest, jobs_that_share_a_key_wait_for_each_other) {
+  bench_.raise_version(9);
   add_job("a", "till");
   add_job("b", "till");
   lack_node_until(31);
