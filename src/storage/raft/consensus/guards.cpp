@@ -263,7 +263,8 @@ bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
            !shortcuts_.ignores(io, message->request_vote_result);
   }
   if (message->type != RAFT_INSTALL_SNAPSHOT) return true;
-  if (!is_snapshotting_ && hooks_.may_install(*message)) return true;
+  const bool would_leak = static_cast<struct raft*>(io->data)->snapshot.installing;  // In libraft.
+  if (!is_snapshotting_ && !would_leak && hooks_.may_install(*message)) return true;
   raft_configuration_close(&message->install_snapshot.conf);
   raft_free(message->install_snapshot.data.base);
   ++dropped_installs_;
