@@ -82,14 +82,11 @@ void Promises::on_change(const state::AttemptOpened& attempt) {
 void Promises::on_change(const state::JobChanged& change) {
   JobHistory& history = jobs_[change.summary.uid];
   history.changed_at = time_.now();
-  if (change.definition_changed) {
-    history.edited_at = time_.now();
-    // An edit discards times that are far ahead of the leader's clock. The Witness checks which.
-    auto& started = history.started;
-    const Instant newest = change.summary.last_instant;
-    if (!newest.is_zero() && !started.empty() && *started.rbegin() - newest > state::kClockBack)
-      started.erase(started.upper_bound(newest), started.end());
-  }
+  if (change.definition_changed) history.edited_at = time_.now();
+  // An edit discards times that are far ahead of the leader's clock. The Witness checks which.
+  const Instant newest = change.summary.last_instant;
+  if (newest < std::exchange(history.newest, newest) && change.definition_changed)
+    history.started.erase(history.started.upper_bound(newest), history.started.end());
   const std::int64_t deadline_ns = change.summary.success_deadline_ns;
   if (std::exchange(history.deadline_ns, deadline_ns) != deadline_ns)
     history.deadline_set_at = time_.now();
@@ -116,6 +113,7 @@ void Promises::on_change(const state::StateReplaced& /*change*/) {
   for (const model::Job& job : all_jobs(reader_)) {
     jobs_[job.uid].failures = job.consecutive_failures;
     jobs_[job.uid].edited_at = time_.now();
+    jobs_[job.uid].newest = job.last_instant;
   }
 }
 

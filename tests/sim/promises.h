@@ -59,6 +59,7 @@ class Promises {
     Duration deadline_set_at{0};
     std::uint32_t failures = 0;
     std::set<Instant> started;
+    Instant newest;         // With an outcome.
     Instant queued;         // The scheduled time that was queued last.
     Instant backlog_until;  // When the latest catch-up began.
     Duration delay{0};      // Of the latest launch.
