@@ -214,10 +214,10 @@ Result<Outcome> apply_finish_restore(Txn& txn, const store::FinishRestoreCommand
   give_up(&restore);
   restore.add_doomed(old_generation);
   restore.set_finished_id(command.id());
-  DK_ASSIGN(const Instant latest,
-            find_decided_until(txn, restore, get_time(command.decided_until())));
-  *restore.mutable_decided_until() = command.decided_until();
-  if (cluster_version_of(cluster_state) >= 9) set_time(restore.mutable_decided_until(), latest);
+  const Instant now = get_time(command.decided_until());
+  const bool checks_jobs = cluster_version_of(cluster_state) >= 9;
+  DK_ASSIGN(const Instant latest, checks_jobs ? find_decided_until(txn, restore, now) : now);
+  set_time(restore.mutable_decided_until(), latest);
   txn.put(keys::kRestore, restore);
   txn.batch().put(store::kGenerationKey, store::generation_value(generation));
   txn.publish(StateReplaced{});
