@@ -62,7 +62,7 @@ groups:
       - alert: DkronRunsMissed
         expr: |
           sum by (job, namespace, reason) (increase(dkron_instants_without_run_total{
-            reason=~"no target|drained|unknown time zone|outside window|superseded|policy skip|overload"
+            reason=~"no target|drained|unknown time zone|outside window|superseded|policy skip|overload|parent lost"
           }[15m])) > 0
         labels:
           severity: warning

@@ -48,7 +48,9 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .process_output = std::bind_front(&leader::Processing::process, &parts.processing),
       .check_processor = std::bind_front(&leader::Processing::check, &parts.processing),
       .on_run_began = std::bind_front(&leader::RunNews::on_begin, &parts.notifications),
-      .recall_runs = std::bind_front(&leader::RunRecall::start, &parts.recall),
+      .own_server = {{core.config().node_name, core.own_runs().runs().journal_id()},
+                     [&core](Instant since) { return core.own_runs().runs().list_known(since); },
+                     [&guard = services.epoch_guard] { return guard.last_recovery(); }},
       .has_met_members = [&core] { return core.membership().has_met_others(); },
       .is_stalled = services.is_stalled,
       .has_checked_epoch = [&guard = services.epoch_guard] { return guard.has_checked(); },
@@ -75,15 +77,6 @@ LeaderParts::LeaderParts(const Services& services)
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
                     services.core.config().node_name, services.core.config().notifications),
       leader(leader_services(services, *this)),
-      recall({leader.runner_services(),
-              {services.core.config().node_name, services.core.own_runs().runs().journal_id()},
-              [&core = services.core](Instant since) {
-                return core.own_runs().runs().list_known(since);
-              },
-              services.core.peers(),
-              services.core.client(),
-              [&guard = services.epoch_guard] { return guard.last_recovery(); },
-              leader.launcher()}),
       hand_over({services.core.loop(), system_clock(), services.core.peers(),
                  [this] { return leader.launcher().next_due(); },
                  std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),
@@ -118,7 +111,6 @@ LeaderParts::LeaderParts(const Services& services)
   leader.add_duty(leader::Duty::of(snapshots));
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));
-  leader.add_duty({.stop = [this] { recall.stop(); }});
 }
 
 void LeaderParts::reload(const config::Config& config) {

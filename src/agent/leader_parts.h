@@ -17,7 +17,6 @@
 #include "roles/leader/leader.h"
 #include "roles/leader/processing.h"
 #include "roles/leader/run_news.h"
-#include "roles/leader/run_recall.h"
 #include "roles/leader/snapshot_schedule.h"
 #include "roles/server/replica.h"
 
@@ -41,7 +40,6 @@ struct LeaderParts {
   leader::Processing processing;
   leader::RunNews notifications;
   leader::Leader leader;
-  leader::RunRecall recall;
   cluster::HandOver hand_over;
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;

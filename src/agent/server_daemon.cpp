@@ -245,7 +245,6 @@ class ServerDaemon final : public Daemon {
 
   void on_peer_change(const std::string& name) {
     parts_->leader.on_peer_change(name);
-    parts_->recall.on_peer_change(name);
     api_->events().on_member(name);
     const Duration since = system_clock().steady();
     parts_->group_keeper.look();

@@ -109,6 +109,10 @@ Result<bool> Fleet::stop(const rpc::StopOrder& order) {
   return node.program->own->stop(order);
 }
 
+const node::NodeRuns& Fleet::runs(const std::string& node) const {
+  return nodes_[index_of(node)]->program->own->runs();
+}
+
 // A server that dies does not answer, and no answer crosses a link that was cut meanwhile.
 void Fleet::deliver(Node& node, rpc::RunResult result, rpc::ServerService::OnResult done) {
   const RunKey key{result.uid, result.execution.group, result.execution.attempt};

@@ -47,10 +47,11 @@ class Fleet {
   std::uint64_t journal_of(const std::string& node) const {
     return nodes_[index_of(node)]->journal;
   }
-  // Both for a node that is up.
+  // All for a node that is up.
   void order(const std::string& node, rpc::RunRequest request,
              std::shared_ptr<rpc::RunStream> stream);
   Result<bool> stop(const rpc::StopOrder& order);
+  const node::NodeRuns& runs(const std::string& node) const;
 
   enum class Loss { Program, Power, Disk };  // Each with those before it.
   void crash(std::size_t node, Loss loss);

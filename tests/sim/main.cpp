@@ -6,7 +6,8 @@
 //   --minutes=M   virtual minutes of trouble in each (default 10)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
-//   --all         run the default simulation and those two with each seed
+//   --recovery    simulate recoveries under load instead (recovery/simulation.h)
+//   --all         run the default simulation and those three with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
 //   --raft        terms, roles and groups of the servers, on stderr
@@ -21,6 +22,7 @@
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "random_job.h"
+#include "recovery/simulation.h"
 #include "report.h"
 #include "simulation.h"
 
@@ -35,6 +37,7 @@ struct Wish {
   std::string job;
   bool bootstrap = false;
   bool fencing = false;
+  bool recovery = false;
   bool all = false;
   bool twice = false;
   bool raft = false;
@@ -60,6 +63,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->bootstrap = true;
     } else if (std::strcmp(argv[i], "--fencing") == 0) {
       wish->fencing = true;
+    } else if (std::strcmp(argv[i], "--recovery") == 0) {
+      wish->recovery = true;
     } else if (std::strcmp(argv[i], "--all") == 0) {
       wish->all = true;
     } else if (std::strcmp(argv[i], "--twice") == 0) {
@@ -70,9 +75,10 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--seed", &wish->seed) &&
                !read_number(argv[i], "--seconds", &wish->seconds) &&
                !read_number(argv[i], "--minutes", &wish->minutes)) {
-      std::fprintf(stderr,
-                   "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-                   "[--bootstrap] [--fencing] [--all] [--job=NAME] [--raft] [--verbose]\n");
+      std::fprintf(
+          stderr,
+          "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
+          "[--bootstrap] [--fencing] [--recovery] [--all] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -91,7 +97,7 @@ Summary simulate(std::uint64_t seed, const Wish& wish) {
 }
 
 bool runs_default(const Wish& wish) {
-  return wish.all || (!wish.bootstrap && !wish.fencing);
+  return wish.all || (!wish.bootstrap && !wish.fencing && !wish.recovery);
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -111,6 +117,7 @@ void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
+  if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (!runs_default(wish)) return;
   announce(seed, "--minutes=" + std::to_string(wish.minutes));
   const Summary s = simulate(seed, wish);

@@ -71,6 +71,15 @@ void SimRunClient::stop_run(const std::string& node, rpc::StopOrder order, OnSto
   });
 }
 
+void SimRunClient::list_runs(const std::string& node, Instant since, OnRuns done) {
+  send([world = world_, node, since, done = std::move(done)] {
+    Result<std::vector<model::KnownRun>> runs = fail(ErrorCode::Unavailable, "refused");
+    if (world->reaches(node)) runs = world->fleet.runs(node).list_known(since);
+    if (happens(world->random, kBreakPermille)) runs = broken();
+    world->post([done, runs] { done(runs); });
+  });
+}
+
 void SimRunClient::send(Task arrive) {
   world_->time.after(any_duration(world_->random, microseconds(50), milliseconds(5)),
                      std::move(arrive));

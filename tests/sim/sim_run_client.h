@@ -39,6 +39,7 @@ class SimRunClient final : public rpc::RunClient {
   std::unique_ptr<rpc::RemoteRun> run(const std::string& node, rpc::RunRequest request,
                                       RunHandlers handlers) override;
   void stop_run(const std::string& node, rpc::StopOrder order, OnStopped done) override;
+  void list_runs(const std::string& node, Instant since, OnRuns done) override;
 
  private:
   void send(Task arrive);

@@ -98,7 +98,8 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       .set(1);
   for (const auto role : {Role::Follower, Role::Candidate, Role::Leader})
     metrics.counter(state_name(role));
-  for (int reason = store::LedgerRow::CONCURRENCY; reason <= store::LedgerRow::RESTORED; ++reason) {
+  for (int reason = store::LedgerRow::CONCURRENCY; reason <= store::LedgerRow::Reason_MAX;
+       ++reason) {
     const auto name = state::reason_name(static_cast<store::LedgerRow::Reason>(reason));
     metrics.counter(kSkipped, kSkippedHelp, {{"reason", std::string(name)}});
   }

@@ -78,6 +78,9 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   store::RecordRecoveryCommand command;
   *command.mutable_recovery() = record;
   std::vector<raft::Command> commands{state::make_command(state::Kind::RecordRecovery, command)};
+  store::RaiseFenceCommand raise;
+  *raise.mutable_now() = record.at();
+  commands.push_back(state::make_command(state::Kind::RaiseFence, raise));
   if (order.is_paused)
     commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
   std::vector<raft::CommandView> views;

@@ -43,8 +43,14 @@ struct Launch {
   model::RunInputsPtr inputs{};
   state::ClusterVersion required_version = 0;  // Of the node; 0: any.
   model::RunSecrets secrets{};
-  std::uint32_t target_number = 0;  // See state::AttemptOpened; 0 from an older leader.
+  model::RunOrigin origin{};
+  // After this time, the leader may have recorded the attempt as lost. Zero: no deadline.
+  Instant start_by{};
 };
+
+// The Unavailable error for a dispatch that arrives after Launch::start_by. The node's clock may
+// merely be ahead, so a leader that still wants the attempt sends it again without a deadline.
+inline constexpr std::string_view kDispatchExpired = "the dispatch arrived after its deadline";
 
 // Texts of the original, known to its programs: a server that does not lead passes a call on once,
 // and answers one that was passed on already with the first. As the text of an Unavailable error

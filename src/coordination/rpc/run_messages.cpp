@@ -58,6 +58,7 @@ v1::ListRunsResponse to_message(const std::vector<model::KnownRun>& runs) {
     v1::KnownRun* known = message.add_runs();
     set_run(run.key, known->mutable_run());
     known->set_job(run.job);
+    model::set_origin(run.origin, known);
     if (!run.scheduled_at.is_zero()) known->set_scheduled_at_ns(run.scheduled_at.unix_nanos());
   }
   return message;
@@ -66,7 +67,7 @@ v1::ListRunsResponse to_message(const std::vector<model::KnownRun>& runs) {
 std::vector<model::KnownRun> to_known_runs(const v1::ListRunsResponse& message) {
   std::vector<model::KnownRun> runs;
   for (const v1::KnownRun& known : message.runs()) {
-    model::KnownRun run{to_key(known.run()), known.job()};
+    model::KnownRun run{to_key(known.run()), known.job(), {}, model::get_origin(known)};
     if (known.scheduled_at_ns() != 0)
       run.scheduled_at = Instant::from_unix_nanos(known.scheduled_at_ns());
     runs.push_back(run);

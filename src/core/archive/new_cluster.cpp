@@ -62,8 +62,11 @@ class Replay {
     finish.set_id(kRestoreId);
     finish.set_pages(pages);
     model::set_time(finish.mutable_decided_until(), now);
-    const auto finished = apply(Kind::FinishRestore, finish);
-    return finished ? Result<void>() : fail(finished.error());
+    DK_TRY(apply(Kind::FinishRestore, finish));
+    store::RaiseFenceCommand raise;
+    model::set_time(raise.mutable_now(), now);
+    DK_TRY(apply(Kind::RaiseFence, raise));
+    return {};
   }
 
   Result<void> disable_jobs(Instant now) {

@@ -118,14 +118,10 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
 }
 
 void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job) {
-  std::uint32_t target_number = 0;
-  for (const store::Target& target : group.targets()) {
-    ++target_number;
+  for (int index = 0; index < group.targets_size(); ++index) {
+    const store::Target& target = group.targets(index);
     if (target.phase() == store::Target::OPEN) {
-      on_change(state::AttemptOpened{job, group.group(), target.node(), target.attempt(),
-                                     target.fence(), get_time(group.scheduled_at()),
-                                     target.journal(), model::get_inputs(group), false, false,
-                                     get_time(target.started_at()), target_number});
+      on_change(state::attempt_of(job, group, index, model::get_inputs(group)));
       if (!target.canceled_by().empty()) {
         on_change(state::CancelOrdered{group.uid(), job->name, group.group(), target.node(),
                                        target.attempt(), target.canceled_by()});
@@ -199,8 +195,12 @@ void Runner::on_change(const state::RetryScheduled& change) {
   arm_retries();
 }
 
+bool Runner::is_held() const {
+  return pauses_.pause().holds_all() || services_.clock.steady() < reports_awaited_until_;
+}
+
 void Runner::arm_retries() {
-  if (retries_.empty()) return;
+  if (retries_.empty() || pauses_.pause().holds_all()) return;
   const Duration delay = retries_.begin()->first - services_.clock.steady();
   retry_timer_->start(std::max(delay, Duration(0)), [this] { propose_due_retries(); });
 }
@@ -237,7 +237,7 @@ void Runner::propose_retry(const Retry& retry) {
 void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job);
-  if (!running_ || others.empty()) return stays();
+  if (!running_ || is_held() || others.empty()) return stays();
   store::RetryCommand command;
   command.set_uid(attempt.job->uid);
   command.set_group(attempt.group);
@@ -255,7 +255,7 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
 }
 
 void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others) {
-  if (!running_) return;
+  if (!running_ || is_held()) return propose_retry_later(retry);
   store::RetryCommand command;
   command.set_uid(retry.uid);
   command.set_group(retry.group);
@@ -266,7 +266,8 @@ void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarge
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
       [this, retry](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (!outcomes) return propose_retry_later(retry);
+        if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
+          return propose_retry_later(retry);
         if (outcomes->front().code == ErrorCode::Ok) services_.counters.retries.add();
       },
       false);
@@ -286,6 +287,7 @@ void Runner::on_change(const state::SchedulerChanged& change) {
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause()) return;
+  arm_retries();
   for (const store::FollowUp& turn : std::exchange(paused_turns_, {})) start_children(turn);
 }
 
@@ -353,13 +355,15 @@ bool Runner::waits_for_node(const store::FollowUp& follow_up, const model::Job& 
 void Runner::propose_child(const store::FollowUp& follow_up, const std::string& name,
                            const std::optional<model::Job>& child) {
   if (!running_) return;
-  if (pauses_.has_pause() && follow_up.has_queued_instant() && name == follow_up.job_name()) {
+  const bool is_scheduled = follow_up.has_queued_instant() && name == follow_up.job_name();
+  if (pauses_.has_pause() && (is_scheduled || pauses_.pause().holds_all())) {
     store::FollowUp& turn = paused_turns_.emplace_back(follow_up);
     turn.clear_children();
     turn.add_children(name);
     return;
   }
-  if (child && waits_for_node(follow_up, *child)) return start_child_later(follow_up, name);
+  if (is_held() || (child && waits_for_node(follow_up, *child)))
+    return start_child_later(follow_up, name);
   store::DependentRunCommand command;
   command.set_name(name);
   command.set_parent_uid(follow_up.uid());

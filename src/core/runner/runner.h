@@ -38,6 +38,10 @@ class Runner {
   using OnTakenOver = std::function<void(const Result<void>&)>;
   void take_over(state::OpenWork work, OnTakenOver done);
   void stop();
+  // Starts no retry, dependent job or queued run for this long: a node may report that it ran them.
+  void await_reports(Duration timeout) {
+    reports_awaited_until_ = services_.clock.steady() + timeout;
+  }
   // The attempt never came to its node, which is gone: another one that matches takes it. `stays`
   // is called, maybe at once, when it is certain that none does.
   void move(const state::AttemptOpened& attempt, Task stays);
@@ -59,6 +63,7 @@ class Runner {
     std::uint32_t attempt = 0;
     bool elsewhere = false;
   };
+  bool is_held() const;
   void begin_limits(const model::Job& job, const TimeLimits::Key& run);
   void arm_retries();
   void propose_due_retries();
@@ -91,7 +96,8 @@ class Runner {
   using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
   std::map<std::uint64_t, NodeWaits> without_node_since_;
   store::SchedulerState pauses_;
-  std::vector<store::FollowUp> paused_turns_;  // Queued scheduled runs, at most one for each job.
+  std::vector<store::FollowUp> paused_turns_;  // They start when the scheduler is resumed.
+  Duration reports_awaited_until_{0};          // Steady time.
 };
 
 }  // namespace dkron::runner

@@ -51,6 +51,40 @@ JobSummary summarize(const store::JobDefinition& definition, const store::JobSta
   return summary;
 }
 
+namespace {
+
+model::RunOrigin::Cause cause_of(const store::OpenGroup& group) {
+  using Cause = model::RunOrigin::Cause;
+  switch (group.kind()) {
+    case store::OpenGroup::MANUAL:
+      return group.has_inputs() ? Cause::ManualWithInputs : Cause::Manual;
+    case store::OpenGroup::DEPENDENT: return Cause::Parent;
+    case store::OpenGroup::BACKFILL: return Cause::Backfill;
+    default: return Cause::Schedule;
+  }
+}
+
+}  // namespace
+
+AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::OpenGroup& group,
+                         int index, model::RunInputsPtr inputs) {
+  const store::Target& target = group.targets(index);
+  const auto number =
+      target.number() != 0 ? target.number() : static_cast<std::uint32_t>(index + 1);
+  return {.job = std::move(job),
+          .group = group.group(),
+          .node = target.node(),
+          .attempt = target.attempt(),
+          .fence = target.fence(),
+          .scheduled_at = model::get_time(group.scheduled_at()),
+          .journal = target.journal(),
+          .inputs = std::move(inputs),
+          .is_repetition = !group.repeats().empty() || target.has_lost_at() ||
+                           group.kind() == store::OpenGroup::BACKFILL,
+          .started_at = model::get_time(target.started_at()),
+          .origin = {cause_of(group), number, group.root().uid(), group.root().group()}};
+}
+
 std::string_view reason_name(store::LedgerRow::Reason reason) {
   switch (reason) {
     case store::LedgerRow::CONCURRENCY: return "concurrency";
@@ -68,6 +102,7 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::PAUSED: return "paused";
     case store::LedgerRow::DRAINED: return "drained";
     case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";
+    case store::LedgerRow::PARENT_LOST: return "parent lost";
     default: return "";
   }
 }

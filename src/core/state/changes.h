@@ -14,6 +14,7 @@
 #include "core/state/index/job_terms.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/run_origin.h"
 #include "store.pb.h"
 
 namespace dkron::store {
@@ -83,9 +84,11 @@ struct AttemptOpened {
   bool is_first_order = false;  // No leader before can have ordered it.
   bool is_repetition = false;   // It has the due time of an earlier run.
   Instant started_at{};         // Not zero: an earlier leader recorded that it has started.
-  // The position among the run's targets, from 1. It stays the same when a retry changes the node.
-  std::uint32_t target_number = 0;
+  model::RunOrigin origin{};
 };
+// Describes the target at `index` for a node that may already have the attempt.
+AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::OpenGroup& group,
+                         int index, model::RunInputsPtr inputs);
 
 // Another node has it now: an AttemptOpened follows.
 struct AttemptMoved {

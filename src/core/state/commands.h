@@ -63,6 +63,9 @@ enum class Kind : std::uint16_t {
   CancelBackfill = 46,
   BackfillRun = 47,
   SuccessOverdue = 48,
+  RecallRun = 49,
+  ReopenRuns = 50,
+  RaiseFence = 51,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

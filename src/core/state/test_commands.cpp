@@ -76,6 +76,7 @@ raft::Command RandomCommands::next() {
     planned_.pop_front();
     return command;
   }
+  if (version_ >= 9 && one_in(10)) return report_command();
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -206,6 +207,26 @@ raft::Command RandomCommands::attempt_command() {
   if (one_in(6))
     return from_text(Kind::Started, "{} attempt: {} started_at {}", run, target.attempt(), time());
   return finish(group.uid(), group.group(), target);
+}
+
+raft::Command RandomCommands::report_command() {
+  if (one_in(20)) return from_text(Kind::RaiseFence, "now {}", time());
+  const std::uint64_t uid = any<store::JobState>("s/").uid();
+  if (!one_in(3)) {
+    const auto run = any<store::Execution>(store::keys::executions_of(uid));
+    return from_text(Kind::ReopenRuns, "node: '{}' attempts <uid: {} group: {} attempt: {}>",
+                     run.node(), uid, run.group(), run.attempt());
+  }
+  std::string text = "now " + time();
+  for (auto count = below(4); count > 0; --count) {
+    text += " attempts <node: " + name("n", 3);
+    text += fmt::format(" attempt: {}", 1 + below(3));
+    text += fmt::format(" target_number: {}>", below(3));
+  }
+  if (one_in(2)) text += " scheduled_at " + time();
+  const auto open = any<store::OpenGroup>(store::keys::groups_of(uid));
+  const std::int64_t group = open.uid() == 0 || one_in(3) ? now_s_ * 1'000'000'000 : open.group();
+  return from_text(Kind::RecallRun, "uid: {} group: {} cause: {} {}", uid, group, below(6), text);
 }
 
 raft::Command RandomCommands::backfill_command() {

@@ -28,6 +28,7 @@ class RandomCommands {
   raft::Command job_command();
   raft::Command launch_command();
   raft::Command attempt_command();
+  raft::Command report_command();
   raft::Command backfill_command();
   raft::Command calendar_command();
   raft::Command cluster_command();

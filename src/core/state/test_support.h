@@ -178,7 +178,10 @@ class Bench {
     EXPECT_EQ(apply(Kind::SetClusterVersion, command).code, ErrorCode::Ok);
   }
   void pause(std::int64_t second) {
-    EXPECT_EQ(apply(make_pause_command(at(kStart + second), "ann")).code, ErrorCode::Ok);
+    store::PauseSchedulerCommand command;
+    model::set_time(command.mutable_now(), at(kStart + second));
+    command.set_by("ann");
+    EXPECT_EQ(apply(Kind::PauseScheduler, command).code, ErrorCode::Ok);
   }
   void resume(std::int64_t second, bool skips_missed = false) {
     store::ResumeSchedulerCommand command;

@@ -241,7 +241,8 @@ Result<bool> awaits_result(const store::Reader& reader, const model::RunKey& run
 Result<bool> has_run(const store::Reader& reader, std::uint64_t uid, std::int64_t group) {
   DK_ASSIGN(const auto open, reader.get(keys::group(uid, group)));
   DK_ASSIGN(const auto state, find_message<store::JobState>(reader, keys::state(uid)));
-  if (open || (state && group < state->oldest_group())) return true;
+  if (open || (state && (group < state->oldest_group() || group <= state->erased_group())))
+    return true;
   const std::string rows = keys::executions_from(uid, group);
   return has_rows(reader, rows, keys::end_of(rows));
 }

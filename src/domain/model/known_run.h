@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "domain/model/execution.h"
+#include "domain/model/run_origin.h"
 #include "lib/base/time.h"
 
 namespace dkron::model {
@@ -12,6 +13,7 @@ struct KnownRun {
   RunKey key;
   std::uint64_t job = 0;   // Checksum of the job's name.
   Instant scheduled_at{};  // Zero: none.
+  RunOrigin origin{};
 };
 
 }  // namespace dkron::model

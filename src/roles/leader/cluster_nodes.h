@@ -67,7 +67,7 @@ class ClusterNodes final : public runner::Nodes {
   }
   void dispatch(const state::AttemptOpened& attempt) override {
     if (attempt.node == own_name_) {
-      own_.order(attempt, vault_.open(attempt.job->secrets));
+      own_.order(attempt, vault_.open(attempt.job->secrets), remote_.start_deadline(*attempt.job));
     } else {
       remote_.dispatch(attempt);
     }

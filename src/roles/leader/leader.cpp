@@ -21,9 +21,11 @@ Leader::Leader(Services services)
       runner_(runner_services_, groups_),
       backfiller_(runner_services_, groups_),
       success_watch_(runner_services_),
+      recall_({runner_services_, services_.own_server, services_.peers, services_.client, launcher_,
+               runner_}),
       office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
                [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
-               services_.recall_runs}),
+               std::bind_front(&RunRecall::start, &recall_)}),
       control_({runner_services_, groups_, services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor}),
@@ -71,7 +73,13 @@ void Leader::stop_duties() {
   for (const Duty& duty : duties_) {
     if (duty.stop) duty.stop();
   }
+  recall_.stop();
   remote_.stop();
+}
+
+void Leader::on_peer_change(const std::string& name) {
+  recall_.on_peer_change(name);
+  remote_.on_peer_change(name);
 }
 
 void Leader::on_raft_change() {

@@ -17,6 +17,7 @@
 #include "roles/leader/office.h"
 #include "roles/leader/remote_runs.h"
 #include "roles/leader/result_recorder.h"
+#include "roles/leader/run_recall.h"
 
 namespace dkron::leader {
 
@@ -72,7 +73,7 @@ class Leader {
     decltype(LeaderControl::Services::check_processor) check_processor;
     std::function<void(std::uint64_t uid, const model::Execution&)> on_run_began =
         [](std::uint64_t, const model::Execution&) {};
-    decltype(Office::Services::recall) recall_runs{};
+    RunRecall::OwnServer own_server{};
     std::function<bool()> has_met_members = [] { return true; };
     // True while this server cannot tell whether it still leads.
     std::function<bool()> is_stalled = [] { return false; };
@@ -92,7 +93,7 @@ class Leader {
   void on_raft_change();
   // To be called for every applied change, after the job index has it.
   void on_applied(const state::Change& change);
-  void on_peer_change(const std::string& name) { remote_.on_peer_change(name); }
+  void on_peer_change(const std::string& name);
   // A run's work has just started.
   void on_run_began(std::uint64_t uid, const model::Execution& execution);
   // A run has lasted long enough to be shown as started.
@@ -123,6 +124,7 @@ class Leader {
   runner::Runner runner_;
   runner::Backfiller backfiller_;
   runner::SuccessWatch success_watch_;
+  RunRecall recall_;
   Office office_;
   LeaderControl control_;
   ResultRecorder results_;

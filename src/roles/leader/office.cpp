@@ -40,14 +40,12 @@ void Office::take() {
       return;
     }
     initialise_cluster();
-    // What changes while the open work is read is acted on at once; that it may be told twice is
-    // harmless.
-    if (may_launch_) services_.runs.start();
-    decided_ = {};
-    if (!services_.recall) return read_open_work();
     services_.recall([this, tenure](runner::Decided decided) {
       if (tenure != tenure_) return;
       decided_ = std::move(decided);
+      // What changes while the open work is read is acted on at once; that it may be told twice is
+      // harmless.
+      if (may_launch_) services_.runs.start();
       read_open_work();
     });
   });

@@ -35,7 +35,7 @@ class Office {
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
-    // What nodes know and the state does not (run_recall.h); null: nothing.
+    // What nodes know and the state does not (run_recall.h).
     std::function<void(std::function<void(runner::Decided)>)> recall{};
   };
   explicit Office(Services services)

@@ -7,6 +7,7 @@
 #include "domain/secrets/vault.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "roles/leader/run_request.h"
 
 namespace dkron::leader {
 namespace {
@@ -53,6 +54,7 @@ struct RemoteRuns::Attempt {
   std::string trouble;
   bool may_run = false;    // Its node has answered once: it may have started.
   bool was_away = false;   // Its node, since `ordered_at`.
+  bool has_expired = false;  // See rpc::kDispatchExpired.
   model::Execution last;   // What the node told last.
   Duration ordered_at{0};
   std::string stop_because;  // Not empty: the node is to end it.
@@ -98,11 +100,7 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   entry->second = std::make_unique<Attempt>();
   Attempt& attempt = *entry->second;
   attempt.opened = opened;
-  attempt.last.job_name = opened.job->name;
-  attempt.last.node_name = opened.node;
-  attempt.last.group = opened.group;
-  attempt.last.attempt = opened.attempt;
-  attempt.last.scheduled_at = opened.scheduled_at;
+  attempt.last = unstarted_execution(opened);
   attempt.ordered_at = services_.clock.steady();
   attempt.may_run = !opened.is_first_order;
   const runner::Backlog before = backlog(opened.node);
@@ -152,17 +150,11 @@ void RemoteRuns::order(Attempt& attempt) {
     const std::string why = needed.feature + " needs a newer dkron on this node; upgrade it";
     return attempt.may_run ? give_up(attempt, why) : fail_unbegun(attempt, why);
   }
-  const raft::Identity identity = services_.identity();
-  rpc::RunRequest request;
-  request.job = *attempt.opened.job;
+  rpc::RunRequest request = make_run_request(attempt.opened, attempt.last, services_.identity());
   services_.adapt(&request.job, peer->max_version);
-  request.execution = attempt.last;
-  if (attempt.last.started_at.is_zero()) request.execution.started_at = attempt.opened.started_at;
-  request.launch =
-      rpc::Launch{attempt.opened.job->uid, attempt.opened.fence,   attempt.opened.scheduled_at,
-                  identity.cluster_id,     attempt.opened.journal, identity.recovery_epoch,
-                  attempt.opened.inputs,   needed.version};
-  request.launch->target_number = attempt.opened.target_number;
+  request.launch->required_version = needed.version;
+  if (!std::exchange(attempt.has_expired, false) && attempt.is_waiting())
+    request.launch->start_by = start_deadline(request.job, attempt.ordered_at);
   request.uses_dispatch_stream = peer->max_version >= state::kDispatchStreamVersion;
   if (services_.vault != nullptr)
     request.launch->secrets = services_.vault->open(request.job.secrets);
@@ -181,6 +173,12 @@ void RemoteRuns::order(Attempt& attempt) {
                             [this, node, key](model::Execution result, rpc::OnDone done) {
                               on_result(node, key, std::move(result), std::move(done));
                             }});
+}
+
+Instant RemoteRuns::start_deadline(const model::Job& job, std::optional<Duration> since) const {
+  Duration limit = std::max(services_.lost_after, job.wait_for_node);
+  if (job.max_run_time > Duration(0)) limit = std::min(limit, job.max_run_time);
+  return services_.clock.wall() + (since ? *since + limit - services_.clock.steady() : limit);
 }
 
 // It starts whatever it is given, however often, and knows no inputs.
@@ -263,6 +261,11 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
   if (attempt == nullptr) return;
   attempt->stream.reset();
   if (!attempt->last.finished_at.is_zero()) return report(*attempt, attempt->last);
+  if (!end && end.error().message == rpc::kDispatchExpired && attempt->stop_because.empty()) {
+    attempt->has_expired = true;
+    --attempt->tries;
+    return order(*attempt);
+  }
   if (!end && is_refusal(end.error().code, services_.peers.find(node)))
     return fail_unbegun(*attempt, end.error().message);
   const bool may_have_started = end || !has_not_come(end.error().code);

@@ -82,6 +82,8 @@ class RemoteRuns {
   // Idempotent. A new attempt for an unresponsive node that has no room (runner/admission.h) is
   // not sent, and fails at once.
   void dispatch(const state::AttemptOpened& attempt);
+  // When an attempt that is dispatched now, or was at the steady time `since`, may be given up.
+  Instant start_deadline(const model::Job& job, std::optional<Duration> since = {}) const;
   // Tells the node to end it, again and again until it ends.
   void cancel(const std::string& node, const node::RunKey& key, const std::string& why);
   void on_change(const state::AttemptFinished& change);

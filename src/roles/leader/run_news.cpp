@@ -40,6 +40,7 @@ bool is_missed(store::LedgerRow::Reason reason) {
     case store::LedgerRow::OVERLOAD:
     case store::LedgerRow::EDITED:
     case store::LedgerRow::UNKNOWN_TIMEZONE:
+    case store::LedgerRow::PARENT_LOST:
     case store::LedgerRow::RESTORED: return true;
     default: return false;
   }
@@ -143,6 +144,8 @@ void RunNews::on_change(const state::InstantsSkipped& change) {
                   " in all)";
   }
   run.output += ": " + reason + ".";
+  if (change.reason == store::LedgerRow::PARENT_LOST)
+    run.output = "No run was launched: its parent succeeded after it had been recorded as lost.";
   notify::Report report;
   report.reason = reason;
   tell(change.uid, News::Missed, std::move(run), std::move(report));
@@ -172,7 +175,9 @@ void RunNews::on_change(const state::SuccessOverdue& change) {
 }
 
 void RunNews::on_change(const state::AttemptFinished& change) {
-  if (change.has_retry) return;
+  const model::Execution& run = change.execution;
+  const bool is_lost_again = change.was_told && run.lost && run.canceled_by.empty();
+  if (change.has_retry || is_lost_again) return;
   const News news = !change.execution.success ? News::Failure
                     : change.is_recovery      ? News::Recovery
                                               : News::Success;

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "core/state/commands.h"
-#include "core/state/views.h"
+#include "core/state/runs/node_reports.h"
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
+#include "lib/base/run_on_worker.h"
 
 namespace dkron::leader {
 namespace {
@@ -18,28 +18,33 @@ constexpr Duration kMargin = minutes(1);
 
 RunRecall::RunRecall(Services services)
     : services_(std::move(services)),
+      retry_timer_(services_.runner.loop.make_timer()),
       turn_timer_(services_.runner.loop.make_timer()),
       patience_timer_(services_.runner.loop.make_timer()) {}
 
+bool RunRecall::is_recent() const {
+  const Instant recovered_at = services_.own.recovered_at();
+  return !recovered_at.is_zero() && services_.runner.clock.wall() - recovered_at <= kAskFor;
+}
+
 void RunRecall::start(OnDone done) {
   stop();
-  const Instant recovered_at = services_.recovered_at();
-  const Duration ago = services_.runner.clock.wall() - recovered_at;
-  if (recovered_at.is_zero() || ago > kAskFor) return done({});
+  if (!is_recent()) return done({});
   is_asking_ = true;
+  is_collecting_ = true;
   done_ = std::move(done);
   services_.runner.index.visit(
       [this](const state::JobSummary& job) { since_ = std::max(since_, job.last_instant); });
-  if (!since_.is_zero()) since_ = since_ - kMargin;
-  take(services_.own, services_.own_runs(since_));
+  if (!since_.is_zero()) since_ = std::min(since_, services_.own.recovered_at()) - kMargin;
+  take(services_.own.node, services_.own.list_runs(since_));
   for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);
-  if (unanswered_ == 0) return finish();
+  if (unanswered_.empty()) return record();
   patience_timer_->start(kPatience, [this] {
     log::warning(
         "dkron: Some nodes did not report their runs after the recovery; those runs may be "
         "launched again",
-        {{"missing", unanswered_}});
-    finish();
+        {{"missing", unanswered_.size()}});
+    record();
   });
 }
 
@@ -50,7 +55,9 @@ void RunRecall::stop() {
   since_ = {};
   to_ask_.clear();
   asked_.clear();
-  unanswered_ = 0;
+  unanswered_.clear();
+  batch_.clear();
+  retry_timer_->cancel();
   decided_ = {};
   found_.clear();
   turn_timer_->cancel();
@@ -60,19 +67,29 @@ void RunRecall::stop() {
 void RunRecall::on_peer_change(const std::string& name) {
   const cluster::Peer* peer = services_.peers.find(name);
   const bool can_tell = peer != nullptr && peer->is_alive() && peer->has_journal() &&
-                        !peer->rpc_address.empty() && name != services_.own.node;
+                        !peer->rpc_address.empty() && name != services_.own.node.node;
   if (!is_asking_ || !can_tell || !asked_.insert(name).second) return;
-  ++unanswered_;
-  if (done_ == nullptr) services_.launcher.await_reports(kPatience);
+  unanswered_.insert(name);
+  if (!is_collecting_) hold_launches(kPatience);
   to_ask_.push_back(name);
-  if (to_ask_.size() == 1) turn_timer_->start(Duration(0), [this] { ask_next(); });
+  turn_timer_->start(Duration(0), [this] { ask_next(); });
+}
+
+void RunRecall::hold_launches(Duration timeout) {
+  services_.launcher.await_reports(timeout);
+  services_.runs.await_reports(timeout);
 }
 
 void RunRecall::ask_next() {
   for (std::size_t i = 0; i < kQuestionsPerTurn && !to_ask_.empty(); ++i) {
-    const cluster::Peer* peer = services_.peers.find(to_ask_.front());
+    const std::string name = std::move(to_ask_.front());
     to_ask_.pop_front();
-    if (peer != nullptr) ask(*peer);
+    if (services_.peers.is_alive(name)) {
+      ask(*services_.peers.find(name));
+    } else {  // It is asked when it returns.
+      asked_.erase(name);
+      unanswered_.erase(name);
+    }
   }
   if (!to_ask_.empty()) turn_timer_->start(Duration(0), [this] { ask_next(); });
 }
@@ -87,18 +104,17 @@ void RunRecall::ask(const cluster::Peer& peer) {
 
 void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
                           const Result<std::vector<model::KnownRun>>& runs) {
-  --unanswered_;
   if (runs) {
     take({node, journal}, *runs);
-  } else {
-    log::info("dkron: Could not list a node's runs", {{"node", node}, {"error", runs.error()}});
+  } else if (runs.error().code != ErrorCode::Unsupported && is_recent()) {
+    log::debug("dkron: Could not list a node's runs", {{"node", node}, {"error", runs.error()}});
+    to_ask_.push_back(node);
+    if (to_ask_.size() == 1) turn_timer_->start(kRetryPause, [this] { ask_next(); });
+    return;
   }
-  if (done_ == nullptr) {
-    services_.launcher.add_decided(std::exchange(decided_, {}).jobs);
-    if (unanswered_ == 0) services_.launcher.await_reports(Duration(0));
-    return restore([] {});
-  }
-  if (unanswered_ == 0) finish();
+  unanswered_.erase(node);
+  if (done_ == nullptr) services_.launcher.add_decided(std::exchange(decided_, {}).jobs);
+  if (!is_collecting_ || unanswered_.empty()) record();
 }
 
 void RunRecall::take(const state::RunTarget& node, const std::vector<model::KnownRun>& runs) {
@@ -111,57 +127,68 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
       Instant& until = decided_.jobs[job.uid];
       until = std::max(until, run.scheduled_at);
     }
-    // Of a later attempt the state knows the run, but for its very last moment.
-    if (run.key.attempt != 1) continue;
-    store::ManualRunCommand& command = found_[{job.uid, run.key.group}];
-    command.set_name(job.name);
+    store::RecallRunCommand& command = found_[{job.uid, run.key.group}];
+    command.set_uid(job.uid);
     command.set_group(run.key.group);
-    command.set_is_recalled(true);
     if (!run.scheduled_at.is_zero())
       model::set_time(command.mutable_scheduled_at(), run.scheduled_at);
-    state::add_targets(&command, {node});
+    if (command.cause() == 0) command.set_cause(static_cast<std::uint32_t>(run.origin.cause));
+    if (run.origin.root_uid != 0) {
+      command.mutable_root()->set_uid(run.origin.root_uid);
+      command.mutable_root()->set_group(run.origin.root_group);
+    }
+    auto* attempt = command.add_attempts();
+    attempt->set_node(node.node);
+    attempt->set_journal(node.journal);
+    attempt->set_attempt(run.key.attempt);
+    attempt->set_target_number(run.origin.target_number);
   }
 }
 
-void RunRecall::finish() {
+void RunRecall::record() {
+  is_collecting_ = false;
   patience_timer_->cancel();
-  restore([this, done = std::exchange(done_, nullptr), decided = std::exchange(decided_, {})] {
-    done(decided);
-  });
-}
-
-void RunRecall::restore(std::function<void()> done) {
-  if (found_.empty()) return done();
-  const auto find_unknown = [this, turn = turn_, done, runs = std::exchange(found_, {}),
-                             &store = services_.runner.store,
-                             post = services_.runner.loop.poster()]() mutable {
-    const auto rows = store.snapshot();
-    std::erase_if(runs, [&rows](const auto& entry) {
-      // What cannot be read is told where it matters.
-      return state::has_run(*rows, entry.first.first, entry.first.second).value_or(true);
-    });
-    post([this, turn, done, runs = std::move(runs)]() mutable {
-      if (turn == turn_) propose(std::move(runs), std::move(done));
-    });
-  };
-  if (!services_.runner.workers.try_post(find_unknown)) done();
-}
-
-void RunRecall::propose(std::map<Run, store::ManualRunCommand> runs, std::function<void()> done) {
-  if (runs.empty()) return done();
-  std::vector<raft::Command> commands;
-  for (auto& [run, command] : runs) {
-    model::set_time(command.mutable_now(), services_.runner.clock.wall());
-    commands.push_back(state::make_command(state::Kind::ManualRun, command));
+  if (!batch_.empty()) return;
+  while (!found_.empty() && batch_.size() < kRunsPerProposal) {
+    batch_.push_back(std::move(found_.extract(found_.begin()).mapped()));
+    model::set_time(batch_.back().mutable_now(), services_.runner.clock.wall());
+    batch_.back().set_is_late(done_ == nullptr);
   }
-  log::warning("dkron: Recovered executions from nodes; only the lost servers had recorded them",
-               {{"runs", runs.size()}});
-  services_.runner.propose(
-      std::move(commands),
-      [turn = turn_, this, done = std::move(done)](const auto&) {
-        if (turn == turn_) done();
+  if (!batch_.empty()) return record_batch();
+  if (unanswered_.empty()) hold_launches(Duration(0));
+  if (done_ != nullptr) std::exchange(done_, nullptr)(std::exchange(decided_, {}));
+}
+
+void RunRecall::record_batch() {
+  if (done_ == nullptr) hold_launches(kPatience);
+  const bool is_accepted = run_on_worker(
+      services_.runner.workers, services_.runner.loop,
+      [runs = batch_, &store = services_.runner.store] {
+        return state::plan_recall(*store.snapshot(), runs);
       },
-      false);
+      [this, turn = turn_](auto commands) {
+        if (turn == turn_) propose(std::move(commands));
+      });
+  if (!is_accepted) propose(fail(ErrorCode::Overloaded, "all worker threads are busy"));
+}
+
+void RunRecall::propose(Result<std::vector<raft::Command>> commands) {
+  const auto on_outcomes = [this,
+                            turn = turn_](const Result<std::vector<raft::Outcome>>& outcomes) {
+    if (turn != turn_) return;
+    if (!outcomes) {
+      log::warning("dkron: Could not record the runs that nodes reported; retrying",
+                   {{"error", outcomes.error()}});
+      return retry_timer_->start(kRetryPause, [this] { record_batch(); });
+    }
+    batch_.clear();
+    record();
+  };
+  if (!commands) return on_outcomes(fail(commands.error()));
+  if (commands->empty()) return on_outcomes({});
+  log::warning("dkron: Recovered executions from nodes; only the lost servers had recorded them",
+               {{"runs", commands->size()}});
+  services_.runner.propose(std::move(*commands), on_outcomes, false);
 }
 
 }  // namespace dkron::leader

@@ -1,12 +1,9 @@
 // RunRecall: asks the nodes for runs that the state does not know.
 //
-// A recovery goes on with what one server held (recover/). What only the lost ones knew, the nodes
-// still know: the runs that they were given. So whoever leads behind a recovery asks them before it
-// launches anything, and takes into the state what that does not know, under the number that its
-// node has for it. Its node, which is then told to run it, answers with what it has: it goes on, or
-// how it ended. And no instant of a job is launched up to the newest one that a node has run:
-// instants are decided in their order. A node that was not there is asked when it comes, and
-// the missed times that still wait for a node also wait for its response. Main loop's thread.
+// A recovery continues from one server's data, which may lack the last launches. The nodes still
+// know them. So a leader asks every node before it starts any attempt, and commits what they report
+// (state/runs/apply_recall.cpp). A node that joins later is asked then, and launches that it may
+// already have run wait for its response. Main loop's thread.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +19,7 @@
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
 #include "core/runner/launcher.h"
+#include "core/runner/runner.h"
 #include "domain/model/known_run.h"
 
 namespace dkron::leader {
@@ -34,15 +32,21 @@ class RunRecall {
   static constexpr Duration kPatience = seconds(2);
   // In one turn of the loop; the first question to a node opens a connection.
   static constexpr std::size_t kQuestionsPerTurn = 16;
+  static constexpr std::size_t kRunsPerProposal = 2'048;
+  static constexpr Duration kRetryPause = milliseconds(500);
 
+  struct OwnServer {
+    state::RunTarget node;
+    std::function<std::vector<model::KnownRun>(Instant since)> list_runs;
+    std::function<Instant()> recovered_at = [] { return Instant(); };  // Zero: never.
+  };
   struct Services {
     runner::Services runner;
-    state::RunTarget own;  // This node.
-    std::function<std::vector<model::KnownRun>(Instant since)> own_runs;
+    OwnServer own;
     const cluster::PeerTable& peers;
-    rpc::Client& client;
-    std::function<Instant()> recovered_at;  // Zero: never.
+    rpc::RunClient& client;
     runner::Launcher& launcher;
+    runner::Runner& runs;
   };
   explicit RunRecall(Services services);
 
@@ -60,10 +64,12 @@ class RunRecall {
   void on_answer(const std::string& node, std::uint64_t journal,
                  const Result<std::vector<model::KnownRun>>& runs);
   void take(const state::RunTarget& node, const std::vector<model::KnownRun>& runs);
-  void finish();
-  // Those of `found_` that the state does not know.
-  void restore(std::function<void()> done);
-  void propose(std::map<Run, store::ManualRunCommand> runs, std::function<void()> done);
+  bool is_recent() const;
+  void hold_launches(Duration timeout);
+  // Commits `found_`, one batch at a time, and then lets the leader launch.
+  void record();
+  void record_batch();
+  void propose(Result<std::vector<raft::Command>> commands);
 
   Services services_;
   OnDone done_;             // Null: nobody waits.
@@ -72,9 +78,12 @@ class RunRecall {
   Instant since_;
   std::deque<std::string> to_ask_;
   std::set<std::string> asked_;
-  std::size_t unanswered_ = 0;
+  std::set<std::string> unanswered_;
+  bool is_collecting_ = false;  // The first responses are recorded together.
   runner::Decided decided_;
-  std::map<Run, store::ManualRunCommand> found_;
+  std::map<Run, store::RecallRunCommand> found_;
+  std::vector<store::RecallRunCommand> batch_;  // Being committed.
+  std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Timer> turn_timer_;
   std::unique_ptr<Timer> patience_timer_;
 };

@@ -50,13 +50,15 @@ class RunRecallTest : public testing::Test {
   std::optional<runner::Decided> decided_;
   runner::GroupIds groups_{leader_.clock};
   runner::Launcher launcher_{leader_.services(), groups_};
+  runner::Runner runner_{leader_.services(), groups_};
   RunRecall recall_{{leader_.services(),
-                     {"own", 1},
-                     [](Instant) { return std::vector<model::KnownRun>(); },
+                     {{"own", 1},
+                      [](Instant) { return std::vector<model::KnownRun>(); },
+                      [this] { return recovered_at_; }},
                      peers_,
                      client_,
-                     [this] { return recovered_at_; },
-                     launcher_}};
+                     launcher_,
+                     runner_}};
 };
 
 TEST_F(RunRecallTest, asks_nobody_when_there_was_no_recovery_of_late) {

@@ -70,6 +70,7 @@ NodeRuns::Known NodeRuns::start(RunOrder order) {
     return Known::New;
   }
   ++waiting_;
+  freezes_.start();
   watch_time(key, &run);
   journal_->append(describe_start(run), true, when_written(&NodeRuns::on_journalled, key));
   return Known::New;
@@ -175,7 +176,9 @@ void NodeRuns::launch(const RunKey& key) {
   to_announce_.emplace_back(env_.clock.steady() + kAnnounceAfter, key);
 }
 
-std::string NodeRuns::refusal_of(const RunOrder& order) const {
+std::string NodeRuns::refusal_of(const RunOrder& order) {
+  if (freezes_.was_frozen_at(order.start_by))
+    return "node " + env_.node_name + " was frozen, or its clock jumped, past the start deadline";
   if (!env_.executors.is_allowed(order.executor)) {
     return "node " + env_.node_name + " does not allow the " + order.executor +
            " executor; see its executors-allow setting";
@@ -191,7 +194,7 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   context.group = run.order.key.group;
   context.attempt = run.order.key.attempt;
   context.fence = run.order.fence;
-  context.target_number = run.order.target_number;
+  context.target_number = run.order.origin.target_number;
   context.started_at = run.started_at;
   context.scheduled_at = run.order.scheduled_at;
   context.config = run.order.config;
@@ -350,7 +353,8 @@ void NodeRuns::acknowledge(const RunKey& key) {
                  run.result.exit_code,
                  run.result.success,
                  run.result.lost,
-                 run.result.timed_out};
+                 run.result.timed_out,
+                 run.order.origin};
   runs_.erase(found);
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
@@ -521,11 +525,13 @@ std::vector<RunKey> NodeRuns::under_way() const {
 std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
   std::vector<model::KnownRun> known;
   for (const auto& [key, run] : runs_)
-    known.push_back({key, checksum64(run.order.job_name), run.order.scheduled_at});
+    known.push_back(
+        {key, checksum64(run.order.job_name), run.order.scheduled_at, run.order.origin});
   // A group is numbered by the time of its launch.
   for (const auto& [key, run] : ended_) {
-    if (!run.finished_at.is_zero() && Instant::from_unix_nanos(key.group) > since)
-      known.push_back({key, run.job, run.scheduled_at});
+    if (!run.finished_at.is_zero() &&
+        std::max(run.finished_at, Instant::from_unix_nanos(key.group)) > since)
+      known.push_back({key, run.job, run.scheduled_at, run.origin});
   }
   std::ranges::sort(known, {}, &model::KnownRun::key);
   return known;

@@ -43,6 +43,7 @@
 #include "lib/base/random.h"
 #include "lib/base/task_loop.h"
 #include "roles/node/disk.h"
+#include "roles/node/freeze_watch.h"
 #include "roles/node/run_key_hash.h"
 
 namespace dkron::node {
@@ -62,7 +63,10 @@ struct RunOrder {
   Instant started_at{};
   // In memory only. If they are missing, the run fails with that error.
   Result<executor::SecretValues> secrets{};
-  std::uint32_t target_number = 0;  // See executor::RunContext.
+  model::RunOrigin origin{};
+  // If this process is frozen before the run starts, and resumes after this time, the leader may
+  // have recorded the run as lost. It then does not start. Zero: no deadline.
+  Instant start_by{};
 };
 
 // A run under way that is a process.
@@ -82,6 +86,7 @@ struct EndedRun {
   bool success = false;
   bool lost = false;
   bool timed_out = false;
+  model::RunOrigin origin{};
 };
 
 // The output of a run whose result is told again.
@@ -186,8 +191,8 @@ class NodeRuns {
   std::vector<model::Execution> running() const;
   std::vector<RunKey> under_way() const;
   std::vector<RunProcess> processes() const;
-  // All that are unsettled, and of those that are remembered the ones that were launched behind
-  // `since`.
+  // All that are unsettled, and of those that are remembered the ones that were launched or ended
+  // after `since`.
   std::vector<model::KnownRun> list_known(Instant since) const;
   // Nothing when it is not under way.
   std::optional<model::Execution> find_running(const RunKey& key) const;
@@ -241,7 +246,7 @@ class NodeRuns {
   void launch_next(Lane& lane);
   void launch(const RunKey& key);
   // Empty if the run may start.
-  std::string refusal_of(const RunOrder& order) const;
+  std::string refusal_of(const RunOrder& order);
   journal::Record describe_start(const Run& run) const;
   executor::RunContext context_of(const Run& run) const;
   Instant next_start();
@@ -272,6 +277,7 @@ class NodeRuns {
   std::unique_ptr<Journal> journal_;
   std::unique_ptr<Timer> announce_timer_;
   std::unique_ptr<Timer> collect_timer_;
+  FreezeWatch freezes_{env_.loop, env_.clock, [this] { return waiting_ > 0; }};
   std::unordered_map<RunKey, Run, RunKeyHash> runs_;
   // Forgotten at this start because they provably never began. The leader may think otherwise: a
   // slow start is announced too.

@@ -32,7 +32,7 @@ using dkron::testing_support::TemporaryDirectory;
 class Node {
  public:
   explicit Node(const Path& directory, const executor::Descriptor* other = nullptr,
-                Duration limit_grace = seconds(5)) {
+                Duration limit_grace = seconds(5), const Clock& clock = system_clock()) {
     EXPECT_TRUE(make_directories(directory));
     auto lock = lock_file(directory / "LOCK");
     EXPECT_TRUE(lock);
@@ -54,7 +54,7 @@ class Node {
       stalls.push_back(stalled);
       loop.stop();
     };
-    auto opened = NodeRuns::open({loop, workers_, system_clock(), system_random(), "node1",
+    auto opened = NodeRuns::open({loop, workers_, clock, system_random(), "node1",
                                   open_disk(directory, {}).value(), executors_, limit_grace},
                                  std::move(callbacks));
     EXPECT_TRUE(opened) << opened.error().message;

@@ -78,14 +78,16 @@ Result<std::unique_ptr<OwnRuns>> OwnRuns::open(Options options) {
 
 // ---- Orders
 
-void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets) {
+void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets,
+                    Instant start_by) {
   node::RunOrder order;
   order.key = {attempt.job->uid, attempt.group, attempt.attempt};
   order.job_name = attempt.job->name;
   order.executor = attempt.job->executor;
   if (attempt.job->executor_config) order.config = *attempt.job->executor_config;
   order.fence = attempt.fence;
-  order.target_number = attempt.target_number;
+  order.origin = attempt.origin;
+  order.start_by = start_by;
   order.scheduled_at = attempt.scheduled_at;
   order.journal = attempt.journal;
   order.started_at = attempt.started_at;
@@ -218,9 +220,12 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
                 "cluster. Stop this leader, or every job will run twice");
   }
   recovery_epoch_ = launch.recovery_epoch;
+  if (!launch.start_by.is_zero() && options_.environment.clock.wall() > launch.start_by)
+    return fail(ErrorCode::Unavailable, std::string(rpc::kDispatchExpired));
   order.key.uid = launch.uid;
   order.fence = launch.fence;
-  order.target_number = launch.target_number;
+  order.origin = launch.origin;
+  order.start_by = launch.start_by;
   order.scheduled_at = launch.scheduled_at;
   order.journal = launch.journal;
   order.started_at = request.execution.started_at;

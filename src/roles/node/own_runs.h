@@ -64,7 +64,8 @@ class OwnRuns {
   // Orders of others are answered with Unavailable from now on: the node is going down.
   void refuse_new() { is_stopping_ = true; }
 
-  void order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets = {});
+  void order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets = {},
+             Instant start_by = {});
   void order(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> stream);
 
   // See rpc::NodeService.

@@ -57,6 +57,7 @@ journal::Record starting_record(const RunOrder& order, const executor::Config& c
   starting->set_job_name(order.job_name);
   starting->set_started_at_ns(started_at.unix_nanos());
   starting->set_fence(order.fence);
+  model::set_origin(order.origin, starting);
   starting->set_scheduled_at_ns(to_nanos(order.scheduled_at));
   starting->set_executor(order.executor);
   starting->mutable_config()->insert(config.begin(), config.end());
@@ -104,6 +105,7 @@ journal::Record ended_record(const RunKey& key, const EndedRun& run) {
   ended->set_group(key.group);
   ended->set_attempt(key.attempt);
   ended->set_job(run.job);
+  model::set_origin(run.origin, ended);
   ended->set_scheduled_at_ns(to_nanos(run.scheduled_at));
   ended->set_started_at_ns(to_nanos(run.started_at));
   ended->set_finished_at_ns(to_nanos(run.finished_at));
@@ -117,6 +119,7 @@ journal::Record ended_record(const RunKey& key, const EndedRun& run) {
 EndedRun to_ended(const journal::Ended& record) {
   EndedRun run;
   run.job = record.job();
+  run.origin = model::get_origin(record);
   run.scheduled_at = to_instant(record.scheduled_at_ns());
   run.started_at = to_instant(record.started_at_ns());
   run.finished_at = to_instant(record.finished_at_ns());

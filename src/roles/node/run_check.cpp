@@ -23,7 +23,7 @@ void RunCheck::ask_later() {
 void RunCheck::ask() {
   std::vector<model::RunKey> runs = services_.own.runs().under_way();
   const std::vector<const cluster::Peer*> servers = services_.peers.alive_servers();
-  is_settled_ |= runs.empty();
+  if (runs.empty() || servers.empty()) is_settled_ = runs.empty();
   if (runs.empty() || servers.empty()) return;
   ++turn_;
   const std::size_t parts = (runs.size() + kRunsAtOnce - 1) / kRunsAtOnce;
@@ -32,8 +32,8 @@ void RunCheck::ask() {
   services_.client.find_unwanted(
       servers[turn_ % servers.size()]->rpc_address, services_.own_name, {begin, begin + size},
       [this](const Result<std::vector<rpc::UnwantedRun>>& unwanted) {
+        is_settled_ = unwanted.has_value();
         if (!unwanted) return;  // Another server is asked next.
-        is_settled_ = true;
         for (const auto& [run, why] : *unwanted) {
           log::info("agent: Stopping a run that the cluster considers finished", {{"reason", why}});
           services_.own.stop(run, why);

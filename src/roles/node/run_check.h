@@ -3,8 +3,8 @@
 // A node that was away may come back with runs that were ended without it: canceled, too long, or
 // taken for lost and tried again elsewhere. The leader of that time tells it to stop them; one that
 // came to office since does not know of it. So the node asks by itself, any server, for as long as
-// it runs something. Runs that only count as lost go on, since their results are still wanted. Main
-// loop's thread.
+// it runs something. A run that is merely recorded as lost continues, and the server reopens it.
+// Main loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +21,8 @@ namespace dkron::node {
 
 class RunCheck {
  public:
-  static constexpr Duration kEvery = seconds(15);
-  static constexpr Duration kEveryAtFirst = seconds(1);  // Until it is known of those left before.
+  static constexpr Duration kEvery = seconds(5);
+  static constexpr Duration kEveryAtFirst = seconds(1);  // Also while no server responds.
   static constexpr std::size_t kRunsAtOnce = 1'000;      // The others have their turn later.
 
   struct Services {

@@ -46,6 +46,7 @@ void NodeRuns::take_up(const journal::Record& record) {
       run.order.key = key;
       run.order.job_name = record.starting().job_name();
       run.order.fence = record.starting().fence();
+      run.order.origin = model::get_origin(record.starting());
       run.order.scheduled_at = to_instant(record.starting().scheduled_at_ns());
       run.order.executor = record.starting().executor();
       run.order.config = {record.starting().config().begin(), record.starting().config().end()};

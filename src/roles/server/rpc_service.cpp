@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "coordination/cluster/voters.h"
+#include "core/state/runs/node_reports.h"
 #include "core/state/views.h"
 #include "lib/base/log.h"
 
@@ -107,7 +108,7 @@ void RpcService::find_unwanted(std::string node_name, std::vector<model::RunKey>
   const auto shared = std::make_shared<OnUnwanted>(std::move(done));
   const runner::Services& runner = this->runner();
   const bool is_taken =
-      runner.workers.try_post([shared, node = std::move(node_name), runs = std::move(runs),
+      runner.workers.try_post([this, shared, node = std::move(node_name), runs = std::move(runs),
                                &store = runner.store, post = runner.loop.poster()] {
         const auto rows = store.snapshot();
         std::vector<rpc::UnwantedRun> unwanted;
@@ -116,7 +117,13 @@ void RpcService::find_unwanted(std::string node_name, std::vector<model::RunKey>
           std::string why = state::why_unwanted(*rows, run, node).value_or("");
           if (!why.empty()) unwanted.push_back({run, std::move(why)});
         }
-        post([shared, unwanted = std::move(unwanted)] { (*shared)(unwanted); });
+        post([this, shared, unwanted, lost = state::plan_reopening(*rows, node, runs)] {
+          (*shared)(unwanted);
+          if (!lost || lost->attempts().empty()) return;
+          // If this fails, the node's next check repeats it.
+          services_.forwarding_control.submit(state::make_write(state::Kind::ReopenRuns, *lost),
+                                              [](const auto&) {});
+        });
       });
   if (!is_taken)
     (*shared)(

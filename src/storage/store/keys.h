@@ -6,6 +6,7 @@
 //   m/cluster                          ClusterState
 //   m/deleted-runs/u<uid 8>            DeletedRuns of a job. The same runs are also listed under
 //                                      m/deleted-runs/j<name> and m/deleted-runs/k<concurrency_key>
+//   m/deleted-until                    Time: the latest outcome of any deleted job
 //   m/drained                          DrainedNodes
 //   m/fenced                           FencedServers
 //   m/recoveries                       Recoveries
@@ -24,6 +25,7 @@
 //                                      this has the negative number of its ticket for a group
 //   p/<uid 8><group 8><uid 8>          Gathering: parents of the job that have run, by the run that
 //                                      they go back to
+//   w/<uid 8><uid 8><group 8><group 8> empty: the root and the group of a recalled dependent run
 //   k/<concurrency_key>                KeyedJobs
 //   c/<name>                           Calendar
 //   d/<YYYY-MM-DD>                     DailyStatistics

@@ -34,6 +34,10 @@ const REASONS: Record<string, Reason> = {
     title: 'The leader lacks the time zone',
     text: 'Install a current tzdata package on every server.',
   },
+  'parent lost': {
+    title: 'The parent succeeded too late',
+    text: 'Its run had already been recorded as lost. Run this job manually if it is still needed.',
+  },
   paused: {
     title: 'The scheduler was paused',
     text: 'This time was skipped when the scheduler was resumed.',
@@ -103,6 +107,7 @@ export const isMissed = (reason: string) =>
     'no target',
     'drained',
     'unknown time zone',
+    'parent lost',
   ].includes(reason);
 
 export const reasonTitle = (reason: string) => REASONS[reason]?.title ?? reason;

@@ -261,7 +261,8 @@ class GrpcClient final : public Client {
           std::vector<UnwantedRun> unwanted;
           for (const auto& run : answer.runs()) unwanted.push_back({to_key(run.run()), run.why()});
           done(std::move(unwanted));
-        });
+        },
+        {}, kRepeatableLimit);
   }
 
   void list_runs(const std::string& address, Instant since, OnRuns done) override {

@@ -48,6 +48,8 @@ class RunClient {
 
   using OnStopped = std::function<void(Result<bool>)>;  // See NodeService::stop_run.
   virtual void stop_run(const std::string& address, StopOrder order, OnStopped done) = 0;
+  using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
+  virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
 };
 
 class Client : public RunClient {
@@ -119,8 +121,6 @@ class Client : public RunClient {
 
   virtual void find_unwanted(const std::string& address, std::string node_name,
                              std::vector<model::RunKey> runs, ServerService::OnUnwanted done) = 0;
-  using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
-  virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
 
   // A method of the DkronPro service. `response` is filled before `done`, and must live until then.
   virtual void call_acl(const std::string& address, const char* method,

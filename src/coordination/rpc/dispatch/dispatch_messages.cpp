@@ -16,7 +16,9 @@ void set_run_request(const RunRequest& request, ::types::v1::AgentRunRequest* me
     launch->set_uid(request.launch->uid);
     launch->set_required_version(request.launch->required_version);
     launch->set_fence(request.launch->fence);
-    launch->set_target_number(request.launch->target_number);
+    model::set_origin(request.launch->origin, launch);
+    if (!request.launch->start_by.is_zero())
+      launch->set_start_by_ns(request.launch->start_by.unix_nanos());
     launch->set_cluster_id(request.launch->cluster_id);
     launch->set_journal(request.launch->journal);
     launch->set_recovery_epoch(request.launch->recovery_epoch);
@@ -46,7 +48,9 @@ Result<RunRequest> read_run_request(const ::types::v1::AgentRunRequest& message)
     request.launch->secrets = {
         model::StringMap(launch.secret_values().begin(), launch.secret_values().end()),
         launch.secrets_error()};
-    request.launch->target_number = launch.target_number();
+    request.launch->origin = model::get_origin(launch);
+    if (launch.start_by_ns() != 0)
+      request.launch->start_by = Instant::from_unix_nanos(launch.start_by_ns());
   }
   return request;
 }

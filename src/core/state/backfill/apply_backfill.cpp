@@ -195,7 +195,7 @@ Result<void> end_backfill_run(Txn& txn, const store::OpenGroup& group, std::stri
   txn.put(store::keys::backfilled(group.uid(), model::get_time(group.scheduled_at())), run);
 
   DK_ASSIGN(auto found, find_backfill(txn.batch(), group.uid()));
-  if (!found) return {};
+  if (!found || group.is_recalled()) return {};
   store::Backfill& backfill = *found;
   if (has_succeeded) {
     backfill.set_succeeded(backfill.succeeded() + 1);

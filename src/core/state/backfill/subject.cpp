@@ -24,7 +24,9 @@ Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
   std::uint64_t running = 0;
   DK_TRY(scan_prefix<store::OpenGroup>(check.reader, store::keys::groups_of(uid),
                                        [&](std::string_view, const auto& group) {
-                                         if (group.kind() == store::OpenGroup::BACKFILL) ++running;
+                                         if (group.kind() == store::OpenGroup::BACKFILL &&
+                                             !group.is_reopened() && !group.is_recalled())
+                                           ++running;
                                          return true;
                                        }));
   check.expect_count(running, running_of(*backfill), "backfill runs in progress");

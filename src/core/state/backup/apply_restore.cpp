@@ -205,6 +205,8 @@ Result<Outcome> apply_finish_restore(Txn& txn, const store::FinishRestoreCommand
   DK_ASSIGN(auto cluster_state, txn.cluster());
   cluster_state.set_last_uid(std::max(cluster_state.last_uid(), restore.last_uid()));
   txn.put(keys::kCluster, cluster_state);
+  if (cluster_version_of(cluster_state) >= 9)
+    DK_TRY(raise_fence(txn, get_time(command.decided_until())));
 
   const std::uint32_t generation = restore.generation();
   for (const Subject& subject : subjects()) {

@@ -23,6 +23,7 @@ Result<void> prepare_pause_scheduler(const PrepareContext& context,
                                      store::PauseSchedulerCommand* command) {
   model::set_time(command->mutable_now(), context.now);
   command->set_by(context.by);
+  command->clear_holds_all();
   return {};
 }
 
@@ -44,8 +45,9 @@ Result<Outcome> apply_pause_scheduler(Txn& txn, const store::PauseSchedulerComma
   if (answer.changed()) {
     *state.mutable_pause()->mutable_since() = command.now();
     state.mutable_pause()->set_by(command.by());
-    put_scheduler(txn, state);
   }
+  if (command.holds_all()) state.mutable_pause()->set_holds_all(true);
+  if (answer.changed() || command.holds_all()) put_scheduler(txn, state);
   *answer.mutable_pause() = state.pause();
   return accept(answer);
 }
@@ -66,6 +68,13 @@ Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCom
   put_scheduler(txn, std::move(state));
   answer.set_changed(true);
   return accept(answer);
+}
+
+Result<Outcome> check_not_held(Txn& txn) {
+  DK_ASSIGN(const auto state, read_scheduler(txn.batch()));
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < 9 || !state.pause().holds_all()) return Outcome{};
+  return refuse(ErrorCode::Unavailable, "the scheduler is paused");
 }
 
 Result<Gate> gate_of(Txn& txn, const store::Time& instant, const store::Time& now) {

@@ -14,6 +14,7 @@ raft::Command make_pause_command(Instant at, std::string by) {
   store::PauseSchedulerCommand command;
   model::set_time(command.mutable_now(), at);
   command.set_by(std::move(by));
+  command.set_holds_all(true);
   return make_command(Kind::PauseScheduler, command);
 }
 

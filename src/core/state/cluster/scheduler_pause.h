@@ -16,7 +16,8 @@ namespace dkron::state {
 // Older pauses are forgotten; the ledger keeps the reason, but not who paused and when.
 inline constexpr int kPastPausesLimit = 16;
 
-// For a recovery, which applies it directly to the Machine. It also raises the cluster
+// For a recovery or a restore, which applies it directly to the Machine. This pause also holds
+// retries, dependent jobs and all queued runs. The command raises the cluster
 // version to 3, so that no server that ignores the pause can use the state.
 raft::Command make_pause_command(Instant at, std::string by);
 

@@ -210,6 +210,8 @@ Result<Outcome> apply_delete_executions(Txn& txn, const store::DeleteExecutionsC
   store::JobState& state = found->state;
   const std::string rows = keys::executions_of(state.uid());
   const std::string outputs = keys::outputs_of(state.uid());
+  DK_ASSIGN(const auto erased, list_messages<store::Execution>(txn.batch(), rows));
+  if (!erased.empty()) DK_TRY(remember_erased_run(txn, erased.back().group(), &state));
   txn.batch().erase_range(rows, keys::end_of(rows));
   txn.batch().erase_range(outputs, keys::end_of(outputs));
   state.set_execution_count(0);

@@ -156,13 +156,15 @@ Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
   return Admission{waits ? LedgerRow::QUEUED : LedgerRow::CONCURRENCY, *holder};
 }
 
-void wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
-                   const std::optional<store::Root>& root, store::JobState* state) {
+Result<void> wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
+                           const std::optional<store::Root>& root, store::JobState* state) {
   DK_ASSERT(!state->is_queued());
   state->set_is_queued(true);
-  state->set_queue_ticket(next_fence(txn, state));
+  DK_ASSIGN(const std::uint64_t ticket, next_fence(txn, state));
+  state->set_queue_ticket(ticket);
   if (instant) *state->mutable_queued_instant() = *instant;
   if (root) *state->mutable_queued_root() = *root;
+  return {};
 }
 
 Result<std::vector<store::FollowUp>> read_turns(const store::Reader& reader, std::uint64_t uid) {

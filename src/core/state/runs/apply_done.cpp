@@ -40,9 +40,9 @@ bool follows(const store::JobDefinition& child, std::string_view status) {
 }
 
 // A replaced run and a backfill run say nothing about how the job is doing now. They set no status
-// and trigger no children.
+// and trigger no children. A reopened run has already done both.
 bool speaks_for_job(const store::OpenGroup& group) {
-  return !group.is_replaced() && group.kind() != store::OpenGroup::BACKFILL;
+  return !group.is_replaced() && !group.is_reopened() && group.kind() != store::OpenGroup::BACKFILL;
 }
 
 // A restored counter may stand at the end of its range.
@@ -105,6 +105,27 @@ Result<void> count_result(Txn& txn, const store::DoneCommand& command, store::Jo
                    get_time(command.now()));
 }
 
+// The run was recorded as failed because an attempt was lost, and has now turned out to be a
+// success.
+Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command,
+                                     const store::JobState& parent) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto status, recorded_status(txn, command.uid(), command.group()));
+  if (version < 9 || status != "success") return {};
+  const Admission skipped{store::LedgerRow::PARENT_LOST, {parent.name(), command.group()}};
+  const Instant now = get_time(command.now());
+  for (const std::string& name : parent.dependent_jobs()) {
+    DK_ASSIGN(auto child, txn.find_job(name));
+    if (!child || child->definition.disabled() || child->state.has_next() ||
+        follows(child->definition, "failed"))
+      continue;
+    DK_TRY(add_skipped_child(txn, now, command.now(), skipped, &child->state));
+    txn.put_state(child->definition, &child->state);
+    txn.publish(InstantsSkipped{child->state.uid(), name, skipped.reason, 1, now, now});
+  }
+  return {};
+}
+
 // A result for an attempt that is not open: a repetition (nothing to do), or the real result of one
 // that was given up as lost. That one replaces the record, corrects the counters and is told like
 // any other end. A success also counts for the run: while that is open, in place of the retry that
@@ -136,6 +157,8 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   const bool complete = group == nullptr || is_complete(*group);
   if (group == nullptr && replacement.is_backfill())
     DK_TRY(correct_backfill_run(txn, command.uid(), replacement));
+  if (group == nullptr && !replacement.is_backfill() && !replacement.has_retry())
+    DK_TRY(record_forgone_children(txn, command, *state));
   bool recovers = false;
   if (group == nullptr && state->status_group() == command.group()) {
     DK_ASSIGN(auto status, recorded_status(txn, command.uid(), command.group()));
@@ -150,6 +173,29 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   if (group != nullptr) return keep_or_complete(txn, definition, *group, state);
   txn.put_state(definition, state);
   return Outcome{};
+}
+
+// The attempt still counts as lost, so its record is put back, and the result then corrects it.
+Result<Outcome> finish_reopened(Txn& txn, const store::DoneCommand& command,
+                                const store::JobDefinition& definition, store::OpenGroup* group,
+                                store::Target* target, store::JobState* state) {
+  txn.result_time() = get_time(command.now());
+  store::Execution row = execution_row(command, definition.name(), group);
+  row.set_lost(true);
+  *row.mutable_started_at() = target->started_at();
+  *row.mutable_finished_at() = target->lost_at();
+  DK_TRY(put_execution(txn, command, row, state));
+  target->set_phase(store::Target::FINAL);
+  target->clear_lost_at();
+  if (command.lost()) {
+    txn.publish(
+        AttemptFinished{command.uid(), model::to_execution(row, {}), is_complete(*group), true});
+    return keep_or_complete(txn, definition, *group, state);
+  }
+  if (!group->is_reopened() || !is_complete(*group))
+    return late_result(txn, command, definition, group, state);
+  DK_TRY(close_group(txn, definition, *group, state));
+  return late_result(txn, command, definition, nullptr, state);
 }
 
 // Children that run behind such an end of their parent.
@@ -308,10 +354,14 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
     return outcome;
   }
 
+  if (target->has_lost_at())
+    return finish_reopened(txn, command, definition, group, target, &state);
+
   store::Execution row = execution_row(command, definition.name(), group);
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
-  row.set_has_retry(!is_superseded && is_retried(definition, *target, row));
+  row.set_has_retry(!is_superseded && !group->lacks_inputs() &&
+                    is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, &state));
   target->set_success(command.success());
   if (command.has_started_at()) *target->mutable_started_at() = command.started_at();
@@ -353,6 +403,12 @@ Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definitio
 Result<void> store_result(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
                           store::JobState* state) {
   txn.result_time() = get_time(command.now());
+  DK_TRY(put_execution(txn, command, row, state));
+  return count_result(txn, command, state);
+}
+
+Result<void> put_execution(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
+                           store::JobState* state) {
   const std::string key =
       keys::execution(command.uid(), command.group(), command.node(), command.attempt());
   DK_ASSIGN(auto present, txn.batch().get(key));
@@ -364,7 +420,7 @@ Result<void> store_result(Txn& txn, const store::DoneCommand& command, const sto
   if (!present.has_value()) state->set_execution_count(state->execution_count() + 1);
   // A run that newer ones have overtaken: its row lies before those that trimming has reached.
   if (command.group() < state->oldest_group()) state->set_oldest_group(command.group());
-  return count_result(txn, command, state);
+  return {};
 }
 
 // A run for which no node matched: a failed execution without node, so that people see it
@@ -423,7 +479,7 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
     state->set_status(std::string(status_of(group)));
     state->set_status_group(group.group());
   }
-  if (group.kind() == store::OpenGroup::BACKFILL)
+  if (group.kind() == store::OpenGroup::BACKFILL && !group.is_reopened())
     DK_TRY(end_backfill_run(txn, group, status_of(group), *state));
   DK_TRY(give_turns(txn, definition, state));
   txn.put_state(definition, state);
@@ -446,7 +502,7 @@ Result<void> trim_executions(Txn& txn, const store::DoneCommand& newest,
   DK_TRY(erase_executions(txn, ahead.count(), keep, state));
   DK_ASSIGN(const auto oldest, erase_executions(txn, state->oldest_group(), keep, state));
   state->set_oldest_group(oldest);
-  return {};
+  return remember_erased_run(txn, std::min(oldest, ahead.count()) - 1, state);
 }
 
 }  // namespace dkron::state

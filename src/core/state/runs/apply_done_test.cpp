@@ -70,7 +70,7 @@ TEST(ApplyDone, a_retry_moves_to_the_first_other_node_that_has_no_part_of_the_ru
   job.set_retries(1);
   const auto uid = bench.set_job(job);
   bench.launch("a", 10, {"n0", "n1"});
-  EXPECT_EQ(bench.changes_of<AttemptOpened>().at(1).target_number, 2U);
+  EXPECT_EQ(bench.changes_of<AttemptOpened>().at(1).origin.target_number, 2U);
   bench.finish("a", 10, false, "n1");
   store::RetryCommand retry;
   retry.set_uid(uid);
@@ -84,7 +84,7 @@ TEST(ApplyDone, a_retry_moves_to_the_first_other_node_that_has_no_part_of_the_ru
   ASSERT_EQ(opened.size(), 1U);
   EXPECT_EQ(opened[0].node, "n3");
   EXPECT_EQ(opened[0].journal, 3U);
-  EXPECT_EQ(opened[0].target_number, 2U);
+  EXPECT_EQ(opened[0].origin.target_number, 2U);
   bench.finish("a", 10, true, "n3", 2);
   bench.finish("a", 10, true, "n0");
   EXPECT_EQ(bench.state("a").status(), "success");

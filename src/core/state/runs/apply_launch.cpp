@@ -58,16 +58,9 @@ model::Execution running(const store::JobState& state, const store::OpenGroup& g
   return execution;
 }
 
-bool is_repetition(const store::OpenGroup& group) {
-  return !group.repeats().empty() || group.kind() == store::OpenGroup::BACKFILL;
-}
-
-// What a run is not given has the job's default, and is recorded with it.
-void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group) {
-  for (const auto& [name, input] : definition.inputs()) {
-    if (input.has_default_value() && !group->inputs().env().contains(name))
-      (*group->mutable_inputs()->mutable_env())[name] = input.default_value();
-  }
+void publish_first_dispatch(Txn& txn, AttemptOpened attempt) {
+  attempt.is_first_order = true;
+  txn.publish(std::move(attempt));
 }
 
 // An attempt whose pause is over, or one that its node never got.
@@ -92,19 +85,6 @@ store::LedgerRow row_of(const Admission& admission, const store::Time& instant,
   row.set_blocked_by(admission.holder.group);
   row.set_blocked_by_job(admission.holder.job_name);
   return row;
-}
-
-// A child has no due instants; what kept it from running stands under the time of its run, which is
-// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
-// set back.
-Result<void> add_skipped_child(Txn& txn, const store::DependentRunCommand& command,
-                               const Admission& admission, store::JobState* state) {
-  const Instant time = std::min(Instant::from_unix_nanos(command.group()), get_time(command.now()));
-  const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
-  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
-  LedgerRow row = row_of(admission, state->last_instant(), command.now());
-  row.set_outcome(LedgerRow::SKIPPED);
-  return add_ledger_row(txn, state, row);
 }
 
 // On the first of the proposed nodes on which the run is not yet; else the target stays where it
@@ -132,10 +112,25 @@ Result<void> place_retry(Txn& txn, const store::RetryCommand& command, const Tak
 
 }  // namespace
 
-// For whoever writes somewhere else: of two attempts of a job, the later one has the higher number.
-std::uint64_t next_fence(Txn& txn, store::JobState* state) {
-  state->set_last_fence(std::max(txn.index(), state->last_fence() + 1));
-  return state->last_fence();
+// What a run is not given has the job's default, and is recorded with it.
+void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group) {
+  for (const auto& [name, input] : definition.inputs()) {
+    if (input.has_default_value() && !group->inputs().env().contains(name))
+      (*group->mutable_inputs()->mutable_env())[name] = input.default_value();
+  }
+}
+
+// A child has no due instants; what kept it from running stands under the time of its run, which is
+// its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
+// set back.
+Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
+                               const Admission& admission, store::JobState* state) {
+  time = std::min(time, get_time(now));
+  const Instant behind_newest = get_time(state->last_instant()) + nanoseconds(1);
+  set_time(state->mutable_last_instant(), std::max(time, behind_newest));
+  LedgerRow row = row_of(admission, state->last_instant(), now);
+  row.set_outcome(LedgerRow::SKIPPED);
+  return add_ledger_row(txn, state, row);
 }
 
 Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
@@ -161,6 +156,7 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
   DK_TRY_RULE(check_not_drained(txn, targets, others));
   DK_ASSIGN(auto admission, admit(txn, definition, state, instant, others, &targets));
   if (lacks_node(admission.reason) && command.is_drained()) admission.reason = LedgerRow::DRAINED;
+  if (is_recalled_time(state, instant)) admission = Admission{LedgerRow::RESTORED, {}};
   const LedgerRow::Reason reason = admission.reason;
   if (reason == LedgerRow::CONCURRENCY && command.waits_for_conflicts()) {
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
@@ -182,7 +178,8 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
                            {parsed, &parsed->job}));
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
-    if (reason == LedgerRow::QUEUED) wait_for_turn(txn, command.instant(), std::nullopt, &state);
+    if (reason == LedgerRow::QUEUED)
+      DK_TRY(wait_for_turn(txn, command.instant(), std::nullopt, &state));
     if (lacks_node(reason)) {
       DK_TRY(record_without_node(txn, command.group(), &command.instant(), command.now(),
                                  definition, reason, command.why_no_target(), &state));
@@ -283,6 +280,16 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   DK_ASSIGN(auto found, txn.find_job(command.name()));
   if (!found) return accept(launch_answer(LedgerRow::DISABLED, 0));
   auto& [definition, state] = *found;
+  DK_ASSIGN(const bool is_recalled,
+            root ? take_recalled_trigger(txn, *root, get_time(command.now()), &state)
+                 : Result<bool>(false));
+  if (is_recalled || (instant && is_recalled_time(state, get_time(*instant)))) {
+    if (instant) DK_TRY(settle_queued(txn, state.uid(), *instant, LedgerRow::RESTORED, 0));
+    if (waited) DK_TRY(give_turns(txn, definition, &state));
+    txn.put_state(definition, &state);
+    return accept(launch_answer(LedgerRow::RESTORED, 0));
+  }
+  DK_TRY_RULE(check_not_held(txn));
   std::vector<RunTarget> targets = targets_of(command);
   const std::vector<RunTarget> others = others_of(command);
   // A queued run is the launch of a scheduled time, so it waits for the end of a pause.
@@ -300,7 +307,7 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
                          reason == LedgerRow::NONE ? command.group() : 0));
   }
   if (reason != LedgerRow::NONE) {
-    if (reason == LedgerRow::QUEUED) wait_for_turn(txn, instant, root, &state);
+    if (reason == LedgerRow::QUEUED) DK_TRY(wait_for_turn(txn, instant, root, &state));
     if (lacks_node(reason)) {
       DK_TRY(record_without_node(txn, command.group(), instant ? &*instant : nullptr, command.now(),
                                  definition, reason, command.why_no_target(), &state));
@@ -311,7 +318,8 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
     }
     // One that got a schedule since has due instants, whose rows stand in order.
     if (!waited && reason != LedgerRow::QUEUED && !state.has_next())
-      DK_TRY(add_skipped_child(txn, command, admission, &state));
+      DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(),
+                               admission, &state));
     // A turn that is not taken is the next one's.
     DK_TRY(waited ? give_turns(txn, definition, &state) : Result<void>());
     txn.put_state(definition, &state);
@@ -336,9 +344,9 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
   DK_ASSIGN(auto found, txn.find_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *found;
-  std::uint32_t target_number = 0;
-  for (store::Target& target : *group->mutable_targets()) {
-    ++target_number;
+  DK_TRY_RULE(check_not_held(txn));
+  for (int index = 0; index < group->targets_size(); ++index) {
+    store::Target& target = *group->mutable_targets(index);
     if (target.node() != command.node()) continue;
     if (!is_to_begin(target, command)) break;
     target.set_phase(store::Target::OPEN);
@@ -352,14 +360,13 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
         return refuse(ErrorCode::Conflict, "no other node is available");
       txn.publish(AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
     }
-    target.set_fence(next_fence(txn, &state));
+    DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
+    target.set_fence(fence);
     txn.put(group_key, *group);
     txn.put_state(definition, &state);
-    txn.publish(AttemptOpened{std::make_shared<const model::Job>(model::to_job(definition, state)),
-                              command.group(), target.node(), target.attempt(), target.fence(),
-                              get_time(group->scheduled_at()), target.journal(),
-                              model::get_inputs(*group), true, is_repetition(*group), Instant(),
-                              target_number});
+    auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
+    publish_first_dispatch(txn,
+                           attempt_of(std::move(job), *group, index, model::get_inputs(*group)));
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry has already been started");
@@ -432,11 +439,9 @@ Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, sto
     target->set_node(chosen.node);
     target->set_journal(chosen.journal);
     target->set_attempt(1);
-    target->set_fence(next_fence(txn, state));
-    txn.publish(AttemptOpened{job, group.group(), chosen.node, 1, target->fence(),
-                              get_time(group.scheduled_at()), chosen.journal, inputs, true,
-                              is_repetition(group), Instant(),
-                              static_cast<std::uint32_t>(group.targets_size())});
+    DK_ASSIGN(const std::uint64_t fence, next_fence(txn, state));
+    target->set_fence(fence);
+    publish_first_dispatch(txn, attempt_of(job, group, group.targets_size() - 1, inputs));
   }
   state->set_open_groups(state->open_groups() + 1);
   txn.put(key, group);

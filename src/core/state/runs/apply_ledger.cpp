@@ -30,6 +30,7 @@ bool is_missed(LedgerRow::Reason reason) {
     case LedgerRow::NO_TARGET:
     case LedgerRow::DRAINED:
     case LedgerRow::UNKNOWN_TIMEZONE:
+    case LedgerRow::PARENT_LOST:
     case LedgerRow::OUTSIDE_WINDOW:
     case LedgerRow::SUPERSEDED:
     case LedgerRow::POLICY_SKIP:
@@ -175,6 +176,7 @@ Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& insta
 Result<void> void_future(Txn& txn, store::JobState* state, Instant now) {
   if (get_time(state->last_instant()) - now <= kClockBack) return {};
   set_time(state->mutable_last_instant(), now);
+  if (is_recalled_time(*state, now)) set_time(state->mutable_recalled_until(), now);
   const std::string rows = keys::ledger_of(state->uid());
   std::vector<std::string> doomed;
   std::optional<LedgerRow> cut;

@@ -62,7 +62,8 @@ Result<void> check_open_run(InvariantCheck& check, const store::JobState& state,
   std::set<std::string> nodes;
   std::set<std::uint64_t> fences;
   for (const store::Target& target : group.targets()) {
-    check.expect(nodes.insert(target.node()).second, "a run has two attempts on one node");
+    check.expect(target.node().empty() || nodes.insert(target.node()).second,
+                 "a run has two attempts on one node");
     check.expect(fences.insert(target.fence()).second && target.fence() <= state.last_fence(),
                  "the fence of an attempt is not unique");
     if (target.phase() != store::Target::OPEN) continue;

@@ -41,8 +41,8 @@ Result<std::optional<Holder>> find_holder(Txn& txn, const store::JobDefinition& 
 Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
                         const store::JobState& state, Instant instant,
                         const std::vector<RunTarget>& others, std::vector<RunTarget>* targets);
-void wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
-                   const std::optional<store::Root>& root, store::JobState* state);
+Result<void> wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
+                           const std::optional<store::Root>& root, store::JobState* state);
 // The queued runs of a job whose turn has come.
 Result<std::vector<store::FollowUp>> read_turns(const store::Reader& reader, std::uint64_t uid);
 void stop_waiting(store::JobState* state);
@@ -80,6 +80,9 @@ Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definitio
                                  const store::OpenGroup& group, store::JobState* state);
 Result<void> store_result(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
                           store::JobState* state);
+// Stores the execution without counting it.
+Result<void> put_execution(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
+                           store::JobState* state);
 // `scheduled_at` is null for a run without a scheduled time.
 Result<void> record_without_node(Txn& txn, std::int64_t group_number,
                                  const store::Time* scheduled_at, const store::Time& now,
@@ -106,7 +109,10 @@ Result<void> disable_failing_jobs(Txn& txn);
 Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueCommand& command);
 
 // apply_launch.cpp
-std::uint64_t next_fence(Txn& txn, store::JobState* state);
+void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group);
+// Records why a dependent job did not run at `time`.
+Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
+                               const Admission& admission, store::JobState* state);
 Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command);
 Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command);
 Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& command);
@@ -126,6 +132,26 @@ Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& insta
                            store::LedgerRow::Reason reason, std::int64_t group);
 Result<void> void_future(Txn& txn, store::JobState* state, Instant now);
 Result<Outcome> apply_trim_ledger(Txn& txn, const store::TrimLedgerCommand& command);
+
+// apply_recall.cpp
+Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& command);
+// Whether the lost servers of a recovery have already decided this scheduled time.
+bool is_recalled_time(const store::JobState& state, Instant time);
+// Whether they have already launched the job for this trigger. Each of their runs counts once.
+Result<bool> take_recalled_trigger(Txn& txn, const store::Root& root, Instant now,
+                                   store::JobState* state);
+// Keeps a run whose executions are deleted from being recalled.
+Result<void> remember_erased_run(Txn& txn, std::int64_t group, store::JobState* state);
+
+// apply_reopen.cpp
+Result<Outcome> apply_reopen_runs(Txn& txn, const store::ReopenRunsCommand& command);
+
+// fences.cpp
+// Of two attempts of a job, the later one has the higher number.
+Result<std::uint64_t> next_fence(Txn& txn, store::JobState* state);
+// Moves all future fences above those of any cluster that had these jobs before `now`.
+Result<void> raise_fence(Txn& txn, Instant now);
+Result<Outcome> apply_raise_fence(Txn& txn, const store::RaiseFenceCommand& command);
 
 // invariants.cpp
 class InvariantCheck;

@@ -89,6 +89,16 @@ Subject runs_subject() {
                                            return teller.job(c.uid()) +
                                                   " reported as overdue for a success";
                                          }),
+      command_row<apply_recall_run>(Kind::RecallRun, "RecallRun", 9, Origin::Cluster,
+                                    [](auto& teller, auto& c) {
+                                      return "run of " + teller.job(c.uid()) +
+                                             " reported by its nodes";
+                                    }),
+      command_row<apply_reopen_runs, prepare_as_sent>(
+          Kind::ReopenRuns, "ReopenRuns", 9, Origin::Cluster,
+          [](auto&, auto& c) { return "lost runs found running on " + c.node(); }),
+      command_row<apply_raise_fence>(Kind::RaiseFence, "RaiseFence", 9, Origin::Cluster,
+                                     [](auto&, auto&) { return "fence raised"; }),
   };
   subject.rows = {
       {.prefix = "g/",
@@ -119,6 +129,7 @@ Subject runs_subject() {
        .restore = Restore::Dropped,
        .noun = "pending dependency trigger",
        .json_name = "children to start"},
+      {.prefix = "w/", .restore = Restore::Dropped, .owner = Owner::Job},
       {.prefix = "k/",
        .is_readable = is_row_of<store::KeyedJobs>,
        .noun = "concurrency key",

@@ -19,6 +19,7 @@ constexpr int kAncestorsLimit = 16;
 struct ParentRun {
   std::string clause;  // Completes "Runs after ...".
   std::optional<RunRecord> run{};
+  std::string child{};  // The job that `run` was to trigger.
 };
 
 // Users ask about the time at which the first job of a chain was due, not when a child started.
@@ -36,10 +37,11 @@ std::string result_clause(const RunRecord& run) {
 }
 
 Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Principal& caller,
-                                  const std::string& name, Instant at, int depth) {
+                                  const std::string& child, const std::string& name, Instant at,
+                                  int depth) {
   if (!auth::may(caller, auth::Capability::Read, name))
     return ParentRun{"a job that you may not read"};
-  ParentRun found{name + ", which has no recorded run up to that time"};
+  ParentRun found{name + ", which has no recorded run up to that time", {}, child};
   DK_ASSIGN(const auto job, state::find_job(reader, name));
   if (!job) return found;
   DK_ASSIGN(const auto runs, state::list_runs(reader, job->uid));
@@ -50,10 +52,19 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Princ
 
   const std::vector<std::string> parents = job->all_parents();
   if (parents.size() != 1 || depth == kAncestorsLimit) return found;
-  DK_ASSIGN(auto above, find_parent_run(reader, caller, parents.front(), at, depth + 1));
+  DK_ASSIGN(auto above, find_parent_run(reader, caller, name, parents.front(), at, depth + 1));
   if (!above.run || (found.run && found.run->root_group >= above.run->root_group)) return found;
   // The chain stopped before it reached this parent.
-  return ParentRun{name + ", which runs after " + above.clause, above.run};
+  return ParentRun{name + ", which runs after " + above.clause, above.run, above.child};
+}
+
+Result<bool> has_succeeded_too_late(const store::Reader& reader, const ParentRun& parent) {
+  DK_ASSIGN(const auto child, state::find_job(reader, parent.child));
+  if (!parent.run || !child) return false;
+  DK_ASSIGN(const auto ledger, state::list_ledger(reader, child->uid, 0, UINT64_MAX));
+  return std::ranges::any_of(ledger.rows, [&parent](const store::LedgerRow& row) {
+    return row.reason() == store::LedgerRow::PARENT_LOST && row.blocked_by() == parent.run->group;
+  });
 }
 
 }  // namespace
@@ -61,9 +72,12 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Princ
 Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant at) {
   std::string text;
+  std::string skipped;
   std::int64_t root_group = 0;
   for (const std::string& name : job.all_parents()) {
-    DK_ASSIGN(const auto parent, find_parent_run(reader, caller, name, at, 0));
+    DK_ASSIGN(const auto parent, find_parent_run(reader, caller, job.name, name, at, 0));
+    DK_ASSIGN(const bool is_too_late, has_succeeded_too_late(reader, parent));
+    if (is_too_late) skipped = parent.child == job.name ? "It" : "Job " + parent.child;
     text += (text.empty() ? "Runs after " : ", and after ") + parent.clause;
     if (parent.run) root_group = std::max(root_group, parent.run->root_group);
   }
@@ -72,6 +86,8 @@ Result<std::string> explain_child(const store::Reader& reader, const auth::Princ
   const auto own = std::ranges::find(runs, root_group, &RunRecord::root_group);
   if (own != runs.end() && own->has_node)
     text += " It was then launched as run " + std::to_string(own->group) + ".";
+  else if (!skipped.empty())
+    text += " " + skipped + " did not run because " + std::string(kParentLostText) + ".";
   return text;
 }
 

@@ -2,12 +2,17 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "domain/auth/authorize.h"
 #include "domain/model/jobs/job.h"
 #include "storage/store/store.h"
 
 namespace dkron::api {
+
+// Completes "It did not run because ...".
+inline constexpr std::string_view kParentLostText =
+    "its parent's run had already been recorded as lost when the node reported its success";
 
 // Names each parent's last run as of `at` with its result, and the job's run that followed, if any:
 // "Runs after db-backup, whose last run failed (run 17 at 2026-01-05T02:00:00Z)."

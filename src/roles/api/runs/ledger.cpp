@@ -47,6 +47,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::UNKNOWN_TIMEZONE:
       return "the leader does not have the job's time zone; install a current tzdata package on "
              "every server";
+    case LedgerRow::PARENT_LOST: return kParentLostText;
     case LedgerRow::OUTSIDE_WINDOW:
       return "the cluster could not launch jobs at that time, and the job's missed-run window had "
              "passed when scheduling resumed";
