@@ -20,6 +20,9 @@ constexpr Duration kDrainPoll = milliseconds(50);
 constexpr Duration kDrainLog = seconds(1);
 constexpr Duration kSettleLimit = seconds(5);
 constexpr Duration kDialLimit = seconds(5);
+// Times raft-multiplier. A Raft connection is replaced before TCP's retransmissions are more than
+// about a second apart, and an idle one survives the loss of one keepalive probe.
+constexpr Duration kRaftDeadPeerTimeout = milliseconds(2200);
 
 }  // namespace
 
@@ -268,7 +271,11 @@ Result<void> Core::start_push() {
 void Core::on_member_event(const gossip::MemberEvent& event) {
   peers_.apply(event);
   gossip_instruments_.count(event);
-  for (const gossip::Member& member : event.members) network_.on_peer_change(member.name);
+  for (const gossip::Member& member : event.members) {
+    if (event.type == gossip::MemberEvent::Type::Join)
+      client_->renew_connections(peers_.rpc_address(member.name, ""));
+    network_.on_peer_change(member.name);
+  }
   const bool has_dkron4 =
       std::ranges::any_of(peers_.alive_servers(), &cluster::Peer::is_dkron4_server);
   const bool is_change = std::exchange(has_dkron4_servers_, has_dkron4) != has_dkron4;
@@ -276,6 +283,16 @@ void Core::on_member_event(const gossip::MemberEvent& event) {
 }
 
 // ---- Calls to others
+
+// Raft is the first to notice that a partition has ended, so it spares gRPC and gossip their
+// backoff.
+void Core::on_contact(const std::string& node_name, const std::string& rpc_address) {
+  peers_.heard_from(node_name, rpc_address);
+  client_->renew_connections(rpc_address);
+  const cluster::Peer* peer = peers_.find(node_name);
+  if (membership_ != nullptr && peer != nullptr && peer->status == gossip::MemberStatus::Failed)
+    membership_->reach_failed();
+}
 
 void Core::dial(const std::string& node_name, const std::string& known_address,
                 std::function<void(Result<UniqueFd>)> done) {
@@ -285,7 +302,8 @@ void Core::dial(const std::string& node_name, const std::string& known_address,
                kDialLimit,
                tls_,
                {},
-               trust_settings().needs_roles()},
+               trust_settings().needs_roles(),
+               kRaftDeadPeerTimeout * config().raft_multiplier},
               std::move(done));
   });
 }

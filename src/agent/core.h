@@ -100,9 +100,7 @@ class Core {
   const cluster::PeerTable& peers() const { return peers_; }
   void set_drained_nodes(const std::set<std::string>& names) { peers_.set_drained(names); }
   // A node has connected and says where it answers.
-  void on_contact(const std::string& node_name, const std::string& rpc_address) {
-    peers_.heard_from(node_name, rpc_address);
-  }
+  void on_contact(const std::string& node_name, const std::string& rpc_address);
   rpc::Client& client() { return *client_; }
   rpc::TraceExporter* traces() { return traces_.get(); }  // Null: nobody wants them.
   cluster::Membership& membership() { return *membership_; }

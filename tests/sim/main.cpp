@@ -4,9 +4,10 @@
 //   --seed=S      that one only (or SEED=S in the environment)
 //   --seconds=T   random seeds for so long; without any of these three, one random seed
 //   --minutes=M   virtual minutes of trouble in each (default 10)
+//   --replication simulate faults that stall replication instead (replication_simulation.h)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
-//   --all         run the default simulation and those two with each seed
+//   --all         run every simulation with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
 //   --raft        terms, roles and groups of the servers, on stderr
@@ -21,6 +22,7 @@
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "random_job.h"
+#include "replication_simulation.h"
 #include "report.h"
 #include "simulation.h"
 
@@ -33,6 +35,7 @@ struct Wish {
   std::uint64_t seconds = 0;
   std::uint64_t minutes = 10;
   std::string job;
+  bool replication = false;
   bool bootstrap = false;
   bool fencing = false;
   bool all = false;
@@ -56,6 +59,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->verbose = true;
     } else if (std::strcmp(argv[i], "--raft") == 0) {
       wish->raft = true;
+    } else if (std::strcmp(argv[i], "--replication") == 0) {
+      wish->replication = true;
     } else if (std::strcmp(argv[i], "--bootstrap") == 0) {
       wish->bootstrap = true;
     } else if (std::strcmp(argv[i], "--fencing") == 0) {
@@ -70,9 +75,10 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--seed", &wish->seed) &&
                !read_number(argv[i], "--seconds", &wish->seconds) &&
                !read_number(argv[i], "--minutes", &wish->minutes)) {
-      std::fprintf(stderr,
-                   "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-                   "[--bootstrap] [--fencing] [--all] [--job=NAME] [--raft] [--verbose]\n");
+      std::fprintf(
+          stderr,
+          "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
+          "[--replication] [--bootstrap] [--fencing] [--all] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -91,7 +97,7 @@ Summary simulate(std::uint64_t seed, const Wish& wish) {
 }
 
 bool runs_default(const Wish& wish) {
-  return wish.all || (!wish.bootstrap && !wish.fencing);
+  return wish.all || (!wish.replication && !wish.bootstrap && !wish.fencing);
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -109,6 +115,7 @@ void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
 }
 
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
+  if (wish.replication || wish.all) run_scenario(seed, wish, "--replication", simulate_replication);
   if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (!runs_default(wish)) return;

@@ -131,6 +131,18 @@ void SimDisk::wipe() {
   first_ = 1;
 }
 
+void SimDisk::copy_from(const SimDisk& other) {
+  crash();
+  term = other.term;
+  voted_for = other.voted_for;
+  identity = other.identity;
+  acknowledged = other.acknowledged;
+  committed = other.committed;
+  first_ = other.first_;
+  entries_ = other.entries_;
+  snapshot_ = other.snapshot_;
+}
+
 void SimDisk::set_full(bool is_full, bool is_stuck) {
   is_full_ = is_full;
   is_stuck_ = is_stuck;

@@ -70,6 +70,8 @@ class SimDisk {
   // Everything on the way becomes durable, and nobody hears of it.
   void settle();
   void wipe();
+  // Replaces everything with what is durable on `other`.
+  void copy_from(const SimDisk& other);
 
   void set_latency(Duration most) { latency_ = most; }
   // `is_stuck`: what is to be written waits until there is room.

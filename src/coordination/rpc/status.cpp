@@ -50,6 +50,12 @@ ErrorCode code_of_other(grpc::StatusCode code, bool has_reached_peer) {
   }
 }
 
+// gRPC reports some broken streams as UNKNOWN or INTERNAL, like an error of the handler.
+bool is_broken_stream(const Error& error) {
+  return error.code == ErrorCode::Internal &&
+         (error.message == "Stream removed" || error.message.starts_with("Received RST_STREAM"));
+}
+
 }  // namespace
 
 ErrorCode parse_error_code(std::string_view word) {
@@ -69,6 +75,7 @@ Error to_error(const grpc::Status& status, const Failure& failure) {
   error.code = failure.code_word.empty()
                    ? code_of_other(status.error_code(), failure.has_reached_peer)
                    : parse_error_code(failure.code_word);
+  if (is_broken_stream(error)) error.code = ErrorCode::OutcomeUnknown;
   if (error.message.empty() && error.code == ErrorCode::Unsupported)
     error.message = "the node does not support this request";
   return error;

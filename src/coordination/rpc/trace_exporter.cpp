@@ -14,6 +14,7 @@
 #include "coordination/rpc/otel_environment.h"
 #include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/net/dead_peer.h"
 #include "lib/net/tls/client_trust.h"
 #include "otlp.pb.h"
 
@@ -212,6 +213,8 @@ Result<std::unique_ptr<TraceExporter>> TraceExporter::make(TaskLoop& loop, const
   set_up_grpc();
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, net::kForeignPingIntervalMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, net::kForeignPingTimeoutMs);
   if (environment.uses_gzip) arguments.SetCompressionAlgorithm(GRPC_COMPRESS_GZIP);
   auto impl = std::make_shared<Impl>(
       loop, options, environment,

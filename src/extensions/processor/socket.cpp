@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "lib/net/dead_peer.h"
+
 namespace dkron::processor {
 namespace {
 
@@ -58,6 +60,7 @@ Result<UniqueFd> connect_inet(const std::string& address, int type) {
     UniqueFd fd(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC, one->ai_protocol));
     if (!fd.is_open()) continue;
     set_limits(fd.get());
+    net::drop_dead_peer(fd.get(), net::kDeadPeerTimeout);
     if (::connect(fd.get(), one->ai_addr, one->ai_addrlen) == 0) {
       connected = std::move(fd);
     } else {

@@ -107,6 +107,7 @@ class Dial final : public std::enable_shared_from_this<Dial> {
     const tcp::endpoint& endpoint = endpoints_[next_++];
     socket_.open(endpoint.protocol(), error);
     if (error) return try_next(error);
+    drop_dead_peer(socket_.native_handle(), options_.dead_peer_timeout);
     socket_.async_connect(endpoint, [self = shared_from_this()](const auto& why) {
       if (self->done_ == nullptr) return;
       if (why) {

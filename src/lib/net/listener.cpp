@@ -13,9 +13,13 @@
 #include <cstring>
 
 #include "lib/base/log.h"
+#include "lib/net/dead_peer.h"
 
 namespace dkron::net {
 namespace {
+
+// As long as an HTTP client may take to read a response.
+constexpr Duration kDeadClientTimeout = minutes(2);
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
@@ -217,6 +221,7 @@ class AsioListener final : public Listener {
         const int on = 1;
         ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
         ::setsockopt(fd.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytes, sizeof(kUnsentBytes));
+        drop_dead_peer(fd.get(), kDeadClientTimeout);
         on_connection_(std::move(fd), to_text(peer));
         if (!*alive) return;
         continue;

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "lib/base/file.h"
+#include "lib/net/dead_peer.h"
 #include "lib/net/loop.h"
 #include "lib/net/tls/tls.h"
 
@@ -50,6 +51,7 @@ struct DialOptions {
   TlsPtr tls;               // Null: plain.
   std::string server_name;  // Expected in the peer's certificate; "": the host.
   bool needs_role = false;  // The peer must be a server; this also refuses one without a role.
+  Duration dead_peer_timeout = kDeadPeerTimeout;  // See drop_dead_peer().
 };
 // Connects, names resolved on a worker thread; the answer comes on the loop. With TLS the
 // descriptor is one end of a socket pair, as above.

@@ -2,6 +2,7 @@
 
 #include "core/state/control.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/unknown_outcome.h"
 #include "lib/net/http/http_response.h"
 
 namespace dkron::api {
@@ -93,7 +94,10 @@ void Exchange::error(const Error& error) {
                        "If-None-Match. Read the job again and retry");
   }
   audit_.outcome = auth::outcome_of(error.code);
-  this->error(http_status(error.code), error.message);
+  const bool is_unknown =
+      error.code == ErrorCode::OutcomeUnknown && request_.method != net::Method::Get;
+  this->error(http_status(error.code),
+              is_unknown ? as_unknown_outcome(error.message) : error.message);
 }
 
 void Exchange::send(net::Response response) {

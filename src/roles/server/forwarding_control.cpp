@@ -4,13 +4,28 @@
 #include <variant>
 
 #include "lib/base/random.h"
+#include "lib/base/text/unknown_outcome.h"
 
 namespace dkron::server {
 
 using state::OnRun;
 
-constexpr const char* kLeaderLost =
-    "the leader was lost before it responded; the request may still take effect";
+namespace {
+
+constexpr const char* kLeaderLost = "the leader was lost before it responded";
+
+// Once an attempt may have been committed, a refusal of the next one says nothing about it. Only a
+// failed condition is certain, because the state checks the request's ID first.
+Error after_unknown_attempt(Error error) {
+  if (state::is_failed_condition(error)) return error;
+  if (error.code != ErrorCode::OutcomeUnknown)
+    error.message = std::string(kLeaderLost) + "; " + error.message;
+  if (error.code == ErrorCode::Unavailable || error.code == ErrorCode::Overloaded)
+    error.code = ErrorCode::OutcomeUnknown;
+  return {error.code, as_unknown_outcome(error.message)};
+}
+
+}  // namespace
 
 struct ForwardingControl::Call {
   state::Request request;
@@ -84,10 +99,8 @@ void ForwardingControl::on_response(const std::shared_ptr<Call>& call,
       code == ErrorCode::Unavailable || (code == ErrorCode::OutcomeUnknown && is_known);
   if (may_go_again && !call->give_up_at) call->give_up_at = now + kFailOverLimit;
   if (!may_go_again || !services_.is_leader_near() || now >= *call->give_up_at) {
-    const bool was_refused = code == ErrorCode::Unavailable || code == ErrorCode::Overloaded;
-    if (!was_refused || !call->may_be_done) return call->done(std::move(result));
-    return call->done(
-        fail(ErrorCode::OutcomeUnknown, std::string(kLeaderLost) + "; " + result.error().message));
+    if (call->may_be_done) result = fail(after_unknown_attempt(result.error()));
+    return call->done(std::move(result));
   }
   call->again_timer = services_.loop.make_timer();
   call->again_timer->start(kAgainPause, [this, call] { attempt(call); });
@@ -103,7 +116,7 @@ void ForwardingControl::watch(std::shared_ptr<Call> call, std::uint64_t turn,
     const bool has_moved = services_.local.is_leader() || (!leader.empty() && leader != address);
     if (has_moved && services_.clock.steady() - call->sent_at >= call->resend_for) {
       ++call->turn;
-      call->done(fail(ErrorCode::OutcomeUnknown, kLeaderLost));
+      call->done(fail(ErrorCode::OutcomeUnknown, as_unknown_outcome(kLeaderLost)));
     } else if (has_moved) {
       call->may_be_done = true;
       call->give_up_at.reset();  // Each failover gets the whole of kFailOverLimit.

@@ -59,6 +59,20 @@ TEST_F(ForwardingTest, says_that_nothing_was_done_only_when_that_is_certain) {
   }
 }
 
+TEST_F(ForwardingTest, an_unknown_outcome_stays_unknown_when_the_resend_fails) {
+  for (const ErrorCode second :
+       {ErrorCode::OutcomeUnknown, ErrorCode::Forbidden, ErrorCode::NotFound}) {
+    Error error;
+    control_.submit(state::DeleteJob{"job"}, [&](const auto& result) { error = result.error(); });
+    client_.deletions.back().second(fail(ErrorCode::OutcomeUnknown, "Connection reset by peer"));
+    loop_.pass(ForwardingControl::kResendLimit);
+    client_.deletions.back().second(fail(second, "the cause"));
+    EXPECT_EQ(error.code, second);
+    EXPECT_TRUE(error.message.starts_with("the outcome is unknown")) << error.message;
+    EXPECT_TRUE(error.message.ends_with("the cause")) << error.message;
+  }
+}
+
 TEST_F(ForwardingTest, an_answer_that_waits_for_this_server_s_log_outlasts_its_leader) {
   control_.submit(state::CancelRuns(), note());
   client_.leader_index = 1;

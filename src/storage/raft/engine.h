@@ -51,6 +51,9 @@ class Engine final : public Environment {
   std::optional<std::uint64_t> free_bytes() const override { return free_bytes_in(directory_); }
   Result<bool> may_install(const Server& leader, std::string_view manifest) override;
   void on_manifest(std::string_view manifest) override { senders_.remember(manifest); }
+  std::uint64_t sent_snapshot_bytes(std::uint64_t server_id) const override {
+    return senders_.sent_bytes(server_id);
+  }
   void stop() override;
   void on_closed() override;
 

@@ -41,6 +41,8 @@ class Environment {
   virtual Result<bool> may_install(const Server& leader, std::string_view manifest) = 0;
   // This server has a snapshot with this manifest, so others may ask for it.
   virtual void on_manifest(std::string_view manifest) = 0;
+  // Of the snapshot transfer to this server that is running; 0 without one.
+  virtual std::uint64_t sent_snapshot_bytes(std::uint64_t /*server_id*/) const { return 0; }
 
   // The Core ends: nothing new is to be begun.
   virtual void stop() = 0;

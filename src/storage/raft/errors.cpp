@@ -41,7 +41,7 @@ Error lost_error(int code) {
   if (code == RAFT_LEADERSHIPLOST) {
     return {ErrorCode::OutcomeUnknown, "leadership was lost before the outcome was known"};
   }
-  return {ErrorCode::OutcomeUnknown, std::string("outcome unknown: ") + raft_strerror(code)};
+  return {ErrorCode::OutcomeUnknown, std::string("the outcome is unknown: ") + raft_strerror(code)};
 }
 
 }  // namespace dkron::raft

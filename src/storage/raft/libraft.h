@@ -31,6 +31,10 @@ extern "C" {
 // Not in its headers: calls back for the requests that are done. raft_uv does it in each turn of
 // its loop, so whoever brings another raft_io does.
 void LegacyFireCompletedRequests(struct raft* r);
+// Not in its headers either: adapts a leader's record of its followers to a new configuration.
+int progressRebuildArray(struct raft* r, const struct raft_configuration* configuration);
+// The free log space in KiB that the server at this position of the configuration last reported.
+unsigned short progressGetCapacity(const struct raft* r, unsigned i);
 }
 
 // guards.h and write_guard.h correct faults of this version, and rely on its internals and on the

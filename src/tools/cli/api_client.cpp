@@ -1,6 +1,7 @@
 #include "tools/cli/api_client.h"
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/unknown_outcome.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/credentials.h"
 
@@ -11,6 +12,8 @@ using Response = Result<net::FetchResult>;
 
 constexpr int kUnauthorized = 401;
 constexpr int kServiceUnavailable = 503;
+constexpr int kBadGateway = 502;
+constexpr int kGatewayTimeout = 504;
 
 std::string describe_failure(const std::string& base_url, const Error& cause) {
   const std::string address = without_credentials(base_url);
@@ -108,7 +111,7 @@ class ApiClient::Failover {
     if (!was_sent_ || is_repeatable) return false;
     const std::string what = has_delivered_body_
                                  ? "the response was interrupted:"
-                                 : "the request may have taken effect, so it was not repeated:";
+                                 : as_unknown_outcome("it was not sent to another server:");
     outcome_ = fail(ErrorCode::Unavailable, what + failures_);
     return true;
   }
@@ -201,16 +204,38 @@ std::string ApiClient::error_text(const net::FetchResult& answer) {
 }
 
 Response ApiClient::send(net::FetchOptions request) const {
+  if (request.method == "GET") return send_to_any(std::move(request));
+  const std::size_t write = std::hash<std::string>()(request.method + request.url) ^
+                            std::hash<std::string>()(request.body);
+  Response response = send_to_any(std::move(request));
+  if (response && is_success(*response)) {
+    unknown_write_.reset();
+    return response;
+  }
+  const std::string text = response ? response->body : response.error().message;
+  const bool is_lost_by_proxy =
+      response && (response->status == kBadGateway || response->status == kGatewayTimeout);
+  if (is_lost_by_proxy || says_outcome_unknown(text)) unknown_write_ = write;
+  if (unknown_write_ != write) return response;
+  if (!response) return fail(response.error().code, as_unknown_outcome(text));
+  response->body = as_unknown_outcome(text.empty() ? error_text(*response) : text);
+  return response;
+}
+
+Response ApiClient::send_to_any(net::FetchOptions request) const {
   if (auto checked = check_api_addresses(base_urls_); !checked) return fail(checked.error());
   if (find_authorization_) {
     if (auto usable = find_authorization_(base_url()); !usable) return fail(usable.error());
   }
   if (base_urls_.size() > 1) return Failover(*this, std::move(request)).run();
+  bool may_have_effect = false;
+  if (request.method != "GET") request.on_connected = [&] { may_have_effect = true; };
   Response response = send_to(0, std::move(request));
   if (response) return response;
   const std::string advice(tls_advice(base_url(), response.error()));
-  return fail(ErrorCode::Unavailable, describe_failure(base_url(), response.error()) + ". " +
-                                          (advice.empty() ? advice_ : advice));
+  const std::string text =
+      describe_failure(base_url(), response.error()) + ". " + (advice.empty() ? advice_ : advice);
+  return fail(ErrorCode::Unavailable, may_have_effect ? as_unknown_outcome(text) : text);
 }
 
 Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const {

@@ -83,10 +83,13 @@ class ApiClient {
 
   // The `url` of a request is its path.
   Result<net::FetchResult> send(net::FetchOptions request) const;
+  Result<net::FetchResult> send_to_any(net::FetchOptions request) const;
   Result<net::FetchResult> send_to(std::size_t server, net::FetchOptions request) const;
 
   std::vector<std::string> base_urls_;
   mutable std::optional<std::size_t> current_;  // An index into base_urls_.
+  // A hash of the last write whose outcome is unknown. It stays unknown if a repetition fails.
+  mutable std::optional<std::size_t> unknown_write_;
   std::string advice_ = "Check the address, and that the server is running";
   TlsFiles tls_;
   Fetch fetch_;

@@ -82,6 +82,23 @@ TEST_F(ApiClientTest, never_repeats_a_write_whose_outcome_is_unknown) {
   EXPECT_EQ(receivers_, "aa");
 }
 
+TEST_F(ApiClientTest, says_that_an_outcome_is_unknown_until_the_same_write_succeeds) {
+  const ApiClient client = make_client("a:1");
+  const auto unknown = HasSubstr("the outcome is unknown");
+  servers_['a'].drops_connection = true;
+  EXPECT_THAT(client.call("GET", "/x").error().message, Not(unknown));
+  EXPECT_THAT(client.call("POST", "/x").error().message, unknown);
+  servers_['a'].is_up = false;
+  EXPECT_THAT(client.call("POST", "/x").error().message, unknown);
+  EXPECT_THAT(client.call("POST", "/y").error().message, Not(unknown));
+  servers_['a'] = {};
+  EXPECT_TRUE(client.call("POST", "/x"));
+  servers_['a'] = {.status = 503, .body = "no leader"};
+  EXPECT_EQ(client.call("POST", "/x").error().message, "no leader");
+  servers_['a'] = {.status = 504, .body = "Gateway Timeout"};
+  EXPECT_THAT(client.call("POST", "/x").error().message, unknown);
+}
+
 TEST_F(ApiClientTest, repeats_a_read_unless_a_part_of_it_was_delivered) {
   servers_['a'].drops_connection = true;
   EXPECT_FALSE(client_.download("/x", [](std::string_view) { return true; }));

@@ -11,16 +11,17 @@
 #include "lib/base/text/saved_text.h"
 #include "lib/codec/json_fields.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/tree.h"
 
 namespace dkron::cli {
 
 ApiClient client_of(const Flags& flags) {
-  const char* variable = std::getenv("DKRON_API_ADDR");
-  const bool from_variable = !flags.has("api-addr") && variable != nullptr && *variable != '\0';
-  ApiClient client =
-      client_for(from_variable ? variable : flags.get("api-addr", kPlainOptions), flags);
+  std::string address =
+      flags.has("api-addr") ? flags.get("api-addr", kPlainOptions) : api_address_variable();
+  if (address.empty() && !flags.has("api-addr")) address = local_api_address(flags);
+  ApiClient client = client_for(address, flags);
   client.set_advice(
       "Check that the server is running, or set another address with --api-addr or DKRON_API_ADDR");
   return client;

@@ -7,6 +7,7 @@
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/usage.h"
 
 namespace dkron::cli {
@@ -117,13 +118,24 @@ Result<void> check_targets(const Found& found, const config::Flags& flags) {
   return {};
 }
 
+void add_api_variable(const Command& command, config::Flags* flags) {
+  const auto forbids_it = [flags](const FlagRule& rule) {
+    return rule.kind == FlagRule::Kind::Excludes && rule.other == "api-addr" &&
+           flags->has(rule.flag);
+  };
+  const std::string address = api_address_variable();
+  if (!address.empty() && std::ranges::none_of(command.rules, forbids_it))
+    flags->given.try_emplace("api-addr", std::vector{address});
+}
+
 int run_command(const Found& found, std::vector<std::string> arguments) {
-  const auto flags = read_flags(found, std::move(arguments));
+  auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report(found, flags.error(), true);
   if (flags->wants_help || !found.command->run) {
     print_to(stdout, help_text(found));
     return 0;
   }
+  if (found.command->takes_api_variable) add_api_variable(*found.command, &*flags);
   auto checked = check_argument_count(found, *flags);
   if (checked) checked = check_flag_rules(found, *flags);
   if (checked) checked = check_targets(found, *flags);

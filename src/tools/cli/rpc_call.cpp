@@ -4,13 +4,18 @@
 #include "domain/config/address.h"
 #include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/text/unknown_outcome.h"
+#include "lib/base/try.h"
+#include "lib/net/http/http_client.h"
 #include "lib/net/loop.h"
+#include "lib/net/tls/tls_stream.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/settings.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::string_view kLoopback = "127.0.0.1:6868";
+constexpr Duration kTlsProbeTimeout = seconds(2);
 constexpr std::uint16_t kDefaultPort = 6868;
 constexpr std::size_t kPemLimitBytes = std::size_t{1024} * 1024;
 
@@ -57,11 +62,29 @@ bool is_connection_failure(const Error& error) {
 
 // The node accepted the connection and closed it, or the handshake failed.
 std::string rpc_tls_hint(const Error& error) {
-  for (const char* sign : {"Socket closed", "reset by peer", "handshake"}) {
+  for (const char* sign : {"Socket closed", "reset by peer", "Broken pipe", "handshake"}) {
     if (error.message.find(sign) != std::string::npos)
       return ". If the node uses TLS, check --trusted-ca-file";
   }
   return {};
+}
+
+// gRPC reports only that the connection was closed, but a node tells an HTTP client why.
+bool requires_tls(const std::string& address) {
+  net::FetchOptions request;
+  request.url = "http://" + address + "/";
+  request.timeout = kTlsProbeTimeout;
+  request.redirect_limit = 0;
+  const auto response = net::http_fetch(request);
+  return response && response->body == net::kTlsRequiredText;
+}
+
+Result<std::string> read_rpc_address(const config::Flags& flags) {
+  DK_ASSIGN(auto sources, process_settings());
+  sources.flags = flags;
+  DK_ASSIGN(const auto values, config::load_values(sources, kCallOptions));
+  // An empty flag does not mean the default.
+  return flags.has("rpc-addr") ? flags.given.at("rpc-addr").back() : values.at("rpc-addr");
 }
 
 std::string plain_failure(const Error& error, const std::string& address) {
@@ -109,37 +132,45 @@ Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
   return read_client_settings(flags).and_then(read_options);
 }
 
+bool has_rpc_address(const config::Flags& flags) {
+  const auto address = read_rpc_address(flags);
+  return flags.has("rpc-addr") || !address || *address != kCallOptions[0].standard;
+}
+
 Result<void> make_call(const config::Flags& flags, const char* method, const StartCall& start) {
   log::configure({log::Level::Info, log::Format::Text, {}});
-  auto sources = process_settings();
-  if (!sources) return fail(sources.error());
-  sources->flags = flags;
-  const auto values = config::load_values(*sources, kCallOptions);
-  if (!values) return fail(values.error());
-  const std::string& wanted = values->at("rpc-addr");
-  const bool is_given = wanted != kCallOptions[0].standard;
-  auto text = config::render_address(wanted);
-  if (!text) return fail(text.error());
-  const auto given = flags.given.find("rpc-addr");  // An empty one does not mean the default.
-  const bool is_empty = given != flags.given.end() && given->second.back().empty();
-  if (text->empty() || is_empty)
-    return usage_error("--rpc-addr is empty: set it to the RPC address of a node");
-  auto address = config::split_host_port(*text, kDefaultPort);
-  if (!address) return fail(address.error());
-  auto options = node_call_options(flags);
-  if (!options) return fail(options.error());
-  auto called = call(*options, config::join_host_port(address->host, address->port), start);
-  if (!called && called.error().code == ErrorCode::Unavailable && !is_given) {
-    *text = kLoopback;
-    called = call(*options, *text, start);
+  DK_ASSIGN(const std::string wanted, read_rpc_address(flags));
+  DK_ASSIGN(const auto options, node_call_options(flags));
+  const auto candidates =
+      wanted == kCallOptions[0].standard ? local_rpc_addresses(flags) : std::vector{wanted};
+  std::string text;
+  Result<void> called;
+  for (const std::string& candidate : candidates) {
+    DK_ASSIGN(text, config::render_address(candidate));
+    if (text.empty())
+      return usage_error("--rpc-addr is empty: set it to the RPC address of a node");
+    DK_ASSIGN(const auto parts, config::split_host_port(text, kDefaultPort));
+    const std::string address = config::join_host_port(parts.host, parts.port);
+    called = call(options, address, start);
+    if (called) return called;
+    if (options.tls.trusted.empty() && !rpc_tls_hint(called.error()).empty() &&
+        requires_tls(address)) {
+      return fail(ErrorCode::Internal,
+                  "the node at " + address +
+                      " requires TLS, but the request was plain text: set "
+                      "--trusted-ca-file, or --config to the node's configuration file");
+    }
+    if (called.error().code != ErrorCode::Unavailable) break;
   }
-  if (called) return called;
+  const bool is_read = method != kPlainErrors && std::string_view(method) == "RaftGetConfiguration";
+  if (called.error().code == ErrorCode::OutcomeUnknown && !is_read)
+    called.error().message = as_unknown_outcome(called.error().message);
   if (called.error().code == ErrorCode::Unauthenticated)
     return fail(called.error().code, called.error().message + ". " + kCredentialsAdvice);
   // The call itself may be wrong, but not the command line.
   return fail(ErrorCode::Internal, method == kPlainErrors
-                                       ? plain_failure(called.error(), *text)
-                                       : log_dkron4_failure(called.error(), method, *text));
+                                       ? plain_failure(called.error(), text)
+                                       : log_dkron4_failure(called.error(), method, text));
 }
 
 }  // namespace dkron::cli

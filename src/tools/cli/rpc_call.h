@@ -1,6 +1,6 @@
 // One call to a node over gRPC, from the command line: waits for the answer.
 //
-// Without --rpc-addr the node of this machine is asked, at its private address, else at loopback.
+// Without --rpc-addr the node of this machine is asked; see default_addresses.h.
 #pragma once
 
 #include <array>
@@ -26,6 +26,9 @@ inline constexpr std::array kCallOptions{
 // The certificates that the node of this machine has for its calls, as flags, environment and
 // configuration file name them.
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags);
+
+// Whether a flag, the environment or the file of --config sets rpc-addr.
+bool has_rpc_address(const config::Flags& flags);
 
 // Advice for the error about a peer ID that does not exist. Empty for any other error.
 std::string_view unknown_peer_hint(std::string_view message);

@@ -4,12 +4,11 @@
 
 #include "coordination/rpc/client/channel_credentials.h"
 #include "lib/base/clock.h"
+#include "lib/net/dead_peer.h"
 
 namespace dkron::rpc {
 namespace {
 
-// Servers of the original end a connection that asks more often than every 5 minutes.
-constexpr int kPingPauseMs = 310'000;
 constexpr int kPingPauseOfOursMs = 30'000;
 constexpr int kPingLimitMs = 20'000;
 constexpr int kFirstBackOffMs = 200;
@@ -81,8 +80,10 @@ std::shared_ptr<grpc::Channel> Channels::connect(const std::string& address, Tar
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstBackOffMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastBackOffMs);
   arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, to_ms(Client::kConnectLimit));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, peer.is_ours ? kPingPauseOfOursMs : kPingPauseMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS,
+                   peer.is_ours ? kPingPauseOfOursMs : net::kForeignPingIntervalMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingLimitMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, peer.is_ours ? 1 : 0);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_CHANNELZ, 0);
   arguments.SetMaxReceiveMessageSize(kMessageLimitBytes);
@@ -99,6 +100,10 @@ void Channels::reconnect(const std::string& address) {
   for (std::shared_ptr<grpc::Channel>& channel : found->second.channels) {
     if (channel != nullptr && channel->GetState(false) != GRPC_CHANNEL_READY) channel = nullptr;
   }
+}
+
+void Channels::renew(const std::string& address) {
+  if (const auto found = peers_.find(address); found != peers_.end()) found->second.channels = {};
 }
 
 void Channels::set_tls(Client::Options::Tls tls) {

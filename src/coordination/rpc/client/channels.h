@@ -52,6 +52,8 @@ class Channels {
 
   // Unless it is connected, the next call to this address makes a new connection attempt at once.
   void reconnect(const std::string& address);
+  // The same even if it is connected. Running calls keep their connection.
+  void renew(const std::string& address);
 
   void set_tls(Client::Options::Tls tls);
 

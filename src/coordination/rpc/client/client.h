@@ -80,6 +80,9 @@ class Client : public RunClient {
 
   virtual RecoveryClient& recovery() = 0;
   virtual void set_tls(Options::Tls tls) = 0;  // For calls from now on.
+  // Later calls to this address use a new connection. After an outage, the present one may be dead
+  // or in backoff.
+  virtual void renew_connections(const std::string& address) = 0;
   // Inside a callback: up to where the server that answered had applied the log; 0: it did not say.
   virtual std::uint64_t answered_index() const = 0;
 

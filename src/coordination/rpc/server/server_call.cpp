@@ -7,6 +7,7 @@
 
 #include "coordination/rpc/metadata.h"
 #include "coordination/rpc/status.h"
+#include "lib/base/text/unknown_outcome.h"
 
 namespace dkron::rpc {
 
@@ -60,8 +61,10 @@ void Call::reply(const google::protobuf::Message& response) {
 void Call::fail(const Error& error, std::string_view text, int status_code) {
   if (!claim()) return;
   report(auth::outcome_of(error.code));
-  add_error(parts_.context, error, !text.empty() && text != error.message);
-  const grpc::Status status = to_status(error, text);
+  std::string shown(text.empty() ? std::string_view(error.message) : text);
+  if (error.code == ErrorCode::OutcomeUnknown) shown = as_unknown_outcome(shown);
+  add_error(parts_.context, error, shown != error.message);
+  const grpc::Status status = to_status(error, shown);
   parts_.reactor.Finish(status_code < 0 ? status
                                         : grpc::Status(static_cast<grpc::StatusCode>(status_code),
                                                        status.error_message()));

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "lib/base/file.h"
+#include "lib/net/dead_peer.h"
 #include "lib/net/tls/certificate_pem.h"
 #include "lib/net/tls/client_trust.h"
 
@@ -226,6 +227,9 @@ ConnectResult connect_to_grpc(const BlockingCall& call, const GrpcServer& server
   grpc::ChannelArguments arguments;
   arguments.SetUserAgentPrefix("dkron");
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, net::kForeignPingIntervalMs);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, net::kForeignPingTimeoutMs);
+  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // Neither the library nor a policy published in DNS may send a request twice.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);

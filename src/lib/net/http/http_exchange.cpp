@@ -13,6 +13,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/net/dead_peer.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/gzip_decoder.h"
 #include "lib/net/http/http_hop.h"
@@ -409,7 +410,9 @@ curl_socket_t Exchange::Impl::open_socket(void* self, curlsocktype,
   auto& exchange = *static_cast<Impl*>(self);
   if (exchange.refuses_resend()) return CURL_SOCKET_BAD;
   if (exchange.first_peer_.empty()) exchange.first_peer_ = show_peer(&address->addr);
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+  const int fd = ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+  if (fd >= 0) probe_idle_peer(fd, kDeadPeerTimeout);
+  return fd;
 }
 
 // `Get "http://host/": text`, with the method in Go's spelling.

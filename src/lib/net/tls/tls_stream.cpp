@@ -63,6 +63,25 @@ BIO* make_socket_bio(int fd) {
   return bio;
 }
 
+// HTTP, gRPC and Raft all begin with a capital letter, and no TLS record does.
+bool begins_plain_text(char byte) {
+  return byte >= 'A' && byte <= 'Z';
+}
+
+// The request is read first, because closing a socket with unread data resets the connection.
+void refuse_plain_http(int fd) {
+  std::array<char, kChunkBytes> bytes;
+  const ssize_t size = ::recv(fd, bytes.data(), bytes.size(), MSG_DONTWAIT);
+  const std::string_view request(bytes.data(), size > 0 ? static_cast<std::size_t>(size) : 0);
+  if (request.find(" HTTP/1.") == request.npos) return;
+  const std::string body = kTlsRequiredText;
+  const std::string response =
+      "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n"
+      "Content-Length: " +
+      std::to_string(body.size()) + "\r\n\r\n" + body;
+  ::send(fd, response.data(), response.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
 // ---- The connection
 
 class TlsStream final : public std::enable_shared_from_this<TlsStream> {
@@ -211,7 +230,17 @@ void TlsStream::shake_hands() {
   ::ERR_clear_error();
   if (!has_heard_) {
     char byte = 0;
-    has_heard_ = ::recv(outer_.descriptor.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+    const ssize_t size =
+        ::recv(outer_.descriptor.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+    has_heard_ = size > 0;
+    const bool is_server = !expected_;
+    if (is_server && begins_plain_text(byte)) {
+      refuse_plain_http(outer_.descriptor.native_handle());
+      return give_up("the client sent plain text, but this port requires TLS");
+    }
+    // Otherwise OpenSSL could read a first byte that arrives just now.
+    outer_.wants_read = is_server && size < 0 && errno == EAGAIN;
+    if (outer_.wants_read) return;
   }
   const int result = ::SSL_do_handshake(session());
   if (result == 1) {

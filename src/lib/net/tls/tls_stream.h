@@ -20,6 +20,10 @@ inline constexpr std::size_t kChunkBytes = std::size_t{16} * 1024;  // A TLS rec
 // How long a closed plain side's last bytes may take to leave.
 inline constexpr Duration kTlsLinger = seconds(10);
 
+// The body of the response, with status 400, to an HTTP request that arrives without TLS.
+inline constexpr const char* kTlsRequiredText =
+    "this port requires TLS, but the request was plain text: start the address with https://";
+
 struct TlsRole {
   bool is_server = true;
   // Server: what is served ("h2", "http/1.1"), for clients that ask; a literal.

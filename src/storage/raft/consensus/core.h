@@ -24,6 +24,7 @@
 #include "storage/raft/board.h"
 #include "storage/raft/consensus/group_changes.h"
 #include "storage/raft/consensus/guards.h"
+#include "storage/raft/consensus/progress_watch.h"
 #include "storage/raft/consensus/proposal_inbox.h"
 #include "storage/raft/consensus/proposal_queue.h"
 #include "storage/raft/environment.h"
@@ -175,6 +176,7 @@ class Core {
   GroupChanges changes_;
   StallWatch stall_watch_;
   DiskWatch disk_watch_{[this] { return environment_.free_bytes(); }};
+  ProgressWatch progress_watch_{std::bind_front(&Environment::sent_snapshot_bytes, &environment_)};
   Seldom seldom_;
 
   ProposalQueue queue_;

@@ -25,6 +25,19 @@ bool votes(const struct raft& raft) {
   return false;
 }
 
+// libraft then refuses new entries, so the log does not show that nothing can be committed.
+bool followers_lack_space(const struct raft& raft) {
+  unsigned voters = 0;
+  unsigned full = 0;
+  for (unsigned i = 0; i < raft.configuration.n; ++i) {
+    const struct raft_server& server = raft.configuration.servers[i];
+    if (server.role != RAFT_VOTER) continue;
+    ++voters;
+    if (server.id != raft.id && progressGetCapacity(&raft, i) < raft.capacity_threshold) ++full;
+  }
+  return voters - full <= voters / 2;
+}
+
 std::string leader_name_of(struct raft& raft) {
   raft_id id = 0;
   const char* address = nullptr;
@@ -177,6 +190,9 @@ void Core::publish_status() {
   now.configuration = std::move(status_.configuration);
   if (is_new_configuration) now.configuration = servers_of(raft_.configuration);
   configuration_stamp_ = stamp;
+  progress_watch_.update({options_.clock->steady(), raft_.last_stored, guards_.leader_commit(),
+                          now.role == Status::Role::Leader && followers_lack_space(raft_)},
+                         &now);
   const bool is_change = is_event || now != status_;
   note_commit(now.commit_index);
   status_ = std::move(now);

@@ -258,6 +258,7 @@ void Guards::after_event(struct raft_io* io) {
 bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
   hooks_.on_message(message->server_id);
   learn_term(io, *message);
+  if (!rollback_.admits(*static_cast<struct raft*>(io->data), *message)) return false;
   if (message->type == RAFT_REQUEST_VOTE_RESULT) {
     return static_cast<struct raft*>(io->data)->state == RAFT_CANDIDATE &&
            !shortcuts_.ignores(io, message->request_vote_result);

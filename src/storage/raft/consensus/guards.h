@@ -53,6 +53,7 @@
 
 #include "lib/base/error.h"
 #include "storage/raft/consensus/election_shortcuts.h"
+#include "storage/raft/consensus/rollback_guard.h"
 #include "storage/raft/libraft.h"
 
 namespace dkron::raft {
@@ -96,6 +97,8 @@ class Guards {
   // From a successful fsm.snapshot to fsm.snapshot_finalize.
   void set_snapshotting(bool on) { is_snapshotting_ = on; }
   bool is_snapshotting() const { return is_snapshotting_; }
+
+  std::uint64_t leader_commit() const { return rollback_.leader_commit(); }
 
   // Why load() failed, when it was the tripwire.
   const std::optional<Error>& tripped() const { return tripped_; }
@@ -146,6 +149,7 @@ class Guards {
   bool is_snapshotting_ = false;
   std::optional<Error> tripped_;
   ElectionShortcuts shortcuts_;
+  RollbackGuard rollback_;
   std::unordered_map<raft_id, Peer> peers_;
   std::uint64_t dropped_installs_ = 0;
   std::uint64_t braked_installs_ = 0;

@@ -59,6 +59,7 @@ Result<void> serve_files(TransferSocket& socket, const SnapshotSource& source) {
 
 struct SnapshotSenders::Transfer {
   std::string peer;
+  std::uint64_t peer_id = 0;
   SnapshotSource source;
   std::unique_ptr<TransferSocket> socket;
   std::thread thread;
@@ -109,6 +110,7 @@ void SnapshotSenders::serve(const Hello& hello, uv_stream_t* stream) {
   Transfer* transfer = owned.get();
   transfers_.push_back(std::move(owned));
   transfer->peer = hello.sender_address;
+  transfer->peer_id = hello.sender_id;
   transfer->source = std::move(*source);
   transfer->socket = std::move(*socket);
   log::info("raft: Sending snapshot", {{"to", transfer->peer}});
@@ -119,6 +121,14 @@ void SnapshotSenders::serve(const Hello& hello, uv_stream_t* stream) {
     transfer->socket->abort();
     post_([this, transfer, result] { end(transfer, result); });
   });
+}
+
+std::uint64_t SnapshotSenders::sent_bytes(std::uint64_t server_id) const {
+  std::uint64_t total = 0;
+  for (const auto& transfer : transfers_) {
+    if (transfer->peer_id == server_id) total += transfer->socket->sent_bytes();
+  }
+  return total;
 }
 
 void SnapshotSenders::end(Transfer* transfer, const Result<void>& result) {

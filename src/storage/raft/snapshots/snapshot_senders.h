@@ -41,6 +41,8 @@ class SnapshotSenders {
   Result<void> check(const Hello& hello);
   // Takes the stream of a hello that was found good.
   void serve(const Hello& hello, uv_stream_t* stream);
+  // Of the running transfers to this server.
+  std::uint64_t sent_bytes(std::uint64_t server_id) const;
 
   void stop();
   // Waits for the threads; behind stop().

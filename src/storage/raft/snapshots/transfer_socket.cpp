@@ -59,6 +59,7 @@ Result<void> TransferSocket::send(std::string_view bytes) {
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return connection_error(errno);
     bytes.remove_prefix(static_cast<std::size_t>(n));
+    sent_bytes_ += static_cast<std::uint64_t>(n);
   }
   return {};
 }

@@ -11,6 +11,7 @@
 // end. Whoever finds something wrong closes the connection.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -54,12 +55,14 @@ class TransferSocket {
 
   // Lets every call fail from now on. Any thread.
   void abort();
+  std::uint64_t sent_bytes() const { return sent_bytes_; }  // Any thread.
 
  private:
   // How many came before the end of the connection.
   Result<std::size_t> receive_some(char* bytes, std::size_t size);
 
   UniqueFd fd_;
+  std::atomic<std::uint64_t> sent_bytes_{0};
 };
 
 // Of the file's first `size_bytes` bytes, as many as there are.

@@ -9,8 +9,6 @@
 namespace dkron::raft {
 namespace {
 
-constexpr unsigned kKeepAliveSeconds = 15;
-
 template <class Handle>
 Handle* allocate() {
   auto* handle = static_cast<Handle*>(raft_malloc(sizeof(Handle)));
@@ -70,7 +68,6 @@ uv_stream_t* open_stream(uv_loop_t& loop, UniqueFd socket) {
 
 void tune_tcp(uv_tcp_t* stream) {
   uv_tcp_nodelay(stream, 1);
-  uv_tcp_keepalive(stream, 1, kKeepAliveSeconds);
 }
 
 void close_stream(uv_stream_t* stream, void (*done)(void*) noexcept, void* context) {

@@ -14,7 +14,7 @@ uv_tcp_t* make_tcp_stream(uv_loop_t& loop);
 // refuses.
 uv_stream_t* open_stream(uv_loop_t& loop, UniqueFd socket);
 
-// Sends small frames at once, and finds peers whose machine is gone.
+// Sends small frames at once. Whoever dials or accepts the connection detects a dead peer.
 void tune_tcp(uv_tcp_t* stream);
 
 // Closes the handle; then frees it and, when not null, calls `done(context)`.

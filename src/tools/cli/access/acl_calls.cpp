@@ -9,6 +9,7 @@
 #include "domain/auth/token.h"
 #include "domain/model/wire.h"
 #include "tools/cli/api_command.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/rpc_call.h"
 
 namespace dkron::cli {
@@ -17,9 +18,7 @@ namespace {
 namespace pro = ::types::v1;
 
 bool acl_uses_api(const Flags& flags) {
-  const char* variable = std::getenv("DKRON_API_ADDR");
-  return flags.has("api-addr") ||
-         (!flags.has("rpc-addr") && variable != nullptr && *variable != '\0');
+  return flags.has("api-addr") || (!flags.has("rpc-addr") && !api_address_variable().empty());
 }
 
 template <class Response>

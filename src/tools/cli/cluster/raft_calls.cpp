@@ -1,45 +1,34 @@
 #include "tools/cli/cluster/raft_calls.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
-#include <cstdlib>
 
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/rpc_call.h"
 
 namespace dkron::cli {
 namespace {
 
-bool is_variable_set(const char* name) {
-  const char* value = std::getenv(name);
-  return value != nullptr && *value != '\0';
-}
-
-// Also warns if the user may expect the API to be used although it is not.
 bool selects_api(const Flags& flags) {
-  if (flags.has("api-addr")) return true;
-  if (is_variable_set("DKRON_API_ADDR") && !is_variable_set("DKRON_RPC_ADDR") &&
-      !flags.has("rpc-addr")) {
-    std::fputs(
-        "warning: this command does not read DKRON_API_ADDR; to use the HTTP API, set "
-        "--api-addr\n",
-        stderr);
-  }
-  return false;
+  return flags.has("api-addr") || (!api_address_variable().empty() && !has_rpc_address(flags));
 }
 
 Result<ApiClient> open_raft_client(const Flags& flags) {
   log::configure({log::Level::Info, log::Format::Text, {}});
-  const bool uses_tls = flags.get("api-addr", kPlainOptions).find("https://") != std::string::npos;
+  ApiClient client = client_of(flags);
+  const bool uses_tls = std::ranges::any_of(
+      client.base_urls(), [](const std::string& url) { return url.starts_with("https://"); });
   for (const std::string flag : {"cert-file", "key-file", "trusted-ca-file"}) {
     if (flags.has(flag) && !uses_tls)
       return usage_error("--" + flag + " requires an --api-addr that starts with https://");
   }
-  return client_of(flags);
+  return client;
 }
 
 std::string shown_servers(const ApiClient& client) {
@@ -168,7 +157,7 @@ Result<std::string> request_leave(const Flags& flags, bool force) {
     log::info("Asking the node to leave the cluster", {{"server_addr", address}});
   };
   Result<void> left;
-  if (selects_api(flags)) {
+  if (flags.has("api-addr")) {
     DK_ASSIGN(const auto client, open_raft_client(flags));
     if (client.base_urls().size() > 1) {
       return usage_error(
@@ -178,6 +167,9 @@ Result<std::string> request_leave(const Flags& flags, bool force) {
     announce(shown_servers(client));
     left = send_cluster_change(client, "POST", "/v1/leave" + force_query(force));
   } else {
+    if (selects_api(flags))
+      std::fputs("warning: ignoring DKRON_API_ADDR: without an address, the local node leaves\n",
+                 stderr);
     left =
         call_node<void>(flags, "Leave", [&](rpc::Client& client, const std::string& to, auto done) {
           announce(to);

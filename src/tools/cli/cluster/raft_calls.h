@@ -1,7 +1,8 @@
 // The requests of `dkron raft` and `dkron leave`. Each goes to the HTTP API if --api-addr is given,
-// and otherwise to the RPC port of a node. All calls block.
+// or if DKRON_API_ADDR is the only address, and otherwise to the RPC port of a node. All calls
+// block.
 //
-// DKRON_API_ADDR does not select the API. A script that runs `dkron leave` to remove the local node
+// request_leave() ignores DKRON_API_ADDR. A script that runs `dkron leave` to remove the local node
 // must not remove another server because that variable is set for other commands.
 #pragma once
 

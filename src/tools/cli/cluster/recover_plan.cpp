@@ -3,7 +3,9 @@
 #include "coordination/recover/fence.h"
 #include "coordination/recover/report.h"
 #include "lib/base/file.h"
+#include "tools/cli/api_addresses.h"
 #include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/default_addresses.h"
 
 namespace dkron::cli {
 namespace {
@@ -47,7 +49,10 @@ std::span<const Option> apply_options() {
 }
 
 Result<int> plan_recovery(const Flags& flags) {
-  if (flags.positional.empty()) {
+  std::vector<std::string> sources = flags.positional;
+  if (const std::string variable = api_address_variable(); sources.empty() && !variable.empty())
+    sources = split_api_addresses(variable);
+  if (sources.empty()) {
     return usage_error("expected one report for each surviving server");
   }
   auto as_json = wants_json(flags, kPlanOptions);
@@ -56,7 +61,7 @@ Result<int> plan_recovery(const Flags& flags) {
   if (!options) return fail(options.error());
   std::vector<recover::Inspection> reports;
   recover::DataDirectories directories;
-  for (const std::string& where : flags.positional) {
+  for (const std::string& where : sources) {
     auto report = read_report(where, flags);
     if (!report) return failed(report.error());
     std::error_code error;

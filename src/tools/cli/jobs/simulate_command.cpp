@@ -12,6 +12,7 @@
 #include "lib/base/text/go_text.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/default_addresses.h"
 #include "tools/cli/jobs/simulate_input.h"
 #include "tools/cli/jobs/simulate_output.h"
 #include "tools/cli/progress_bar.h"
@@ -157,8 +158,7 @@ Result<void> read_scenario(const Flags& flags, SimulationResult* result) {
   if (!durations) return fail(durations.error());
   std::optional<ApiClient> cluster;
   if (!flags.has("file")) {
-    const char* address = std::getenv("DKRON_API_ADDR");
-    if (!flags.has("api-addr") && (address == nullptr || *address == '\0'))
+    if (!flags.has("api-addr") && api_address_variable().empty())
       return usage_error("name job files with -f, or a cluster with --api-addr");
     cluster = client_of(flags);
   }
