@@ -205,6 +205,7 @@ struct Status {
     std::uint64_t match_index = 0;  // Of its log, as acknowledged.
     bool is_catching_up = false;    // On its way to become a voter.
     Duration heard_at{0};           // Last, by the steady clock; zero: never.
+    bool is_stuck = false;          // It is behind, and has recently made no progress.
 
     bool operator==(const Follower&) const = default;
   };
@@ -216,6 +217,8 @@ struct Status {
   std::vector<std::uint64_t> silent;
   // Why the log cannot grow, or soon will not; empty if it can. See disk_watch.h.
   std::string disk_problem{};
+  // This server has been unable to commit, or to reach the leader's commit index, for some seconds.
+  bool cannot_commit = false;
 
   bool operator==(const Status&) const = default;
 };
