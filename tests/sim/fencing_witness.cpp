@@ -71,9 +71,9 @@ void FencingWitness::on_planned(const recover::Plan& plan) {
 
 void FencingWitness::on_order_accepted(const rpc::RecoveryOrder& order) {
   std::string followers;
-  for (const auto& [name, index] : order.followers)
-    followers += ", " + name + " at index " + std::to_string(index);
-  note(order.node_name + " accepts a plan at index " + std::to_string(order.last_index) +
+  for (const auto& [name, end] : order.followers)
+    followers += ", " + name + " at index " + std::to_string(end.index);
+  note(order.node_name + " accepts a plan at index " + std::to_string(order.log_end.index) +
        followers);
   accepted_[order.node_name] = {order, planned_.at(order.plan_id)};
 }
@@ -105,7 +105,7 @@ void FencingWitness::on_automatic_reset(const recover::Inspection& log, std::uin
   // A plan does not list a server that has been adopted and has received nothing yet.
   const recover::Inspection planned =
       plan.survivors.contains(name) ? plan.survivors.at(name).report : recover::Inspection();
-  if (log.last_index != named->second ||
+  if (log.last_index != named->second.index ||
       (log.last_index == planned.last_index && log.last_term != planned.last_term))
     fail(name + " is reset, but its log has changed since the plan");
   ++counts_["resets"];

@@ -44,10 +44,11 @@ store::Recovery record_of(const Order& order, const Report& report, Instant now)
   record.set_certain_index(report.certain_index);
   record.set_kept_index(report.kept_index);
   record.set_old_epoch(report.old_identity.recovery_epoch);
-  for (const auto& [name, last_index] : order.followers) {
+  for (const auto& [name, end] : order.followers) {
     auto& follower = *record.add_followers();
     follower.set_name(name);
-    follower.set_last_index(last_index);
+    follower.set_last_index(end.index);
+    follower.set_last_term(end.term);
   }
   for (const raft::Server& server : report.old_configuration) {
     if (server.is_voter) record.add_old_voters(server.node_name);

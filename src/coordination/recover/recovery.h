@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "coordination/recover/join_mark.h"
+#include "coordination/rpc/recovery_calls.h"
 #include "lib/base/clock.h"
 #include "lib/base/error.h"
 #include "lib/base/file.h"
@@ -53,7 +54,7 @@ struct Order {
 
   // Of an online recovery; see rpc::RecoveryOrder. A fence in the data directory is overruled too.
   std::optional<std::uint64_t> expected_last_index{};  // Conflict when the log ends elsewhere.
-  std::map<std::string, std::uint64_t> followers{};
+  std::map<std::string, rpc::LogEnd> followers{};
   std::uint64_t overruled_epoch = 0;
   std::vector<raft::Server> overruled_servers{};
 };

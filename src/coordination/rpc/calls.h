@@ -148,6 +148,8 @@ struct Standing {
   std::string gossip_address{};
   // The last recovery planned to reset the server that asked, and that server's log is unchanged.
   bool resets_asker = false;
+  // Of the entry at last_index; 0: unknown. A running server has its current term in last_term.
+  std::uint64_t log_term = 0;
 
   // The latest recovery epoch that this server knows of.
   std::uint64_t latest_epoch() const { return std::max(recovery_epoch, fenced_by); }

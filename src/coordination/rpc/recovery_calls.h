@@ -12,14 +12,24 @@
 
 namespace dkron::rpc {
 
+// The last entry of a log. A new leader may replace it with another one at the same index.
+struct LogEnd {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;  // 0: unknown, because release 1.0.0 does not send it.
+
+  bool is_of(const Standing& server) const {
+    return index == server.last_index && (term == 0 || term == server.log_term);
+  }
+};
+
 // Tells the chosen survivor to become a single-server cluster.
 struct RecoveryOrder {
   std::string plan_id{};
   // The survivor as the plan saw it. It refuses the order if any of these has changed.
   std::string node_name{};
   std::uint64_t recovery_epoch = 0;
-  std::uint64_t last_index = 0;
-  std::map<std::string, std::uint64_t> followers{};  // The other survivors and their last indexes.
+  LogEnd log_end{};
+  std::map<std::string, LogEnd> followers{};  // The other survivors.
   // For a recovery of fenced servers: the epoch that fenced them, and its servers.
   std::uint64_t overruled_epoch = 0;
   std::vector<raft::Server> overruled_servers{};

@@ -41,6 +41,7 @@ v1::ServerStanding to_message(const Standing& standing) {
   message.set_leader_address(standing.leader_address);
   message.set_gossip_address(standing.gossip_address);
   message.set_resets_asker(standing.resets_asker);
+  message.set_log_term(standing.log_term);
   return message;
 }
 
@@ -61,6 +62,7 @@ Standing to_standing(const v1::ServerStanding& message) {
   standing.leader_address = message.leader_address();
   standing.gossip_address = message.gossip_address();
   standing.resets_asker = message.resets_asker();
+  standing.log_term = message.log_term();
   return standing;
 }
 
@@ -69,11 +71,13 @@ v1::RecoverRequest to_message(const RecoveryOrder& order) {
   message.set_plan_id(order.plan_id);
   message.set_node_name(order.node_name);
   message.set_recovery_epoch(order.recovery_epoch);
-  message.set_last_index(order.last_index);
-  for (const auto& [name, last_index] : order.followers) {
+  message.set_last_index(order.log_end.index);
+  message.set_log_term(order.log_end.term);
+  for (const auto& [name, end] : order.followers) {
     auto& follower = *message.add_followers();
     follower.set_node_name(name);
-    follower.set_last_index(last_index);
+    follower.set_last_index(end.index);
+    follower.set_log_term(end.term);
   }
   message.set_overruled_epoch(order.overruled_epoch);
   add_servers(order.overruled_servers, message.mutable_overruled_servers());
@@ -87,9 +91,9 @@ RecoveryOrder to_order(const v1::RecoverRequest& message) {
   order.plan_id = message.plan_id();
   order.node_name = message.node_name();
   order.recovery_epoch = message.recovery_epoch();
-  order.last_index = message.last_index();
+  order.log_end = {message.last_index(), message.log_term()};
   for (const auto& follower : message.followers())
-    order.followers[follower.node_name()] = follower.last_index();
+    order.followers[follower.node_name()] = {follower.last_index(), follower.log_term()};
   order.overruled_epoch = message.overruled_epoch();
   order.overruled_servers = to_servers(message.overruled_servers());
   order.is_paused = message.is_paused();

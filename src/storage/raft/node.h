@@ -192,6 +192,7 @@ struct Status {
   std::uint64_t commit_index = 0;
   std::uint64_t applied_index = 0;
   std::uint64_t last_log_index = 0;
+  std::uint64_t last_log_term = 0;
   std::uint64_t last_snapshot_index = 0;
   std::uint64_t log_bytes = 0;  // Since the last snapshot.
   std::uint64_t entries_in_flight = 0;

@@ -12,7 +12,8 @@ namespace dkron::recover {
 bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server) {
   return server.recovery_epoch == recovery.old_epoch() &&
          std::ranges::any_of(recovery.followers(), [&server](const auto& follower) {
-           return follower.name() == server.node_name && follower.last_index() == server.last_index;
+           return follower.name() == server.node_name &&
+                  rpc::LogEnd{follower.last_index(), follower.last_term()}.is_of(server);
          });
 }
 
@@ -114,6 +115,7 @@ rpc::Standing EpochGuard::standing() const {
   if (!recoveries_.list().empty()) standing.digest = recoveries_.list().rbegin()->digest();
   standing.last_term = status.term;
   standing.last_index = status.last_log_index;
+  standing.log_term = status.last_log_term;
   standing.cluster_id = identity.cluster_id;
   standing.recovery_epoch = identity.recovery_epoch;
   standing.has_leader = status.has_leader;

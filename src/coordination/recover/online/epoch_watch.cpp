@@ -40,11 +40,12 @@ void EpochWatch::probe(const std::string& address) {
   const rpc::Standing own = services_.standing();
   if (own.cluster_id == 0 || address.empty() || address == own.address) return;
   if (open_.size() >= kOpenProbesLimit || !open_.insert(address).second) return;
+  const rpc::LogEnd end{own.last_index, own.log_term};
   services_.client.probe(address, own, kTimeout,
-                         [this, address, index = own.last_index](Result<rpc::Standing> response) {
+                         [this, address, end](Result<rpc::Standing> response) {
                            open_.erase(address);
                            // The response judged the log as it was when the request was sent.
-                           if (response && services_.standing().last_index != index)
+                           if (response && !end.is_of(services_.standing()))
                              response->resets_asker = false;
                            // It stays required, so that a server that is being fenced never counts
                            // as checked.

@@ -113,6 +113,11 @@ TEST_F(EpochWatchTest, only_a_planned_follower_with_an_unchanged_log_is_reset) {
   follower.set_last_index(40);
   own_.last_index = 40;
   EXPECT_TRUE(is_follower_of(recovery, own_));
+  follower.set_last_term(2);
+  own_.log_term = 3;
+  EXPECT_FALSE(is_follower_of(recovery, own_));
+  own_.log_term = 2;
+  EXPECT_TRUE(is_follower_of(recovery, own_));
   own_.last_index = 41;
   EXPECT_FALSE(is_follower_of(recovery, own_));
   rpc::Standing other = server("s2", 5);

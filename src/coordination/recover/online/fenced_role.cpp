@@ -23,6 +23,7 @@ FencedRole::FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc:
 
 rpc::Standing FencedRole::standing() const {
   rpc::Standing standing = own_;
+  standing.log_term = own_.last_term;
   standing.fenced_by = fence_.epoch;
   standing.servers = fence_.servers;
   return standing;

@@ -97,15 +97,16 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   rpc::RecoveryOrder& order = online.order;
   order.node_name = online.plan.chosen.node;
   order.recovery_epoch = online.plan.recovery_epoch;
-  order.last_index = online.plan.chosen.last_index;
+  order.log_end.index = online.plan.chosen.last_index;
   for (const rpc::Standing& server : survey.reachable) {
     if (server.cluster_id != online.plan.cluster_id ||
         server.recovery_epoch != order.recovery_epoch)
       continue;
     if (server.node_name == order.node_name) {
       online.chosen_address = server.address;
+      order.log_end.term = server.log_term;
     } else {
-      order.followers[server.node_name] = server.last_index;
+      order.followers[server.node_name] = {server.last_index, server.log_term};
     }
   }
   overrule_later_epoch(survey, &order);

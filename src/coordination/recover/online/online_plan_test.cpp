@@ -17,6 +17,7 @@ class OnlinePlanTest : public testing::Test {
     standing.address = name + ":6868";
     standing.cluster_id = 7;
     standing.last_index = last_index;
+    standing.log_term = 1;
     return standing;
   }
 
@@ -50,7 +51,8 @@ TEST_F(OnlinePlanTest, chooses_the_longest_log_whichever_survivor_is_asked) {
   const auto plan = plan_for({{server("s1", 10), server("s2", 12)}, {}});
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->chosen_address, "s2:6868");
-  EXPECT_EQ(plan->order.followers, (std::map<std::string, std::uint64_t>{{"s1", 10}}));
+  ASSERT_EQ(plan->order.followers.size(), 1U);
+  EXPECT_EQ(plan->order.followers.at("s1").index, 10U);
   EXPECT_THAT(to_json(*plan), testing::HasSubstr("\"stale_seconds\":45"));
   EXPECT_EQ(plan_for({{server("s2", 12), server("s1", 10)}, {}}, 2'000)->plan.id, plan->plan.id);
   EXPECT_NE(plan_for({{server("s2", 12)}, {}})->plan.id, plan->plan.id);
@@ -98,6 +100,9 @@ TEST_F(OnlinePlanTest, the_chosen_server_refuses_an_order_when_it_has_changed) {
   EXPECT_FALSE(check_order(order, server("s2")));
   rpc::Standing changed = server("s1");
   changed.has_leader = true;
+  EXPECT_FALSE(check_order(order, changed));
+  changed = server("s1");
+  changed.log_term = 2;
   EXPECT_FALSE(check_order(order, changed));
   changed = server("s1");
   changed.fenced_by = 99;

@@ -39,7 +39,7 @@ Result<void> check_order(const rpc::RecoveryOrder& order, const rpc::Standing& o
                                          " has a leader again, so there is nothing to recover");
   }
   if (order.node_name == own.node_name && order.recovery_epoch == own.recovery_epoch &&
-      order.last_index == own.last_index && order.overruled_epoch >= own.fenced_by)
+      order.log_end.is_of(own) && order.overruled_epoch >= own.fenced_by)
     return {};
   return fail(ErrorCode::Conflict, "recovery refused: " + order.node_name +
                                        " has changed since the plan was made. Make a new plan");

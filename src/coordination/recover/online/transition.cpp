@@ -58,7 +58,7 @@ Order order_for(const rpc::RecoveryOrder& request, const Path& data,
   order.by = request.by;
   order.peers = {{raft::server_id(request.node_name), request.node_name, rpc_address, true}};
   order.is_paused = request.is_paused;
-  order.expected_last_index = request.last_index;
+  order.expected_last_index = request.log_end.index;
   order.followers = request.followers;
   order.overruled_epoch = request.overruled_epoch;
   order.overruled_servers = request.overruled_servers;

@@ -107,6 +107,10 @@ Status Core::read_status() const {
   now.commit_index = raft_commit_index(&raft);
   now.applied_index = raft_last_applied(&raft);
   now.last_log_index = raft_last_index(&raft);
+  const auto& trail = raft.trail;  // A ring with one record for each term in the log.
+  now.last_log_term = trail.front == trail.back
+                          ? trail.snapshot.term
+                          : trail.records[(trail.back + trail.size - 1) % trail.size].term;
   now.last_snapshot_index = snapshots_.last_index();
   now.log_bytes = snapshots_.bytes_since_last();
   now.entries_in_flight = in_flight_.size();
