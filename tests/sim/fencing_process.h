@@ -66,8 +66,8 @@ class FencingProcess : protected rpc::RecoveryClient {
   void recover(const std::string& address, const rpc::RecoveryOrder& order,
                rpc::OnDone done) override;
   // The simulated operator compares no jobs, and sends a rejoin to the fenced server itself.
-  void list_jobs(const std::string&, std::string, rpc::OnJobPage) override {
-    world_.witness.fail("unexpected ListJobs call");
+  void list_objects(const std::string&, std::string, rpc::OnObjectPage) override {
+    world_.witness.fail("unexpected ListObjects call");
   }
   void rejoin(const std::string&, std::string, rpc::OnDone) override {
     world_.witness.fail("unexpected Rejoin call");

@@ -1,5 +1,6 @@
 #include "agent/recovery/server_recovery.h"
 
+#include <memory>
 #include <utility>
 
 #include "coordination/cluster/survey_targets.h"
@@ -38,6 +39,24 @@ recover::EpochGuard::Services guard_services(const ServerRecovery::Services& ser
   };
 }
 
+// A server that has just crashed is listed as alive for many seconds, so it must prove that it is.
+void ping_servers(Core& core, std::vector<std::string> names,
+                  const std::function<void(std::vector<std::string>)>& done) {
+  std::erase_if(names, [&core](const auto& name) { return !core.peers().is_alive_server(name); });
+  if (names.empty()) return done({});
+  const auto responded = std::make_shared<std::set<std::string>>();
+  gossip::QueryOptions options;
+  options.timeout = recover::kSurveyShortTimeout;
+  options.wants_ack = true;
+  gossip::QueryHandlers handlers;
+  handlers.on_ack = [responded](const std::string& name) { responded->insert(name); };
+  handlers.on_done = [responded, names, done]() mutable {
+    std::erase_if(names, [&](const auto& name) { return !responded->contains(name); });
+    done(names);
+  };
+  if (!core.membership().serf().send_query("_serf_ping", "", options, handlers)) done(names);
+}
+
 }  // namespace
 
 recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store& store,
@@ -64,7 +83,8 @@ recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store
           .is_stopping = daemon.is_stopping,
           .halt = halt,
           .close_api = daemon.close_api,
-          .replace_daemon = replace};
+          .replace_daemon = replace,
+          .secret_keys = [&core] { return core.security().secrets().vault().keys().ids(); }};
 }
 
 ServerRecovery::ServerRecovery(const Services& services)
@@ -76,7 +96,8 @@ ServerRecovery::ServerRecovery(const Services& services)
                 return cluster::survey_targets(core.peers(), guard,
                                                core.membership().refused_servers());
               },
-              [this] { return guard.fenced_servers(); }}) {}
+              [this] { return guard.fenced_servers(); },
+              std::bind_front(ping_servers, std::ref(services.core))}) {}
 
 std::set<std::string> ServerRecovery::lost_servers(const Core& core) const {
   const bool is_online = std::holds_alternative<rpc::RecoveryOrder>(core.options().transition);

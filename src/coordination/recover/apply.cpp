@@ -8,6 +8,7 @@
 
 #include "core/state/views.h"
 #include "lib/base/host_name.h"
+#include "lib/base/try.h"
 #include "storage/raft/identity.h"
 #include "storage/store/offline.h"
 
@@ -69,6 +70,10 @@ Result<void> count_state(const Path& data, Applied* applied) {
 
 Result<void> prepare_to_lead(const Plan& plan, const Path& data, const ApplyOptions& options,
                              const Clock& clock, Applied* applied) {
+  if (!options.is_paused) {
+    DK_TRY(check_not_outdated(plan.valid_until, clock.wall()));
+    applied->start_by = plan.valid_until;
+  }
   Order order;
   order.data_directory = data;
   order.node_name = plan.chosen.node;

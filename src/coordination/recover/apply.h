@@ -30,6 +30,7 @@ struct Applied {
   std::uint64_t jobs = 0;
   std::uint64_t open_runs = 0;
   Path backup;  // Empty in a trial.
+  Instant start_by;  // For the runs that the plan promised; zero: any time.
 };
 
 // Conflict: the directory is in use, or changed since the plan was made. InvalidArgument: the plan

@@ -100,6 +100,11 @@ std::string describe_effects(const Plan& plan, bool is_online) {
   text += "Chosen:        " + chosen.node + ", the most up-to-date survivor (term " +
           std::to_string(chosen.last_term) + ", index " + std::to_string(chosen.last_index) + ")\n";
   text += staleness_of(plan);
+  if (!plan.valid_until.is_zero()) {
+    text += "Valid until:   " + format_rfc3339(plan.valid_until) + " (for " +
+            format_duration(plan.valid_until - plan.made_at.floor_seconds()) +
+            "). After that, a due run could be missed.\n";
+  }
   if (!chosen.mends.empty()) text += "Repairs:       " + chosen.mends + "\n";
   for (const Plan::Other& other : plan.others) {
     text += "Will be reset: " + other.node + ", which " +
@@ -112,12 +117,15 @@ std::string describe_effects(const Plan& plan, bool is_online) {
   text += "\nWhat will be kept:\n  all entries up to index " +
           std::to_string(std::min(chosen.certain_index, chosen.kept_index)) +
           ", which are known to be committed\n";
+  if (!plan.outlook.objects.empty()) text += "  " + describe_objects(plan.outlook) + "\n";
   if (!plan.forced.empty()) {
     text += "What will be applied but is not known to be committed" +
             std::string(is_online ? "" : " (use --drop-uncertain to discard it)") + ":\n" +
             lines_of(plan.forced);
   }
-  return text + losses_of(plan) + describe(plan.outlook, plan.lost);
+  text += losses_of(plan) + describe(plan.outlook, plan.lost, plan.made_at);
+  for (const std::string& warning : plan.warnings) text += "WARNING: " + warning + "\n";
+  return text;
 }
 
 std::string describe(const Plan& plan, const std::string& plan_file,

@@ -82,6 +82,8 @@ struct Inspection {
 
   std::uint64_t fenced_by = 0;  // The recovery epoch that fenced the server; 0: none.
   Outlook outlook;              // Set by the functions of full_report.h.
+  // The IDs of the keys in the server's secrets-key-file, if they are known.
+  std::optional<std::vector<std::string>> secret_keys;
 };
 
 inline constexpr std::size_t kToldEntries = 1'000;

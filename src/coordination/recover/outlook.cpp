@@ -4,7 +4,11 @@
 #include <set>
 
 #include "coordination/recover/json_members.h"
+#include "core/scheduler/plan.h"
+#include "core/state/subject.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::recover {
 namespace {
@@ -24,10 +28,141 @@ runner::DueJob read_due_job(Members* fields) {
   return job;
 }
 
-std::string describe_due_jobs(const Outlook& outlook) {
+// Zero if the job's only run is a queued one, which does not expire.
+Instant find_deadline(const model::Job& job, Instant now) {
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  if (!schedule || job.next.is_zero() || job.next > now) return {};
+  const model::MissedRuns missed = job.missed();
+  const scheduler::Step launch =
+      scheduler::plan({*schedule, missed, job.next, now, job.expires_at}).back();
+  if (!launch.is_launch) return {};
+  Duration window = std::max(missed.window, scheduler::kOnTime);
+  if (schedule->kind() == cron::Schedule::Kind::After) window = schedule->grace();
+  if (missed.policy == model::MissedPolicy::Skip) window = std::min(window, scheduler::kOnTime);
+  Instant horizon = now + kLongestValidity;
+  if (!job.expires_at.is_zero()) horizon = std::min(horizon, job.expires_at);
+  // A job that runs only its latest time keeps that run while a newer time arrives in each window.
+  Instant time = launch.first;
+  while (missed.policy != model::MissedPolicy::All && time < horizon) {
+    const Instant newer = scheduler::newest_due(*schedule, time, std::min(time + window, horizon));
+    if (newer == time) break;
+    time = newer;
+  }
+  return (time + window).floor_seconds();
+}
+
+Result<void> read_deadlines(const store::Reader& state, Instant now, Outlook* outlook) {
+  for (const runner::DueJob& due : outlook->due_jobs) {
+    DK_ASSIGN(const auto job, state::find_job(state, due.name));
+    const Instant deadline = job && will_run(due) ? find_deadline(*job, now) : Instant();
+    if (!deadline.is_zero()) outlook->deadlines[due.name] = deadline;
+  }
+  return {};
+}
+
+Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
+  const auto add = [outlook](const std::string& job, const char* kind) {
+    if (++outlook->pending_total <= kOutlookJobsLimit) outlook->pending.push_back({job, kind});
+  };
+  DK_ASSIGN(const auto work, state::list_open_work(state));
+  outlook->is_paused = work.scheduler.has_pause();
+  for (const store::FollowUp& follow_up : work.follow_ups) {
+    for (const std::string& job : follow_up.children())
+      add(job, job == follow_up.job_name() ? "queued run" : "child run");
+  }
+  std::set<std::uint64_t> retrying;
+  for (const store::OpenGroup& group : work.groups) {
+    if (std::ranges::count(group.targets(), store::Target::RETRY_PENDING, &store::Target::phase) >
+        0)
+      retrying.insert(group.uid());
+  }
+  return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
+    if (job.is_queued()) add(job.name(), "queued run");
+    if (retrying.contains(job.uid())) add(job.name(), "retry");
+    return true;
+  });
+}
+
+Result<void> count_objects(const store::Reader& state, Outlook* outlook) {
+  for (const state::RowKind* kind : state::object_kinds())
+    outlook->objects[std::string(kind->json_name)] = 0;
+  return state::visit_objects(state, "", [outlook](std::string_view key, std::string_view value) {
+    ++outlook->objects[std::string(state::find_row_kind(key)->json_name)];
+    state::count_secret(key, value, &outlook->secrets);
+    return true;
+  });
+}
+
+std::map<std::string, std::uint64_t> read_counts(Members* fields, std::string_view name) {
+  std::map<std::string, std::uint64_t> counts;
+  Members numbers(fields->value(name));
+  if (const json::object* object = fields->value(name).if_object()) {
+    for (const auto& field : *object) counts[field.key()] = numbers.number(field.key());
+  }
+  fields->take_error(numbers);
+  return counts;
+}
+
+// The reports of release 1.0.0 lack these fields.
+void read_later_fields(Members* fields, Outlook* outlook) {
+  if (fields->value("objects").is_null()) return;
+  for (const json::value& element : fields->list("deadlines")) {
+    Members entry(element);
+    outlook->deadlines[entry.text("job")] = parse_rfc3339(entry.text("at")).value_or(Instant());
+    fields->take_error(entry);
+  }
+  for (const json::value& element : fields->list("pending")) {
+    Members entry(element);
+    outlook->pending.push_back({entry.text("job"), entry.text("kind")});
+    fields->take_error(entry);
+  }
+  outlook->pending_total = fields->number("pending_total");
+  outlook->is_paused = fields->flag("paused");
+  outlook->objects = read_counts(fields, "objects");
+  outlook->secrets = read_counts(fields, "secrets_by_key");
+}
+
+bool can_promise(Instant deadline, Instant now) {
+  return deadline >= now + kShortestValidity + kRecoveryTime;
+}
+
+std::string limited_lines(std::vector<std::string> lines, std::uint64_t total) {
+  lines.resize(std::min(lines.size(), runner::kDueJobLinesLimit));
+  if (total > lines.size())
+    lines.push_back("and " + std::to_string(total - lines.size()) + " more");
+  return joined(lines, "", [](const std::string& line) { return "  " + line + "\n"; });
+}
+
+std::string describe_uncertain_job(const runner::DueJob& job, Instant deadline) {
+  return job.name + (job.is_one_off ? " (one-off)" : "") + ": may run " +
+         (job.runs == 1 ? "once" : "up to " + std::to_string(job.runs) + " times") +
+         "; a run is missed unless the scheduler starts by " + format_rfc3339(deadline);
+}
+
+std::string describe_pending(const Outlook& outlook) {
+  if (outlook.pending.empty()) return {};
+  std::vector<std::string> lines;
+  lines.reserve(outlook.pending.size());
+  for (const Outlook::Pending& run : outlook.pending) lines.push_back(run.job + ": " + run.kind);
+  return "Pending runs, which start unless a reachable node has run them (--paused holds them):\n" +
+         limited_lines(lines, outlook.pending_total);
+}
+
+std::string describe_due_jobs(const Outlook& outlook, Instant now) {
+  if (outlook.is_paused) return "Jobs that will run at once:\n  none; the scheduler is paused\n";
   if (outlook.due_jobs.empty()) return "Jobs that will run at once:\n  none are due\n";
+  std::vector<runner::DueJob> certain;
+  std::vector<std::string> uncertain;
+  for (const runner::DueJob& job : outlook.due_jobs) {
+    const auto deadline = outlook.deadlines.find(job.name);
+    if (deadline == outlook.deadlines.end() || can_promise(deadline->second, now)) {
+      certain.push_back(job);
+    } else {
+      uncertain.push_back(describe_uncertain_job(job, deadline->second));
+    }
+  }
   std::string text = "Jobs that are due, and what happens to them at once:\n" +
-                     runner::due_jobs_text(outlook.due_jobs);
+                     limited_lines(uncertain, uncertain.size()) + runner::due_jobs_text(certain);
   if (outlook.due_total > outlook.due_jobs.size())
     text += "  (" + std::to_string(outlook.due_total) + " jobs are due in total)\n";
   if (!will_run(outlook.due_jobs.front())) return text;
@@ -43,15 +178,8 @@ std::string describe_interrupted(const Outlook& outlook, const std::vector<raft:
     if (busy != outlook.busy_jobs.end()) jobs.insert(busy->second.begin(), busy->second.end());
   }
   if (jobs.empty()) return {};
-  std::string text =
-      "Jobs that were running on a lost server (those with retries might run a second time):\n";
-  std::size_t shown = 0;
-  for (const std::string& job : jobs) {
-    if (shown++ < runner::kDueJobLinesLimit) text += "  " + job + "\n";
-  }
-  if (shown > runner::kDueJobLinesLimit)
-    text += "  and " + std::to_string(shown - runner::kDueJobLinesLimit) + " more\n";
-  return text;
+  return "Jobs that were running on a lost server (those with retries might run a second time):\n" +
+         limited_lines({jobs.begin(), jobs.end()}, jobs.size());
 }
 
 }  // namespace
@@ -73,6 +201,9 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
     names.resize(std::min(names.size(), kOutlookJobsLimit));
     if (!names.empty()) outlook.busy_jobs[server.node_name] = std::move(names);
   }
+  DK_TRY(read_pending(state, &outlook));
+  DK_TRY(count_objects(state, &outlook));
+  if (!outlook.is_paused) DK_TRY(read_deadlines(state, now, &outlook));
   return outlook;
 }
 
@@ -82,9 +213,20 @@ json::value to_value(const Outlook& outlook) {
   for (const auto& [server, jobs] : outlook.busy_jobs) {
     for (const std::string& job : jobs) running.push_back({{"job", job}, {"node", server}});
   }
+  json::array deadlines, pending;
+  for (const auto& [job, deadline] : outlook.deadlines)
+    deadlines.push_back({{"job", job}, {"at", format_rfc3339(deadline)}});
+  for (const Outlook::Pending& run : outlook.pending)
+    pending.push_back({{"job", run.job}, {"kind", run.kind}});
   return {{"due_jobs", parse_json(runner::due_jobs_json(outlook.due_jobs)).value_or(nullptr)},
           {"due_total", outlook.due_total},
-          {"running", std::move(running)}};
+          {"running", std::move(running)},
+          {"deadlines", std::move(deadlines)},
+          {"pending", std::move(pending)},
+          {"pending_total", outlook.pending_total},
+          {"paused", outlook.is_paused},
+          {"objects", json::value_from(outlook.objects)},
+          {"secrets_by_key", json::value_from(outlook.secrets)}};
 }
 
 Result<Outlook> parse_outlook(const json::value& value) {
@@ -101,12 +243,39 @@ Result<Outlook> parse_outlook(const json::value& value) {
     outlook.busy_jobs[run.text("node")].push_back(run.text("job"));
     fields.take_error(run);
   }
+  read_later_fields(&fields, &outlook);
   if (auto read = fields.result(); !read) return fail(read.error());
   return outlook;
 }
 
-std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost) {
-  if (outlook.is_known) return describe_due_jobs(outlook) + describe_interrupted(outlook, lost);
+Instant valid_until(const Outlook& outlook, Instant now) {
+  Instant first;
+  for (const auto& [job, deadline] : outlook.deadlines) {
+    if (can_promise(deadline, now) && (first.is_zero() || deadline < first)) first = deadline;
+  }
+  return first.is_zero() ? first
+                         : std::min(first - kRecoveryTime, now + kLongestValidity).floor_seconds();
+}
+
+Result<void> check_not_outdated(Instant valid_until, Instant now) {
+  if (valid_until.is_zero() || now <= valid_until) return {};
+  return fail(ErrorCode::Conflict,
+              "recovery refused: the plan is outdated. It was valid until " +
+                  format_rfc3339(valid_until) +
+                  ", and a run that it promised could now be missed. Make a new plan, or recover "
+                  "with --paused");
+}
+
+std::string describe_objects(const Outlook& outlook) {
+  return joined(outlook.objects, ", ",
+                [](const auto& kind) { return kind.first + ": " + std::to_string(kind.second); });
+}
+
+std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now) {
+  if (outlook.is_known) {
+    return describe_due_jobs(outlook, now) + describe_pending(outlook) +
+           describe_interrupted(outlook, lost);
+  }
   return "Jobs that will run at once:\n  unknown; to check them first, recover with --paused\n";
 }
 

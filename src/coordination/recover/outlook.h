@@ -1,4 +1,4 @@
-// Outlook: the runs that start when a cluster is recovered from a survivor's state.
+// Outlook: what a survivor's state holds, and the runs that start when it is recovered.
 //
 // The lost servers may have launched the same runs without the survivor learning of it, so a plan
 // lists them before the operator confirms.
@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/runner/due_jobs.h"
+#include "core/state/secrets/secret_rows.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
 #include "storage/raft/node.h"
@@ -21,12 +22,30 @@ namespace dkron::recover {
 
 // Of each list of jobs.
 inline constexpr std::size_t kOutlookJobsLimit = 1'000;
+// From the confirmation of a plan until the scheduler starts.
+inline constexpr Duration kRecoveryTime = seconds(10);
+// A plan does not promise a run that would leave the operator less time than this to confirm.
+// Otherwise, every plan of a busy cluster would be outdated before it is read.
+inline constexpr Duration kShortestValidity = seconds(20);
+// Schedules are followed this far ahead.
+inline constexpr Duration kLongestValidity = hours(1);
 
 struct Outlook {
   bool is_known = false;  // False if the state could not be read, or the report is an older one.
   std::vector<runner::DueJob> due_jobs{};  // Those that will run come first.
   std::uint64_t due_total = 0;
   std::map<std::string, std::vector<std::string>> busy_jobs{};  // With unfinished runs, by server.
+  // By due job: if the scheduler starts later than this, the job may get fewer runs.
+  std::map<std::string, Instant> deadlines{};
+  struct Pending {
+    std::string job;
+    std::string kind;  // "child run", "queued run" or "retry".
+  };
+  std::vector<Pending> pending{};
+  std::uint64_t pending_total = 0;
+  bool is_paused = false;
+  std::map<std::string, std::uint64_t> objects{};  // How many, by state::RowKind::json_name.
+  state::SecretsByKey secrets{};
 };
 
 // Reads every job, and so blocks on the disk.
@@ -37,7 +56,14 @@ boost::json::value to_value(const Outlook& outlook);
 // Null gives an outlook that is not known.
 Result<Outlook> parse_outlook(const boost::json::value& value);
 
+// The last moment to confirm a plan that is made `now`; zero if none of its promises can expire.
+Instant valid_until(const Outlook& outlook, Instant now);
+// Conflict if that moment has passed.
+Result<void> check_not_outdated(Instant valid_until, Instant now);
+
+// "calendars: 0, jobs: 3, ...". Empty if it is not known.
+std::string describe_objects(const Outlook& outlook);
 // For the operator. `lost` are the servers that the recovery excludes.
-std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost);
+std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now);
 
 }  // namespace dkron::recover

@@ -45,6 +45,42 @@ const std::string& damage_of(const Inspection& report) {
   return report.damage.empty() ? report.state_problem : report.damage;
 }
 
+// All of the secrets if the server's keys are not known.
+std::string undecryptable_of(const Inspection& report, const state::SecretsByKey& secrets) {
+  return state::describe_undecryptable(secrets,
+                                       report.secret_keys.value_or(std::vector<std::string>()));
+}
+
+// Among the survivors with the best log, one that can decrypt the secrets comes first. They may
+// have applied different parts of that log, so each is judged by the secrets that any has.
+void prefer_key_holder(std::vector<Inspection>* usable) {
+  const auto end = std::ranges::find_if(*usable, [&best = usable->front()](const auto& report) {
+    return report.last_term != best.last_term || report.last_index != best.last_index;
+  });
+  state::SecretsByKey secrets;
+  for (auto report = usable->begin(); report != end; ++report)
+    secrets.insert(report->outlook.secrets.begin(), report->outlook.secrets.end());
+  std::ranges::stable_sort(usable->begin(), end, {}, [&secrets](const Inspection& report) {
+    return undecryptable_of(report, secrets).empty() ? 0 : report.secret_keys ? 2 : 1;
+  });
+}
+
+std::vector<std::string> warnings_about(const Inspection& chosen) {
+  std::vector<std::string> warnings;
+  if (const auto secrets = undecryptable_of(chosen, chosen.outlook.secrets); !secrets.empty()) {
+    warnings.push_back(chosen.node_name + (chosen.secret_keys ? " cannot" : " may be unable to") +
+                       " decrypt " + secrets +
+                       ". Jobs that use them fail unless its secrets-key-file has the key.");
+  }
+  const auto tokens = chosen.outlook.objects.find("tokens");
+  if (tokens != chosen.outlook.objects.end() && tokens->second > 0) {
+    warnings.emplace_back(
+        "Tokens that only the lost servers revoked are valid again, until one of those servers "
+        "returns. Check the tokens after the recovery.");
+  }
+  return warnings;
+}
+
 // Of two that hold the same, the one to which nothing happened.
 bool is_better(const Inspection& a, const Inspection& b) {
   const bool is_same = a.last_term == b.last_term && a.last_index == b.last_index;
@@ -275,6 +311,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   if (auto lost = check_quorum_lost(*sorted); !lost && !options.despite_quorum && fenced_by == 0) {
     return fail(lost.error());
   }
+  prefer_key_holder(&sorted->usable);
   const Inspection& best = sorted->usable.front();
   const std::uint64_t certain = certain_of(*sorted);
   if (certain > best.last_index && !options.up_to) {
@@ -313,6 +350,8 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   }
   plan.id = id_of(plan);
   plan.outlook = best.outlook;
+  plan.valid_until = valid_until(best.outlook, now);
+  plan.warnings = warnings_about(best);
   plan.overruled_epoch = fenced_by;
   return plan;
 }
@@ -321,6 +360,8 @@ std::string to_json(const Plan& plan) {
   json::object object = to_object(plan);
   object["id"] = plan.id;
   object["outlook"] = to_value(plan.outlook);
+  if (!plan.valid_until.is_zero()) object["valid_until"] = format_rfc3339(plan.valid_until);
+  object["warnings"] = json::value_from(plan.warnings);
   object["overruled_epoch"] = std::to_string(plan.overruled_epoch);
   return json::serialize(object);
 }
@@ -344,6 +385,8 @@ Result<Plan> parse_plan(std::string_view text) {
   plan.forced = read_entries(&members, "forced");
   plan.dropped = read_entries(&members, "dropped");
   plan.id = members.text("id");
+  if (!members.value("valid_until").is_null())
+    plan.valid_until = parse_rfc3339(members.text("valid_until")).value_or(plan.made_at);
   if (auto read = members.result(); !read) return fail(read.error());
   if (plan.id != id_of(plan))
     return no(

@@ -65,9 +65,12 @@ struct Plan {
   std::vector<raft::Server> lost;  // Voters of whom there is no report.
   std::vector<ToldEntry> forced;   // Take effect although nobody knows that they were committed.
   std::vector<ToldEntry> dropped;  // Behind kept_index.
+  // Zero: it does not expire. It is not part of the id, which earlier releases check too.
+  Instant valid_until;
 
   // For the operator. They are not part of the id, and parse_plan() does not restore them.
   Outlook outlook;
+  std::vector<std::string> warnings;
   std::uint64_t overruled_epoch = 0;  // That fenced the survivors; 0: they are not fenced.
 };
 

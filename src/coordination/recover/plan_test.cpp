@@ -259,5 +259,21 @@ TEST(Report, comes_back_from_its_file) {
   EXPECT_FALSE(parse_report("null"));
 }
 
+TEST(Plan, prefers_an_equal_survivor_that_can_decrypt_the_secrets) {
+  std::vector reports{report("a", {{1, 100}}, 98), report("b", {{1, 100}}, 98)};
+  for (Inspection& one : reports) {
+    one.outlook = {.is_known = true, .secrets = {{"key-of-b", 2}}};
+    one.secret_keys = std::vector{"key-of-" + one.node_name};
+    one = parse_report(to_json(one)).value();
+  }
+  Plan plan = make_plan(reports, despite_quorum(), kNow).value();
+  EXPECT_EQ(plan.chosen.node, "b");
+  EXPECT_TRUE(plan.warnings.empty());
+  ++reports[0].last_index;
+  plan = make_plan(reports, despite_quorum(), kNow).value();
+  EXPECT_NE(describe(plan, "").find("WARNING: a cannot decrypt 2 secrets (key key-of-b)"),
+            std::string::npos);
+}
+
 }  // namespace
 }  // namespace dkron::recover

@@ -87,6 +87,7 @@ std::string to_json(const Inspection& found) {
   object["digest"] = found.digest;
   object["fenced_by"] = std::to_string(found.fenced_by);
   object["outlook"] = to_value(found.outlook);
+  if (found.secret_keys) object["secret_keys"] = json::value_from(*found.secret_keys);
   return json::serialize(object);
 }
 
@@ -126,6 +127,8 @@ Result<Inspection> parse_report(std::string_view text) {
   auto outlook = parse_outlook(members.value("outlook"));
   if (!outlook) return fail(outlook.error());
   found.outlook = std::move(*outlook);
+  if (auto keys = json::try_value_to<std::vector<std::string>>(members.value("secret_keys")))
+    found.secret_keys = std::move(*keys);
   if (auto read = members.result(); !read) return fail(read.error());
   return found;
 }

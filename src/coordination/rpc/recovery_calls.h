@@ -37,14 +37,16 @@ struct RecoveryOrder {
   std::string by{};
 };
 
-struct JobPage {
-  std::vector<model::Job> jobs;
-  std::string next;  // The name to continue from; empty after the last page.
+// The stored rows of the objects that users manage (state/subject.h).
+struct ObjectPage {
+  std::map<std::string, std::string> rows{};
+  std::string next{};          // The key to continue from; empty after the last page.
+  bool has_only_jobs = false;  // The server runs release 1.0.0.
 };
 
 using OnStandings = std::function<void(std::vector<Standing>)>;
 using OnReport = std::function<void(Result<std::string>)>;
-using OnJobPage = std::function<void(Result<JobPage>)>;
+using OnObjectPage = std::function<void(Result<ObjectPage>)>;
 
 class RecoveryService {
  public:
@@ -53,8 +55,8 @@ class RecoveryService {
   virtual void inspect(OnReport done) = 0;
   // Responds when the server has accepted the order, before it carries it out.
   virtual void recover(RecoveryOrder order, OnDone done) = 0;
-  // This server's jobs in the order of their names, starting with `from`.
-  virtual void list_jobs(std::string from, OnJobPage done) = 0;
+  // This server's objects in the order of their keys, starting with `from`.
+  virtual void list_objects(std::string from, OnObjectPage done) = 0;
   // Tells a fenced server to back up its data and join the cluster that fenced it.
   virtual void rejoin(std::string node_name, OnDone done) = 0;
 };
@@ -71,7 +73,7 @@ class RecoveryClient {
                       std::function<void(Result<std::vector<Standing>>)> done) = 0;
   virtual void inspect(const std::string& address, OnReport done) = 0;
   virtual void recover(const std::string& address, const RecoveryOrder& order, OnDone done) = 0;
-  virtual void list_jobs(const std::string& address, std::string from, OnJobPage done) = 0;
+  virtual void list_objects(const std::string& address, std::string from, OnObjectPage done) = 0;
   virtual void rejoin(const std::string& address, std::string node_name, OnDone done) = 0;
 };
 

@@ -5,6 +5,7 @@
 
 #include "core/archive/pages.h"
 #include "core/state/check.h"
+#include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
@@ -41,7 +42,10 @@ class Replay {
 
   template <class Message>
   Result<std::string> apply(Kind kind, const Message& message) {
-    const raft::Command command = state::make_command(kind, message);
+    return apply(state::make_command(kind, message));
+  }
+
+  Result<std::string> apply(const raft::Command& command) {
     const raft::CommandView view{command.kind, command.version, 0, command.payload};
     DK_ASSIGN(auto outcomes,
               machine_->apply(std::max(machine_->applied_index(), begin_) + 1, {&view, 1}));
@@ -151,7 +155,7 @@ Result<store::SetClusterVersionCommand> read_archived_version(const Path& archiv
 }
 
 Result<void> fill(const Path& archive, const Path& directory, const raft::Identity& identity,
-                  Instant now, Jobs jobs) {
+                  Instant now, Jobs jobs, const std::optional<std::string>& paused_by) {
   DK_ASSIGN(auto replay, Replay::open(directory / "store"));
   DK_ASSIGN(const auto pages, Pages::open(archive));
   replay->begin_behind(pages.meta().index);
@@ -162,6 +166,7 @@ Result<void> fill(const Path& archive, const Path& directory, const raft::Identi
   DK_TRY(replay->apply(Kind::SetClusterVersion, version));
   DK_TRY(replay->restore(archive, now));
   DK_TRY(jobs == Jobs::Disabled ? replay->disable_jobs(now) : Result<void>());
+  if (paused_by) DK_TRY(replay->apply(state::make_pause_command(now, *paused_by)));
   DK_ASSIGN(const auto snapshot, replay->snapshot(identity.node_name));
   DK_TRY(raft::write_fresh_log(directory / "raft", kTerm, snapshot));
   return raft::write_identity(directory / "raft", {identity, false});
@@ -170,10 +175,11 @@ Result<void> fill(const Path& archive, const Path& directory, const raft::Identi
 }  // namespace
 
 Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
-                                   const std::string& node_name, const Clock& clock, Jobs jobs) {
+                                   const std::string& node_name, const Clock& clock, Jobs jobs,
+                                   const std::optional<std::string>& paused_by) {
   DK_TRY(make_directories(directory));
   const raft::Identity identity = raft::new_identity(node_name, 0);
-  DK_TRY(fill(archive, directory, identity, clock.wall(), jobs));
+  DK_TRY(fill(archive, directory, identity, clock.wall(), jobs, paused_by));
   return identity.cluster_id;
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/archive/archive.h"
@@ -16,7 +17,9 @@ namespace dkron::archive {
 enum class Jobs { AsTheyWere, Disabled };
 
 // Fills a new directory with raft/, store/ and identity.json, and gives the cluster's id.
+// With `paused_by`, the scheduler starts paused.
 Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
-                                   const std::string& node_name, const Clock& clock, Jobs jobs);
+                                   const std::string& node_name, const Clock& clock, Jobs jobs,
+                                   const std::optional<std::string>& paused_by = {});
 
 }  // namespace dkron::archive

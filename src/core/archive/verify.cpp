@@ -48,6 +48,7 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
     Contents::Kind& kind = contents.kinds[state::find_row_kind(row.key)->prefix];
     ++kind.rows;
     kind.bytes += row.key.size() + row.value.size();
+    state::count_secret(row.key, row.value, &contents.secrets);
     DK_TRY(visit(row));
   }
   if (contents.kinds["j/"].rows != contents.meta.jobs ||

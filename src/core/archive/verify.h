@@ -10,6 +10,7 @@
 
 #include "core/archive/archive.h"
 #include "core/state/check.h"
+#include "core/state/secrets/secret_rows.h"
 
 namespace dkron::archive {
 
@@ -21,6 +22,7 @@ struct Contents {
   Meta meta;
   std::map<std::string_view, Kind> kinds;  // By state::RowKind::prefix.
   std::uint64_t file_bytes = 0;
+  state::SecretsByKey secrets;
 };
 
 // Reads it to its end: sums, rows and counts are right. `on_row` may be null.

@@ -63,6 +63,7 @@ enum class Kind : std::uint16_t {
   CancelBackfill = 46,
   BackfillRun = 47,
   SuccessOverdue = 48,
+  AdoptRevocations = 52,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

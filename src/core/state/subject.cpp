@@ -47,4 +47,31 @@ bool is_readable_row(std::string_view key, std::string_view value) {
          (kind->is_readable == nullptr || kind->is_readable(key, value));
 }
 
+std::vector<const RowKind*> object_kinds() {
+  std::vector<const RowKind*> kinds;
+  for (const RowKind* kind : row_kinds()) {
+    if (kind->content != nullptr) kinds.push_back(kind);
+  }
+  return kinds;
+}
+
+std::string object_id(std::string_view key) {
+  const RowKind& kind = *find_row_kind(key);
+  return std::string(kind.json_name).append("/").append(key.substr(kind.prefix.size()));
+}
+
+Result<void> visit_objects(const store::Reader& reader, std::string_view from,
+                           const std::function<bool(std::string_view, std::string_view)>& visit) {
+  bool continues = true;
+  for (const RowKind* kind : object_kinds()) {
+    const std::string end = store::keys::end_of(kind->prefix);
+    if (!continues || from >= end) continue;
+    DK_TRY(reader.scan(std::max(from, kind->prefix), end, [&](auto key, auto value) {
+      continues = find_row_kind(key) != kind || visit(key, value);
+      return continues;
+    }));
+  }
+  return {};
+}
+
 }  // namespace dkron::state

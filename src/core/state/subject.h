@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -50,6 +51,10 @@ struct RowKind {
   // Set if each row is an object that users manage, with its name after the prefix. Returns bytes
   // that are equal if two rows define the same object, and that contain no secret.
   std::string (*content)(std::string_view value) = nullptr;
+  // Helps an operator to recognize the object and to tell its age. Optional, and never a secret.
+  std::string (*summary)(std::string_view value) = nullptr;
+  // The write that copies the object to a cluster. Null only for jobs, which are copied together.
+  Write (*copy)(std::string_view name, std::string_view value) = nullptr;
   // Fits a readable row of an archive to this cluster's log. Returns false to refuse the archive.
   bool (*adapt)(RestoredRow* row) = nullptr;
 };
@@ -62,6 +67,8 @@ struct Subject {
   Result<void> (*check)(InvariantCheck& check) = nullptr;
   // Carries the current rows over into the generation that a restore is about to activate.
   Result<void> (*merge)(Txn& txn, std::uint32_t generation) = nullptr;
+  // The idempotent writes that a fenced server sends to the cluster without an operator's action.
+  Result<std::vector<Write>> (*revocations)(const store::Reader& fenced) = nullptr;
 };
 
 std::span<const Subject> subjects();
@@ -72,5 +79,13 @@ const RowKind* find_row_kind(std::string_view key);
 bool is_archived(std::string_view key);
 // Whether the row can be decoded as what its key says.
 bool is_readable_row(std::string_view key, std::string_view value);
+
+// The kinds of the objects that users manage, sorted by prefix.
+std::vector<const RowKind*> object_kinds();
+// How operators name the object with this key: "secrets/db-password".
+std::string object_id(std::string_view key);
+// Calls `visit(key, value)` for the objects from the key `from` on, until it returns false.
+Result<void> visit_objects(const store::Reader& reader, std::string_view from,
+                           const std::function<bool(std::string_view, std::string_view)>& visit);
 
 }  // namespace dkron::state

@@ -30,6 +30,11 @@ Message parse_as(std::string_view bytes) {
   return message;
 }
 
+// For a RowKind::summary.
+inline std::string changed_at_text(const store::Time& time) {
+  return "changed at " + format_rfc3339(Instant::from_unix(time.seconds()));
+}
+
 inline constexpr std::size_t kUidKeyBytes = 2 + 8;
 
 inline std::uint64_t uid_in(std::string_view key) {

@@ -58,7 +58,16 @@ TEST(Subjects, objects_are_compared_without_their_secrets) {
   store::AclToken token;
   token.set_secret_hash("hidden");
   EXPECT_EQ(find_row_kind("v/a")->content(secret.SerializeAsString()), "");
-  EXPECT_EQ(find_row_kind("t/t/a")->content(token.SerializeAsString()), "");
+  const std::string content = find_row_kind("t/t/a")->content(token.SerializeAsString());
+  EXPECT_EQ(content.find("hidden"), std::string::npos);
+  EXPECT_NE(content, find_row_kind("t/t/a")->content(""));
+}
+
+TEST(Subjects, every_object_can_be_named_and_copied) {
+  for (const RowKind* kind : object_kinds()) {
+    EXPECT_FALSE(kind->json_name.empty()) << kind->prefix;
+    EXPECT_EQ(kind->copy == nullptr, kind->prefix == "j/") << kind->prefix;
+  }
 }
 
 // A row whose prefix belongs to no subject is a violation too. ROUNDS=n makes the search longer.

@@ -260,13 +260,17 @@ raft::Command RandomCommands::cluster_command() {
 
 raft::Command RandomCommands::access_command() {
   const std::string id = name("a", 3);
-  switch (below(6)) {
+  switch (below(7)) {
     case 0: return from_text(Kind::SetPolicy, "policy <name: {} rules: '{{}}'>", id);
     case 1: return from_text(Kind::DeletePolicy, "name: {}", id);
     case 2: return from_text(Kind::DeleteToken, "accessor: {}", id);
     case 3:
       return from_text(Kind::AppendAudit, "records <kind: {} source: 1 sequence: {}>", below(6),
                        now_s_);
+    case 4:
+      return from_text(Kind::AdoptRevocations,
+                       "revocations <accessor: {} secret_hash: {} created_at {} index: {}>", id,
+                       name("hash", 6), time(), below(400));
     default:
       return from_text(Kind::SetToken,
                        "token <accessor: {} secret_hash: {} created_at {} expires_at {}>", id,

@@ -79,6 +79,13 @@ Result<Keyring> Keyring::parse(std::string file) {
   return keyring;
 }
 
+std::vector<std::string> Keyring::ids() const {
+  std::vector<std::string> all;
+  all.reserve(keys_.size());
+  for (const Key& key : keys_) all.push_back(key.id);
+  return all;
+}
+
 bool Keyring::has_key(std::string_view bytes) const {
   return bytes.size() == kKeyBytes && has_id(id_of(bytes));
 }

@@ -30,6 +30,7 @@ class Keyring {
   bool is_empty() const { return keys_.empty(); }
   // The ID of a key is derived from it, and reveals nothing about it.
   const std::string& first_id() const { return keys_.front().id; }
+  std::vector<std::string> ids() const;
   bool has_id(std::string_view id) const { return find(id) != nullptr; }
   bool has_key(std::string_view bytes) const;
 

@@ -53,7 +53,7 @@ GRPC = {
     # Only with a server's certificate.
     "fuffff": """SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
         ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs,
-        Rejoin""",
+        ListObjects, Rejoin""",
     "ffffff": "AgentRun, Runs",
 }
 

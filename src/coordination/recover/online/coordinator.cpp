@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <tuple>
 #include <utility>
 
 #include "coordination/recover/online/epoch_watch.h"
 #include "coordination/recover/online/on_worker.h"
 #include "coordination/recover/report.h"
+#include "lib/base/text/lists.h"
 
 namespace dkron::recover {
 namespace {
@@ -83,7 +85,9 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
       }
       if (--reports->open > 0) return;
       if (reports->error) return reports->done(fail(*reports->error));
-      reports->done(make_online_plan(reports->survey, reports->list, services_.clock.wall()));
+      const auto made = make_online_plan(reports->survey, reports->list, services_.clock.wall());
+      if (!made) return reports->done(made);
+      check_lost(reports->survey, *made, reports->done);
     };
     if (is_self(server.address)) {
       services_.local.inspect(on_report);
@@ -91,6 +95,20 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
       services_.client.recovery().inspect(server.address, on_report);
     }
   }
+}
+
+void Coordinator::check_lost(const Survey& survey, const OnlinePlan& made, const OnPlan& done) {
+  if (!services_.find_alive) return done(made);
+  std::vector<std::string> names;
+  for (const raft::Server& server : made.plan.lost) {
+    // One that responded has been emptied, so its data is lost although it is alive.
+    if (std::ranges::count(survey.reachable, server.node_name, &rpc::Standing::node_name) == 0)
+      names.push_back(server.node_name);
+  }
+  services_.find_alive(names, [survey, made, done](const std::vector<std::string>& alive) {
+    if (alive.empty()) return done(made);
+    done(fail(refusal_for_live_servers(survey, alive)));
+  });
 }
 
 void Coordinator::apply(Confirmation confirmation, OnPlan done) {
@@ -103,17 +121,16 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
   plan(std::move(targets), [this, confirmation = std::move(confirmation),
                             done = std::move(done)](Result<OnlinePlan> made) {
     if (!made) return done(std::move(made));
-    if (!confirmation.plan_id.empty() && confirmation.plan_id != made->plan.id) {
-      return done(fail(ErrorCode::Conflict,
-                       "recovery refused: the survivors or their data have changed since plan " +
-                           confirmation.plan_id + " was made. Make a new plan"));
+    made->order.is_paused = confirmation.is_paused;
+    if (!confirmation.plan_id.empty()) {
+      const auto confirmed = confirm(confirmation.plan_id, services_.clock.wall(), &*made);
+      if (!confirmed) return done(fail(confirmed.error()));
     }
     if (confirmation.plan_id.empty() && made->order.overruled_epoch != 0) {
       return done(fail(ErrorCode::Conflict,
                        "recovery refused: this server is fenced, so the plan undoes an earlier "
                        "recovery. Review it with POST /v1/recovery/plan, and send its id"));
     }
-    made->order.is_paused = confirmation.is_paused;
     made->order.by = confirmation.by;
     const auto on_accepted = [made, done](const Result<void>& accepted) {
       done(accepted ? made : fail(accepted.error()));
@@ -141,58 +158,69 @@ void Coordinator::find_sides(const std::string& server, std::function<void(Resul
   });
 }
 
-void Coordinator::read_jobs(const std::string& address, std::string from,
-                            std::vector<model::Job> jobs, OnJobs done) {
-  auto on_page = [this, address, jobs = std::move(jobs),
-                  done = std::move(done)](Result<rpc::JobPage> page) mutable {
+void Coordinator::read_objects(const std::string& address, rpc::ObjectPage read,
+                               rpc::OnObjectPage done) {
+  std::string from = read.next;
+  auto on_page = [this, address, rows = std::move(read.rows),
+                  done = std::move(done)](Result<rpc::ObjectPage> page) mutable {
     if (!page) return done(fail(page.error()));
-    std::ranges::move(page->jobs, std::back_inserter(jobs));
-    if (page->next.empty()) return done(std::move(jobs));
-    read_jobs(address, page->next, std::move(jobs), std::move(done));
+    rows.merge(page->rows);
+    page->rows = std::move(rows);
+    if (page->next.empty()) return done(std::move(page));
+    read_objects(address, std::move(*page), std::move(done));
   };
-  if (is_self(address)) return services_.local.list_jobs(std::move(from), std::move(on_page));
-  services_.client.recovery().list_jobs(address, std::move(from), std::move(on_page));
+  if (is_self(address)) return services_.local.list_objects(std::move(from), std::move(on_page));
+  services_.client.recovery().list_objects(address, std::move(from), std::move(on_page));
 }
 
-void Coordinator::compare(const Sides& sides, std::function<void(Result<JobDiff>)> done) {
-  using Jobs = Result<std::vector<model::Job>>;
-  read_jobs(sides.fenced.address, "", {}, [this, sides, done = std::move(done)](Jobs of_fenced) {
+void Coordinator::compare(const Sides& sides, std::function<void(Result<StateDiff>)> done) {
+  using Objects = Result<rpc::ObjectPage>;
+  read_objects(sides.fenced.address, {}, [this, sides, done = std::move(done)](Objects of_fenced) {
     if (!of_fenced) return done(fail(of_fenced.error()));
-    const auto fenced = std::make_shared<std::vector<model::Job>>(std::move(*of_fenced));
-    read_jobs(sides.leader_address, "", {}, [this, sides, fenced, done](Jobs cluster) {
+    const auto fenced = std::make_shared<rpc::ObjectPage>(std::move(*of_fenced));
+    read_objects(sides.leader_address, {}, [this, sides, fenced, done](Objects cluster) {
       if (!cluster) return done(fail(cluster.error()));
       compute_on_worker(
           services_.workers(), services_.loop,
           [name = sides.fenced.node_name, fenced, cluster = std::move(*cluster)] {
-            return Result<JobDiff>(JobDiff{name, compare_jobs(*fenced, cluster)});
+            return Result<StateDiff>(compare_states(name, *fenced, cluster));
           },
           done);
     });
   });
 }
 
-void Coordinator::diff(const std::string& server, std::function<void(Result<JobDiff>)> done) {
+void Coordinator::diff(const std::string& server, std::function<void(Result<StateDiff>)> done) {
   find_sides(server, [this, done = std::move(done)](const Result<Sides>& sides) {
     if (!sides) return done(fail(sides.error()));
     compare(*sides, done);
   });
 }
 
-void Coordinator::merge(const std::string& server, std::vector<std::string> jobs, OnServer done) {
-  find_sides(server, [this, jobs = std::move(jobs), done = std::move(done)](Result<Sides> sides) {
+void Coordinator::merge(const std::string& server, std::vector<std::string> ids, OnServer done) {
+  find_sides(server, [this, ids = std::move(ids), done = std::move(done)](Result<Sides> sides) {
     if (!sides) return done(fail(sides.error()));
-    compare(
-        *sides, [this, jobs, done, leader = sides->leader_address](const Result<JobDiff>& diff) {
-          if (!diff) return done(fail(diff.error()));
-          auto selected = select_for_merge(*diff, jobs);
-          if (!selected) return done(fail(selected.error()));
-          services_.client.submit(leader, state::RestoreJobs{std::move(*selected)},
-                                  [done, name = diff->fenced_server](const Result<void>& saved) {
-                                    if (!saved) return done(fail(saved.error()));
-                                    done(name);
-                                  });
-        });
+    compare(*sides, [this, ids, done, sides](const Result<StateDiff>& diff) {
+      if (!diff) return done(fail(diff.error()));
+      auto steps = plan_merge(*diff, ids);
+      if (!steps) return done(fail(steps.error()));
+      send_steps(*sides, std::make_shared<std::vector<MergeStep>>(std::move(*steps)), 0, done);
+    });
   });
+}
+
+void Coordinator::send_steps(const Sides& sides,
+                             const std::shared_ptr<std::vector<MergeStep>>& steps, std::size_t next,
+                             const OnServer& done) {
+  if (next == steps->size()) return done(sides.fenced.node_name);
+  const auto on_response = [this, sides, steps, next, done](const auto& response) {
+    if (response) return send_steps(sides, steps, next + 1, done);
+    const std::string copied = joined(std::span(*steps).first(next), ", ", &MergeStep::what);
+    done(fail(response.error().code, "copying " + (*steps)[next].what + ": " +
+                                         response.error().message +
+                                         (copied.empty() ? "" : ". Already copied: " + copied)));
+  };
+  services_.client.send(sides.leader_address, std::move((*steps)[next].request), on_response);
 }
 
 void Coordinator::rejoin(const std::string& server, OnServer done) {

@@ -7,17 +7,24 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "coordination/recover/online/job_diff.h"
 #include "coordination/recover/online/online_plan.h"
+#include "coordination/recover/online/state_diff.h"
 #include "coordination/rpc/client/client.h"
 #include "lib/base/clock.h"
 #include "lib/base/task_loop.h"
 
 namespace dkron::recover {
+
+// The IDs of the keys in this server's secrets-key-file.
+using KeyIds = std::function<std::vector<std::string>()>;
+// Responds with those of the named servers that respond to gossip now. Null without gossip.
+using FindAlive = std::function<void(std::vector<std::string> names,
+                                     std::function<void(std::vector<std::string>)> done)>;
 
 class Coordinator {
  public:
@@ -31,6 +38,8 @@ class Coordinator {
     std::function<SurveyTargets()> targets;
     std::function<std::vector<store::FencedServer>()> fenced_servers;
     std::string last_error{};  // Why the last transition of this process failed.
+    KeyIds secret_keys{};
+    FindAlive find_alive{};
   };
   explicit Coordinator(Services services) : services_(std::move(services)) {}
 
@@ -38,6 +47,7 @@ class Coordinator {
   // That this server's cluster has fenced.
   std::vector<store::FencedServer> fenced_servers() const { return services_.fenced_servers(); }
   const std::string& last_error() const { return services_.last_error; }
+  std::vector<std::string> secret_keys() const { return services_.secret_keys(); }
 
   using OnPlan = std::function<void(Result<OnlinePlan>)>;
   // Changes nothing. Conflict: the recovery is refused.
@@ -54,11 +64,11 @@ class Coordinator {
 
   // In these, `server` names a fenced server. If it is empty, they use this server if it is fenced,
   // and otherwise diff() and merge() use the reachable one with the most recent data.
-  void diff(const std::string& server, std::function<void(Result<JobDiff>)> done);
-  // Copies the fenced server's definitions of these jobs to the cluster, all of them or none.
+  void diff(const std::string& server, std::function<void(Result<StateDiff>)> done);
+  // Copies the fenced server's objects with these IDs to the cluster, and stops at the first error.
   // Responds with the name of that server.
   using OnServer = std::function<void(Result<std::string>)>;
-  void merge(const std::string& server, std::vector<std::string> jobs, OnServer done);
+  void merge(const std::string& server, std::vector<std::string> ids, OnServer done);
   void rejoin(const std::string& server, OnServer done);
 
  private:
@@ -66,15 +76,16 @@ class Coordinator {
     rpc::Standing fenced;
     std::string leader_address;  // Of the cluster that fenced it.
   };
-  using OnJobs = std::function<void(Result<std::vector<model::Job>>)>;
 
   void plan(SurveyTargets targets, OnPlan done);
   void survey_servers(std::function<void(Survey)> done);
   void inspect(Survey survey, const std::vector<rpc::Standing>& survivors, OnPlan done);
+  void check_lost(const Survey& survey, const OnlinePlan& made, const OnPlan& done);
   void find_sides(const std::string& server, std::function<void(Result<Sides>)> done);
-  void compare(const Sides& sides, std::function<void(Result<JobDiff>)> done);
-  void read_jobs(const std::string& address, std::string from, std::vector<model::Job> jobs,
-                 OnJobs done);
+  void compare(const Sides& sides, std::function<void(Result<StateDiff>)> done);
+  void read_objects(const std::string& address, rpc::ObjectPage read, rpc::OnObjectPage done);
+  void send_steps(const Sides& sides, const std::shared_ptr<std::vector<MergeStep>>& steps,
+                  std::size_t next, const OnServer& done);
   bool is_self(const std::string& address) const { return address == standing().address; }
 
   const Services services_;

@@ -4,8 +4,22 @@
 #include <utility>
 
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
+namespace {
+
+Result<std::vector<state::Write>> read_revocations(const store::Reader& reader) {
+  std::vector<state::Write> all;
+  for (const state::Subject& subject : state::subjects()) {
+    if (subject.revocations == nullptr) continue;
+    DK_ASSIGN(const auto writes, subject.revocations(reader));
+    all.insert(all.end(), writes.begin(), writes.end());
+  }
+  return all;
+}
+
+}  // namespace
 
 FencedRole::FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc::Standing own,
                        std::vector<raft::Server> configuration)
@@ -13,13 +27,14 @@ FencedRole::FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc:
       fence_(std::move(fence)),
       own_(std::move(own)),
       configuration_(std::move(configuration)),
+      revocations_(read_revocations(process.store.reader())),
       watch_({process.loop, process.client.recovery(), [this] { return standing(); },
               [this] { return known_addresses(); },
               std::bind_front(&FencedRole::on_later_epoch, this)}),
       online_(process, {[this] { return standing(); },
                         [this] { return SurveyTargets{.other_servers = known_addresses()}; },
-                        [] { return std::vector<store::FencedServer>(); },
-                        [this] { return way_to_rejoin(); }}) {}
+                        [] { return std::vector<store::FencedServer>(); }, nullptr,
+                        std::bind_front(&FencedRole::prepare_rejoin, this)}) {}
 
 rpc::Standing FencedRole::standing() const {
   rpc::Standing standing = own_;
@@ -56,6 +71,9 @@ void FencedRole::on_later_epoch(rpc::Standing later) {
   if (is_led) {
     leader_seen_at_ = process_.clock.steady();
     leader_gossip_address_ = later.gossip_address;
+    leader_address_ = later.leader_address;
+    leader_epoch_ = fence->epoch;
+    deliver_revocations();
   }
   const bool has_moved =
       is_led && !std::ranges::equal(fence->servers, fence_.servers, {}, &raft::Server::address,
@@ -67,10 +85,47 @@ void FencedRole::on_later_epoch(rpc::Standing later) {
     log::warning("recovery: Could not update raft/fenced", {{"error", written.error()}});
 }
 
-std::optional<Reset> FencedRole::way_to_rejoin() const {
-  if (!leader_seen_at_ || process_.clock.steady() - *leader_seen_at_ > kLeaderMemory)
-    return std::nullopt;
-  return Reset{leader_gossip_address_, fence_};
+// After a failure, the next response of the cluster starts another attempt.
+void FencedRole::deliver_revocations() {
+  if (std::exchange(is_delivering_, true)) return;
+  send_revocations(0, leader_epoch_, [this](const Result<void>& sent) {
+    is_delivering_ = false;
+    if (sent || delivery_error_ == sent.error().message) return;
+    delivery_error_ = sent.error().message;
+    log::warning("recovery: Could not send the token revocations to the cluster; retrying",
+                 {{"error", sent.error()}});
+  });
+}
+
+void FencedRole::send_revocations(std::size_t next, std::uint64_t epoch, const rpc::OnDone& done) {
+  if (!revocations_) return done(fail(revocations_.error()));
+  if (revocations_->empty() || delivered_epoch_ >= epoch) return done({});
+  if (next == revocations_->size()) {
+    delivered_epoch_ = epoch;
+    log::info("recovery: The cluster has applied the token revocations of this server");
+    return done({});
+  }
+  process_.client.submit(leader_address_, (*revocations_)[next],
+                         [this, next, epoch, done](const Result<std::string>& written) {
+                           if (!written) return done(fail(written.error()));
+                           send_revocations(next + 1, epoch, done);
+                         });
+}
+
+void FencedRole::prepare_rejoin(const OnRejoinPrepared& done) {
+  if (!leader_seen_at_ || process_.clock.steady() - *leader_seen_at_ > kLeaderMemory) {
+    return done(fail(ErrorCode::Conflict,
+                     own_.node_name +
+                         " cannot reach a leader of the recovered cluster, so it may hold the last "
+                         "copy of the jobs. Start that cluster or repair the network first. If it "
+                         "is permanently lost, run `dkron recover --api-addr` on this server"));
+  }
+  send_revocations(0, leader_epoch_, [this, done](const Result<void>& sent) {
+    if (sent) return done(Reset{leader_gossip_address_, fence_});
+    done(fail(ErrorCode::Conflict,
+              own_.node_name + " cannot rejoin until the cluster has its token revocations: " +
+                  sent.error().message));
+  });
 }
 
 }  // namespace dkron::recover

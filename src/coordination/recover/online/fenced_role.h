@@ -1,8 +1,9 @@
 // FencedRole: what a fenced server decides. It stays in contact with the cluster that fenced it,
-// follows that cluster's later recoveries, and knows when it is safe to rejoin. The simulator runs
-// it unchanged. Main loop's thread.
+// follows that cluster's later recoveries, sends it the revocations that it may have missed, and
+// knows when it is safe to rejoin. The simulator runs it unchanged. Main loop's thread.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,7 +33,9 @@ class FencedRole {
  private:
   std::vector<std::string> known_addresses() const;
   void on_later_epoch(rpc::Standing later);
-  std::optional<Reset> way_to_rejoin() const;
+  void deliver_revocations();
+  void send_revocations(std::size_t next, std::uint64_t epoch, const rpc::OnDone& done);
+  void prepare_rejoin(const OnRejoinPrepared& done);
 
   const OnlineRecovery::Process process_;
   Fence fence_;
@@ -41,6 +44,12 @@ class FencedRole {
   std::set<std::string> callers_;           // Addresses of the servers that have contacted it.
   std::optional<Duration> leader_seen_at_;  // Steady time.
   std::string leader_gossip_address_;       // Of the server that reported the leader.
+  std::string leader_address_;
+  std::uint64_t leader_epoch_ = 0;
+  const Result<std::vector<state::Write>> revocations_;
+  std::uint64_t delivered_epoch_ = 0;  // The latest recovery epoch that has committed them.
+  bool is_delivering_ = false;
+  std::string delivery_error_;  // The last one that was logged.
   EpochWatch watch_;
   OnlineRecovery online_;
 };

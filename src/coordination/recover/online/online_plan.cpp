@@ -8,6 +8,9 @@
 #include "coordination/recover/json_members.h"
 #include "coordination/recover/online/epoch_watch.h"
 #include "lib/base/checksum.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
 namespace {
@@ -52,7 +55,8 @@ std::string stable_id(const Plan& plan) {
   text += std::to_string(plan.overruled_epoch);
   std::array<char, 17> id{};
   std::snprintf(id.data(), id.size(), "%016" PRIx64, checksum64(text));
-  return id.data();
+  if (plan.valid_until.is_zero()) return id.data();
+  return id.data() + ("-" + std::to_string(plan.valid_until.unix_seconds()));
 }
 
 void overrule_later_epoch(const Survey& survey, rpc::RecoveryOrder* order) {
@@ -113,6 +117,39 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   online.plan.overruled_epoch = order.overruled_epoch;
   order.plan_id = online.plan.id = stable_id(online.plan);
   return online;
+}
+
+Result<void> confirm(const std::string& id, Instant now, OnlinePlan* current) {
+  const auto parts = split_at(id, '-');
+  const bool expires = parts.size() == 2 && parts[1].size() <= 10 && whole_number(parts[1]);
+  if ((expires ? parts[0] : std::string_view(id)) != split_at(current->plan.id, '-')[0]) {
+    return refuse_online("the survivors or their data have changed since plan " + id +
+                         " was made. Make a new plan");
+  }
+  if (expires && !current->order.is_paused) {
+    const auto until = static_cast<std::int64_t>(*whole_number(parts[1]));
+    DK_TRY(check_not_outdated(Instant::from_unix(until), now));
+  }
+  current->order.plan_id = current->plan.id = id;
+  return {};
+}
+
+Error refusal_for_live_servers(const Survey& survey, const std::vector<std::string>& names) {
+  const auto with_cause = [&survey](const std::string& name) {
+    for (const rpc::Standing& reachable : survey.reachable) {
+      for (const raft::Server& server : reachable.servers) {
+        const auto error = survey.errors.find(server.address);
+        if (server.node_name == name && error != survey.errors.end())
+          return name + " (" + error->second + ")";
+      }
+    }
+    return name;
+  };
+  return {ErrorCode::Conflict,
+          "recovery refused: these servers are not lost. They are alive in gossip, but unreachable "
+          "by RPC: " +
+              joined(names, "; ", with_cause) +
+              ". Fix that cause, and the cluster continues without a recovery"};
 }
 
 std::string to_json(const OnlinePlan& online) {

@@ -15,7 +15,9 @@ namespace dkron::recover {
 Result<std::vector<rpc::Standing>> find_survivors(const Survey& survey);
 
 struct OnlinePlan {
-  Plan plan;  // Its id stays the same for as long as the survivors and their logs do.
+  // Its id is a digest of the survivors and their logs. If the plan expires, a hyphen and that Unix
+  // time follow, so that any server can check it.
+  Plan plan;
   rpc::RecoveryOrder order;
   std::string chosen_address;
 };
@@ -23,6 +25,12 @@ struct OnlinePlan {
 // `reports` are those of find_survivors(survey). Errors as for make_plan().
 Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
                                     Instant now);
+
+// Gives `current` the id that the operator confirmed. Conflict: that plan is outdated.
+Result<void> confirm(const std::string& id, Instant now, OnlinePlan* current);
+
+// For servers that would count as lost, but that respond to gossip.
+Error refusal_for_live_servers(const Survey& survey, const std::vector<std::string>& names);
 
 // The fields of a plan file, and "text" and "stale_seconds" for the operator.
 std::string to_json(const OnlinePlan& plan);

@@ -22,7 +22,8 @@ class OnlinePlanTest : public testing::Test {
   }
 
   // In a cluster of s1 to s5.
-  static Result<OnlinePlan> plan_for(const Survey& survey, std::int64_t now = 1'000) {
+  static Result<OnlinePlan> plan_for(const Survey& survey, std::int64_t now = 1'000,
+                                     const Outlook& outlook = {}) {
     const auto survivors = find_survivors(survey);
     if (!survivors) return fail(survivors.error());
     std::vector<Inspection> reports;
@@ -35,6 +36,7 @@ class OnlinePlanTest : public testing::Test {
       report.last_index = report.certain_index = survivor.last_index;
       report.digest = std::to_string(survivor.last_index);
       report.news_at = Instant::from_unix(955);
+      report.outlook = outlook;
       for (const std::string name : {"s1", "s2", "s3", "s4", "s5"})
         report.configuration.push_back({0, name, name + ":6868", true});
     }
@@ -122,6 +124,37 @@ TEST_F(OnlinePlanTest, a_survey_finds_servers_that_only_another_survivor_knows) 
   EXPECT_FALSE(survey);
   client.probes[1].second(server("s6"));
   EXPECT_EQ(survey.value_or(Survey()).reachable.size(), 3U);
+}
+
+TEST_F(OnlinePlanTest, expires_before_a_promised_run_would_be_missed) {
+  Outlook outlook{true, {{"brief", {}, 1, false, 1}, {"nightly", {}, 1, false, 1}}, 2};
+  outlook.deadlines = {{"brief", Instant::from_unix(1'005)},
+                       {"nightly", Instant::from_unix(1'050)}};
+  const Survey survey{{server("s1")}, {}};
+  const OnlinePlan read = plan_for(survey, 1'000, outlook).value();
+  EXPECT_THAT(to_json(read), testing::HasSubstr("nightly: will run once"));
+  EXPECT_THAT(to_json(read), testing::HasSubstr("brief: may run once"));
+  const auto confirm_at = [&](std::int64_t now, bool is_paused, const std::string& id) {
+    OnlinePlan current = plan_for(survey, now, outlook).value();
+    current.order.is_paused = is_paused;
+    return confirm(id, Instant::from_unix(now), &current);
+  };
+  EXPECT_TRUE(confirm_at(1'040, false, read.plan.id));
+  EXPECT_THAT(confirm_at(1'041, false, read.plan.id).error().message,
+              testing::HasSubstr("outdated"));
+  EXPECT_TRUE(confirm_at(1'041, true, read.plan.id));
+  EXPECT_FALSE(confirm_at(1'000, false, read.plan.id + "x"));
+}
+
+TEST_F(OnlinePlanTest, a_refusal_quotes_why_a_live_server_is_unreachable) {
+  rpc::test::FakeRecoveryClient client;
+  rpc::Standing own = server("s1");
+  own.servers = {{0, "s2", "s2:6868", true}};
+  Survey survey;
+  take_survey(client, own, {{"s2:6868"}}, [&survey](Survey found) { survey = std::move(found); });
+  client.probes.at(0).second(fail(ErrorCode::Unavailable, "its certificate has expired"));
+  EXPECT_THAT(refusal_for_live_servers(survey, {"s2"}).message,
+              testing::HasSubstr("s2 (its certificate has expired)"));
 }
 
 }  // namespace

@@ -10,10 +10,11 @@ namespace dkron::recover {
 OnlineRecovery::OnlineRecovery(Process process, const Role& role)
     : process_(std::move(process)),
       local_({process_.loop, process_.clock, process_.workers, process_.store, process_.inspect,
-              role.standing, role.way_to_rejoin,
+              role.standing, process_.secret_keys, role.prepare_rejoin,
               std::bind_front(&OnlineRecovery::begin_transition, this)}),
       coordinator_({process_.loop, process_.clock, process_.workers, process_.client, local_,
-                    role.standing, role.targets, role.fenced_servers, process_.last_error}),
+                    role.standing, role.targets, role.fenced_servers, process_.last_error,
+                    process_.secret_keys, role.find_alive}),
       close_timer_(process_.loop.make_timer()) {}
 
 Result<void> OnlineRecovery::begin_transition(Transition transition) {

@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,13 +32,15 @@ class OnlineRecovery {
     Task halt;  // When it returns, the server launches, runs, votes and acknowledges nothing new.
     std::function<void(Task closed)> close_api;
     std::function<void(const Transition&)> replace_daemon;
+    KeyIds secret_keys = [] { return std::vector<std::string>(); };
   };
   // What differs between a running server and a fenced one.
   struct Role {
     std::function<rpc::Standing()> standing;
     std::function<SurveyTargets()> targets;
     std::function<std::vector<store::FencedServer>()> fenced_servers;
-    std::function<std::optional<Reset>()> way_to_rejoin = [] { return std::nullopt; };
+    FindAlive find_alive{};
+    std::function<void(const OnRejoinPrepared&)> prepare_rejoin{};
   };
   OnlineRecovery(Process process, const Role& role);
 

@@ -4,9 +4,9 @@
 
 #include "coordination/recover/online/on_worker.h"
 #include "coordination/recover/report.h"
-#include "core/state/views.h"
-#include "domain/model/rows.h"
+#include "core/state/subject.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
 namespace {
@@ -14,20 +14,18 @@ namespace {
 // Covers the computed fields that a job carries on the wire.
 constexpr std::size_t kJobOverheadBytes = 256;
 
-Result<rpc::JobPage> read_job_page(const store::Reader& state, const std::string& from) {
-  rpc::JobPage page;
+Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::string& from) {
+  rpc::ObjectPage page;
   std::size_t size_bytes = 0;
-  const auto add = [&](model::Job job) {
+  DK_TRY(state::visit_objects(state, from, [&](std::string_view key, std::string_view value) {
     if (size_bytes >= LocalRecovery::kPageBytes) {
-      page.next = job.name;
+      page.next = key;
       return false;
     }
-    job.dependent_jobs.clear();  // It has no size limit, and is not part of the definition.
-    size_bytes += model::to_definition(job).ByteSizeLong() + kJobOverheadBytes;
-    page.jobs.push_back(std::move(job));
+    size_bytes += key.size() + value.size() + kJobOverheadBytes;
+    page.rows.emplace(key, value);
     return true;
-  };
-  if (auto visited = state::visit_jobs(state, add, from); !visited) return fail(visited.error());
+  }));
   return page;
 }
 
@@ -48,11 +46,12 @@ Result<void> check_order(const rpc::RecoveryOrder& order, const rpc::Standing& o
 void LocalRecovery::inspect(rpc::OnReport done) {
   compute_on_worker(
       services_.workers(), services_.loop,
-      [this, has_leader = services_.standing().has_leader,
+      [this, has_leader = services_.standing().has_leader, keys = services_.secret_keys(),
        now = services_.clock.wall()]() -> Result<std::string> {
         auto found = services_.inspect(now);
         if (!found) return fail(found.error());
         found->has_leader = has_leader;
+        found->secret_keys = keys;
         return to_json(*found);
       },
       std::move(done));
@@ -68,10 +67,12 @@ void LocalRecovery::recover(rpc::RecoveryOrder order, rpc::OnDone done) {
   done(begun);
 }
 
-void LocalRecovery::list_jobs(std::string from, rpc::OnJobPage done) {
+void LocalRecovery::list_objects(std::string from, rpc::OnObjectPage done) {
   compute_on_worker(
       services_.workers(), services_.loop,
-      [this, from = std::move(from)] { return read_job_page(*services_.store.snapshot(), from); },
+      [this, from = std::move(from)] {
+        return read_object_page(*services_.store.snapshot(), from);
+      },
       std::move(done));
 }
 
@@ -79,15 +80,9 @@ void LocalRecovery::rejoin(std::string node_name, rpc::OnDone done) {
   const rpc::Standing own = services_.standing();
   if (node_name != own.node_name || own.fenced_by == 0)
     return done(fail(ErrorCode::Conflict, node_name + " is not fenced at " + own.address));
-  const std::optional<Reset> way = services_.way_to_rejoin();
-  if (!way) {
-    return done(fail(ErrorCode::Conflict,
-                     own.node_name +
-                         " cannot reach a leader of the recovered cluster, so it may hold the last "
-                         "copy of the jobs. Start that cluster or repair the network first. If it "
-                         "is permanently lost, run `dkron recover --api-addr` on this server"));
-  }
-  done(services_.begin_transition(*way));
+  services_.prepare_rejoin([this, done = std::move(done)](const Result<Reset>& way) {
+    done(way ? services_.begin_transition(*way) : fail(way.error()));
+  });
 }
 
 }  // namespace dkron::recover

@@ -6,9 +6,9 @@
 
 #include <cstddef>
 #include <functional>
-#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "coordination/recover/inspect.h"
 #include "coordination/recover/online/transition.h"
@@ -22,9 +22,11 @@ namespace dkron::recover {
 // Conflict unless the server is still the one that the plan of `order` chose.
 Result<void> check_order(const rpc::RecoveryOrder& order, const rpc::Standing& own);
 
+using OnRejoinPrepared = std::function<void(const Result<Reset>&)>;
+
 class LocalRecovery final : public rpc::RecoveryService {
  public:
-  // A page of jobs ends when it reaches this size, which keeps it below the gRPC message limit.
+  // A page of objects ends when it reaches this size, which is below the gRPC message limit.
   static constexpr std::size_t kPageBytes = std::size_t{1024} * 1024;
 
   struct Services {
@@ -34,8 +36,9 @@ class LocalRecovery final : public rpc::RecoveryService {
     const store::Store& store;
     std::function<Result<Inspection>(Instant now)> inspect;  // Called on a worker.
     std::function<rpc::Standing()> standing;
-    // How to join the cluster that fenced this server; nullopt unless it has a reachable leader.
-    std::function<std::optional<Reset>()> way_to_rejoin;
+    std::function<std::vector<std::string>()> secret_keys;
+    // Finds out how to join the cluster that fenced this server. Null unless it is fenced.
+    std::function<void(const OnRejoinPrepared&)> prepare_rejoin;
     // Conflict when the server is shutting down or is already in a transition.
     std::function<Result<void>(Transition)> begin_transition;
   };
@@ -43,7 +46,7 @@ class LocalRecovery final : public rpc::RecoveryService {
 
   void inspect(rpc::OnReport done) override;
   void recover(rpc::RecoveryOrder order, rpc::OnDone done) override;
-  void list_jobs(std::string from, rpc::OnJobPage done) override;
+  void list_objects(std::string from, rpc::OnObjectPage done) override;
   void rejoin(std::string node_name, rpc::OnDone done) override;
 
  private:

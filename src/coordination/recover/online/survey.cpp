@@ -36,6 +36,7 @@ class SurveyRound : public std::enable_shared_from_this<SurveyRound> {
     ++open_;
     client_.probe(address, survey_.reachable.front(), timeout,
                   [self = shared_from_this(), address](Result<rpc::Standing> response) {
+                    if (!response) self->survey_.errors[address] = response.error().message;
                     if (response) self->add(std::move(*response), address);
                     self->end_one();
                   });

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct SurveyTargets {
 struct Survey {
   std::vector<rpc::Standing> reachable;  // This server first, and each server once.
   std::vector<rpc::Standing> indirect;   // As other members reported them.
+  std::map<std::string, std::string> errors{};  // Why a server did not respond, by its address.
 };
 
 void take_survey(rpc::RecoveryClient& client, const rpc::Standing& own,

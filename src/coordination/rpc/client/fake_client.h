@@ -37,7 +37,7 @@ class FakeRecoveryClient final : public RecoveryClient {
   void recover(const std::string&, const RecoveryOrder& order, OnDone done) override {
     orders.emplace_back(order, std::move(done));
   }
-  void list_jobs(const std::string&, std::string, OnJobPage) override {}
+  void list_objects(const std::string&, std::string, OnObjectPage) override {}
   void rejoin(const std::string&, std::string, OnDone) override {}
 };
 

@@ -61,6 +61,7 @@ class Handlers {
   void survey(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void inspect(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void recover(const CallPtr& call, const grpc::ByteBuffer& request) const;
+  void list_objects(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void list_jobs(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void rejoin(const CallPtr& call, const grpc::ByteBuffer& request) const;
 

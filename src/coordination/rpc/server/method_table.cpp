@@ -149,6 +149,7 @@ constexpr std::array kClusterMethods{
     MethodRow{"Inspect", &Handlers::inspect, kServersOnly},
     MethodRow{"Recover", &Handlers::recover, kServersOnly},
     MethodRow{"ListJobs", &Handlers::list_jobs, kServersOnly},
+    MethodRow{"ListObjects", &Handlers::list_objects, kServersOnly},
     MethodRow{"Rejoin", &Handlers::rejoin, kServersOnly},
 };
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/state/access/access_rows.h"
+#include "core/state/access/revocations.h"
 #include "core/state/access/rules.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
@@ -157,8 +158,14 @@ Result<void> prepare_set_token(const PrepareContext& context, store::SetTokenCom
     return invalid("the hash of the token's secret has the wrong length");
   if (token.has_expires_at() && model::get_time(token.expires_at()) <= context.now)
     return invalid("the token's expiry time is in the past");
-  model::set_time(token.mutable_created_at(), context.now);
-  token.set_created_by(context.by);
+  if (command->is_copy()) {
+    DK_ASSIGN(const auto revocation, find_revocation(context.reader, token.secret_hash()));
+    if (revocation && applies_to(*revocation, token))
+      return invalid("the cluster has revoked this token; create a new one");
+  } else {
+    model::set_time(token.mutable_created_at(), context.now);
+    token.set_created_by(context.by);
+  }
   return check_token_policies(context.reader, token);
 }
 
@@ -174,6 +181,7 @@ Result<Outcome> apply_set_token(Txn& txn, const store::SetTokenCommand& command)
   DK_ASSIGN(const auto stored, erase_token(txn, token.accessor(), &state));
   if (stored) {
     if (token.secret_hash().empty()) token.set_secret_hash(stored->secret_hash());
+    if (token.secret_hash() != stored->secret_hash()) DK_TRY(record_revocation(txn, *stored));
     *token.mutable_created_at() = stored->created_at();
     token.set_created_by(stored->created_by());
   }
@@ -192,6 +200,21 @@ Result<Outcome> apply_delete_token(Txn& txn, const store::DeleteTokenCommand& co
   DK_ASSIGN(auto state, access_state(txn));
   DK_ASSIGN(const auto erased, erase_token(txn, command.accessor(), &state));
   if (!erased) return refuse(ErrorCode::NotFound, "token not found");
+  DK_TRY(record_revocation(txn, *erased));
+  txn.put(kAccessStateKey, state);
+  return Outcome{};
+}
+
+Result<Outcome> apply_adopt_revocations(Txn& txn, const store::AdoptRevocationsCommand& command) {
+  DK_ASSIGN(auto state, access_state(txn));
+  for (const store::Revocation& revocation : command.revocations()) {
+    DK_ASSIGN(const bool is_new, put_revocation(txn, revocation));
+    DK_ASSIGN(const auto accessor,
+              txn.batch().get(access_key(kTokenHashRows, revocation.secret_hash())));
+    if (!is_new || !accessor) continue;
+    DK_ASSIGN(const auto token, txn.read<store::AclToken>(access_key(kTokenRows, *accessor)));
+    if (applies_to(revocation, token)) DK_TRY(erase_token(txn, *accessor, &state));
+  }
   txn.put(kAccessStateKey, state);
   return Outcome{};
 }

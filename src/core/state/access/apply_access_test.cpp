@@ -3,6 +3,7 @@
 #include "core/state/access/access_rows.h"
 #include "core/state/access/audit_rows.h"
 #include "core/state/access/job_access.h"
+#include "core/state/access/revocations.h"
 #include "core/state/test_support.h"
 #include "lib/base/test_seed.h"
 #include "storage/store/generations.h"
@@ -46,6 +47,19 @@ class AccessCluster {
     store::DeleteTokenCommand command;
     command.set_accessor(accessor);
     return apply(Kind::DeleteToken, command);
+  }
+  void upgrade() {
+    store::SetClusterVersionCommand command;
+    command.set_version(9);
+    ASSERT_EQ(apply(Kind::SetClusterVersion, command), ErrorCode::Ok);
+  }
+  void adopt_from(const AccessCluster& fenced) {
+    const auto writes = make_revocation_writes(fenced.reader()).value();
+    for (const Write& write : writes) {
+      store::AdoptRevocationsCommand command;
+      command.ParseFromString(write.payload);
+      ASSERT_EQ(apply(write.kind, command), ErrorCode::Ok);
+    }
   }
   std::vector<std::string> accessors() const {
     const auth::AccessTable table = load_access_table(reader()).value();
@@ -205,6 +219,42 @@ TEST(ConfinedList, every_page_equals_that_of_filtering_all_jobs) {
     ASSERT_EQ(page.total, expected.total) << round;
     ASSERT_TRUE(std::ranges::equal(page.jobs, expected.jobs, {}, &JobRef::uid, &JobRef::uid));
   }
+}
+
+TEST(Revocations, remove_only_the_secrets_that_the_fenced_server_revoked) {
+  AccessCluster fenced(1), cluster(1);
+  for (AccessCluster* side : {&fenced, &cluster}) {
+    side->upgrade();
+    for (const char* accessor : {"kept", "revoked", "rotated"}) side->add_token(accessor);
+  }
+  fenced.revoke("revoked");
+  store::SetTokenCommand rotation;
+  *rotation.mutable_token() = to_row({.accessor = "rotated", .secret_hash = "another"});
+  fenced.apply(Kind::SetToken, rotation);
+  fenced.add_token("again", 10);
+  fenced.revoke("again");
+  cluster.add_token("again", 20);
+  cluster.add_token("newer", 20);
+  cluster.adopt_from(fenced);
+  EXPECT_THAT(cluster.accessors(), testing::UnorderedElementsAre("again", "kept", "newer"));
+}
+
+TEST(Revocations, need_version_9_and_are_limited_to_the_latest) {
+  AccessCluster cluster(1);
+  cluster.add_token("early");
+  cluster.revoke("early");
+  EXPECT_TRUE(make_revocation_writes(cluster.reader()).value().empty());
+  cluster.upgrade();
+  store::AdoptRevocationsCommand command;
+  for (std::uint32_t index = kRevocationsLimit + 1; index > 0; --index) {
+    store::Revocation& revocation = *command.add_revocations();
+    revocation.set_secret_hash(std::to_string(index));
+    revocation.set_index(index);
+  }
+  cluster.apply(Kind::AdoptRevocations, command);
+  EXPECT_EQ(count_rows(cluster.reader(), kRevocationRows).value(), kRevocationsLimit);
+  EXPECT_FALSE(find_revocation(cluster.reader(), "1").value());
+  EXPECT_EQ(make_revocation_writes(cluster.reader()).value().size(), 20U);
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ Result<Outcome> apply_delete_policy(Txn& txn, const store::DeletePolicyCommand& 
 Result<void> prepare_set_token(const PrepareContext& context, store::SetTokenCommand* command);
 Result<Outcome> apply_set_token(Txn& txn, const store::SetTokenCommand& command);
 Result<Outcome> apply_delete_token(Txn& txn, const store::DeleteTokenCommand& command);
+Result<Outcome> apply_adopt_revocations(Txn& txn, const store::AdoptRevocationsCommand& command);
 // Before `generation` becomes the state.
 Result<void> carry_over_access(Txn& txn, std::uint32_t generation);
 

@@ -1,6 +1,7 @@
 // The descriptor of tokens, policies and the audit log.
 #include "core/state/access/access_rows.h"
 #include "core/state/access/audit_rows.h"
+#include "core/state/access/revocations.h"
 #include "core/state/access/rules.h"
 #include "core/state/subject_builder.h"
 
@@ -11,10 +12,28 @@ std::string policy_content(std::string_view value) {
   return parse_as<store::AclPolicy>(value).rules();
 }
 
+Write copy_policy(std::string_view, std::string_view value) {
+  store::SetPolicyCommand command;
+  parse_into(value, command.mutable_policy());
+  return make_write(Kind::SetPolicy, command);
+}
+
 std::string token_content(std::string_view value) {
   auto token = parse_as<store::AclToken>(value);
-  token.clear_secret_hash();
+  token.set_secret_hash(auth::hash_secret(token.secret_hash()));
   return to_row_bytes(token);
+}
+
+std::string token_summary(std::string_view value) {
+  const auto token = parse_as<store::AclToken>(value);
+  return (token.is_session() ? "session of " : "named ") + go::quote(token.name());
+}
+
+Write copy_token(std::string_view, std::string_view value) {
+  store::SetTokenCommand command;
+  parse_into(value, command.mutable_token());
+  command.set_is_copy(true);
+  return make_write(Kind::SetToken, command);
 }
 
 Result<void> check_access(InvariantCheck& check) {
@@ -22,6 +41,10 @@ Result<void> check_access(InvariantCheck& check) {
   DK_TRY(check.expect_rows(kPolicyRows, state.policies(), "policies"));
   DK_TRY(check.expect_rows(kTokenRows, state.tokens(), "tokens"));
   DK_TRY(check.expect_rows(kTokenHashRows, state.tokens(), "token hashes"));
+  DK_ASSIGN(const auto revoked,
+            read_message<store::RevocationState>(check.reader, kRevocationStateKey));
+  DK_TRY(check.expect_rows(kRevocationRows, revoked.count(), "revocations"));
+  DK_TRY(check.expect_rows(kRevocationOrderRows, revoked.count(), "ordered revocations"));
   return check.for_each<store::AclToken>(
       kTokenRows, [&](std::string_view, const auto& token) -> Result<void> {
         DK_ASSIGN(const auto accessor,
@@ -49,6 +72,9 @@ Subject access_subject() {
       command_row<apply_delete_token, prepare_as_sent>(
           Kind::DeleteToken, "DeleteToken", 5, Origin::User,
           [](auto&, auto& c) { return "token " + c.accessor() + " revoked"; }),
+      command_row<apply_adopt_revocations, prepare_as_sent>(
+          Kind::AdoptRevocations, "AdoptRevocations", 9, Origin::User,
+          [](auto&, auto&) { return "token revocations of a fenced server applied"; }),
       command_row<apply_append_audit, prepare_append_audit>(
           Kind::AppendAudit, "AppendAudit", 5, Origin::Cluster,
           [](auto&, auto&) { return "audit records added"; }),
@@ -60,18 +86,25 @@ Subject access_subject() {
        .restore = Restore::Merged,
        .noun = "policy document",
        .json_name = "policies",
-       .content = policy_content},
+       .content = policy_content,
+       .copy = copy_policy},
       {.prefix = kTokenRows,
        .is_readable = is_readable_access_row,
        .restore = Restore::Merged,
        .noun = "token",
        .json_name = "tokens",
-       .content = token_content},
+       .content = token_content,
+       .summary = token_summary,
+       .copy = copy_token},
+      {.prefix = kRevocationStateKey, .restore = Restore::NotArchived},
+      {.prefix = kRevocationRows, .restore = Restore::NotArchived},
+      {.prefix = kRevocationOrderRows, .restore = Restore::NotArchived},
       {.prefix = kAuditStateKey, .restore = Restore::NotArchived},
       {.prefix = "m/audit/", .restore = Restore::NotArchived},
   };
   subject.check = check_access;
   subject.merge = carry_over_access;
+  subject.revocations = make_revocation_writes;
   return subject;
 }
 

@@ -1,4 +1,5 @@
 // The descriptor of calendars.
+#include "core/state/calendars/calendars.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/subject_builder.h"
 
@@ -13,6 +14,16 @@ std::string calendar_content(std::string_view value) {
   store::Calendar days;
   days.mutable_days()->Swap(calendar.mutable_days());
   return to_row_bytes(days);
+}
+
+std::string calendar_summary(std::string_view value) {
+  return changed_at_text(parse_as<store::Calendar>(value).changed_at());
+}
+
+Write copy_calendar(std::string_view name, std::string_view value) {
+  const auto calendar = parse_as<store::Calendar>(value);
+  return to_write(CalendarChange{std::string(name), get_days(calendar), calendar.changed_by(),
+                                 get_recurrence(calendar)});
 }
 
 Result<void> check_calendar_users(InvariantCheck& check) {
@@ -51,7 +62,9 @@ Subject calendars_subject() {
        .is_readable = is_row_of<store::Calendar>,
        .noun = "calendar",
        .json_name = "calendars",
-       .content = calendar_content},
+       .content = calendar_content,
+       .summary = calendar_summary,
+       .copy = copy_calendar},
   };
   subject.check = check_calendar_users;
   return subject;

@@ -35,8 +35,10 @@ void put_secret(Txn& txn, const std::string& name, const store::Secret& secret) 
 }  // namespace
 
 Result<void> prepare_set_secret(const PrepareContext& context, store::SetSecretCommand* command) {
-  model::set_time(command->mutable_now(), context.now);
-  command->set_by(context.by);
+  if (!command->is_copy()) {
+    model::set_time(command->mutable_now(), context.now);
+    command->set_by(context.by);
+  }
   return check_sealed_secret(command->name(), command->value());
 }
 

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "core/state/typed_rows.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 
@@ -35,6 +37,21 @@ void update_secret_table(const SecretChanged& change, secrets::SecretTable* tabl
   } else if (store::Secret& secret = (*table)[change.name]; !secret.ParseFromString(change.row)) {
     secret.Clear();
   }
+}
+
+void count_secret(std::string_view key, std::string_view value, SecretsByKey* counts) {
+  if (!key.starts_with(kSecretRows) || key == kSecretUsageKey) return;
+  if (store::Secret secret; parse_into(value, &secret)) ++(*counts)[secret.value().key_id()];
+}
+
+std::string describe_undecryptable(SecretsByKey counts, const std::vector<std::string>& key_ids) {
+  for (const std::string& id : key_ids) counts.erase(id);
+  if (counts.empty()) return {};
+  std::uint64_t total = 0;
+  for (const auto& [id, count] : counts) total += count;
+  return std::to_string(total) + (total == 1 ? " secret" : " secrets") +
+         (counts.size() == 1 ? " (key " : " (keys ") +
+         joined(counts, ", ", &SecretsByKey::value_type::first) + ")";
 }
 
 }  // namespace dkron::state

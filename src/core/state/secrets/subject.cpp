@@ -11,6 +11,22 @@ std::string secret_content(std::string_view value) {
   return to_row_bytes(parse_as<store::Secret>(value).changed_at());
 }
 
+std::string secret_summary(std::string_view value) {
+  const auto secret = parse_as<store::Secret>(value);
+  return changed_at_text(secret.changed_at()) + ", key " + secret.value().key_id();
+}
+
+Write copy_secret(std::string_view name, std::string_view value) {
+  const auto secret = parse_as<store::Secret>(value);
+  store::SetSecretCommand command;
+  command.set_name(std::string(name));
+  *command.mutable_value() = secret.value();
+  *command.mutable_now() = secret.changed_at();
+  command.set_by(secret.changed_by());
+  command.set_is_copy(true);
+  return make_write(Kind::SetSecret, command);
+}
+
 Result<void> check_secret_usage(InvariantCheck& check) {
   DK_ASSIGN(const auto usage, read_message<store::SecretUsage>(check.reader, kSecretUsageKey));
   DK_ASSIGN(const auto table, load_secret_table(check.reader));
@@ -42,7 +58,9 @@ Subject secrets_subject() {
        .is_readable = is_readable_secret_row,
        .noun = "secret",
        .json_name = "secrets",
-       .content = secret_content},
+       .content = secret_content,
+       .summary = secret_summary,
+       .copy = copy_secret},
       {.prefix = kSecretUsageKey, .is_readable = is_readable_secret_row},
   };
   subject.check = check_secret_usage;

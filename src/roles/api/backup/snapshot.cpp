@@ -132,13 +132,21 @@ void add_backup_routes(Router& router, const Services& services) {
   add_restore_steps(router, services);
   auto& is_busy = router.make_state<std::atomic<bool>>(false);
   const auto verify = [&services, &is_busy](const ExchangePtr& exchange) {
-    on_snapshot_worker(services, is_busy, exchange, [&services](const ExchangePtr& e) -> Task {
-      const auto verified = archive::verify_bytes(e->request().body, services.data_directory);
-      const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
-                             verified.error().code == ErrorCode::Unsupported;
-      if (!is_answer) return [e, error = verified.error()] { e->error(error); };
-      return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
-    });
+    std::optional<std::vector<std::string>> keys;
+    if (services.vault != nullptr) keys = services.vault->keys().ids();
+    on_snapshot_worker(
+        services, is_busy, exchange, [&services, keys](const ExchangePtr& e) -> Task {
+          auto verified = archive::verify_bytes(e->request().body, services.data_directory);
+          const std::string secrets =
+              verified && keys ? state::describe_undecryptable(verified->contents.secrets, *keys)
+                               : "";
+          if (!secrets.empty())
+            verified->report.warnings.push_back("this server cannot decrypt " + secrets);
+          const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
+                                 verified.error().code == ErrorCode::Unsupported;
+          if (!is_answer) return [e, error = verified.error()] { e->error(error); };
+          return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
+        });
   };
   router.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
              {.body_limit_bytes = kFileLimitBytes, .audit_kind = auth::AuditKind::Read});

@@ -50,17 +50,17 @@ Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
                                    state::caller_text(caller_of(exchange))};
 }
 
-Result<std::vector<std::string>> read_job_names(const boost::json::object& fields) {
-  const boost::json::value* jobs = fields.if_contains("jobs");
-  const boost::json::array* list = jobs == nullptr ? nullptr : jobs->if_array();
-  if (list == nullptr || list->empty() || list->size() > recover::kJobDiffLimit ||
-      !std::ranges::all_of(*list, &boost::json::value::is_string)) {
-    return invalid("jobs must be a list of 1 to " + std::to_string(recover::kJobDiffLimit) +
-                   " job names");
+Result<std::vector<std::string>> read_object_ids(const boost::json::object& fields) {
+  std::vector<std::string> ids;
+  for (const auto& [field, prefix] : {std::pair("jobs", "jobs/"), std::pair("objects", "")}) {
+    if (!fields.contains(field)) continue;
+    const auto names = boost::json::try_value_to<std::vector<std::string>>(fields.at(field));
+    if (!names) return invalid(std::string(field) + " must be a list of names");
+    for (const std::string& name : *names) ids.push_back(prefix + name);
   }
-  std::vector<std::string> names;
-  for (const boost::json::value& name : *list) names.emplace_back(name.get_string());
-  return names;
+  if (!ids.empty() && ids.size() <= recover::kDiffLimit) return ids;
+  return invalid("jobs and objects must together have 1 to " + std::to_string(recover::kDiffLimit) +
+                 " names");
 }
 
 Coordinator::OnPlan respond_with_plan(const ExchangePtr& exchange) {
@@ -90,20 +90,20 @@ void post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {
 
 void get_diff(Coordinator& coordinator, const ExchangePtr& exchange) {
   coordinator.diff(std::string(exchange->query("server")),
-                   [exchange](const Result<recover::JobDiff>& diff) {
+                   [exchange](const Result<recover::StateDiff>& diff) {
                      if (!diff) return exchange->error(diff.error());
                      exchange->json(200, to_json(*diff));
                    });
 }
 
 void post_merge(Coordinator& coordinator, const ExchangePtr& exchange) {
-  const auto fields = read_fields(*exchange, {"server", "jobs"});
+  const auto fields = read_fields(*exchange, {"server", "jobs", "objects"});
   if (!fields) return exchange->error(fields.error());
   const auto server = read_text_field(*fields, "server");
   if (!server) return exchange->error(server.error());
-  auto jobs = read_job_names(*fields);
-  if (!jobs) return exchange->error(jobs.error());
-  coordinator.merge(*server, std::move(*jobs), respond_with_server(exchange));
+  auto ids = read_object_ids(*fields);
+  if (!ids) return exchange->error(ids.error());
+  coordinator.merge(*server, std::move(*ids), respond_with_server(exchange));
 }
 
 void post_rejoin(Coordinator& coordinator, const ExchangePtr& exchange) {
@@ -134,6 +134,7 @@ void get_recovery(Coordinator& coordinator, const ExchangePtr& exchange) {
                           {"fenced", own.fenced_by != 0},
                           {"fenced_by", std::move(fenced_by)},
                           {"fenced_servers", std::move(fenced_servers)},
+                          {"secret_keys", boost::json::value_from(coordinator.secret_keys())},
                           {"last_error", coordinator.last_error()}}));
 }
 

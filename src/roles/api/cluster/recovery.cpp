@@ -2,6 +2,7 @@
 //
 // Both answer without a leader. The original has neither.
 #include "coordination/recover/full_report.h"
+#include "coordination/recover/online/coordinator.h"
 #include "coordination/recover/report.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
@@ -33,15 +34,18 @@ void append_recovery(std::string* body, const store::Recovery& recovery) {
 }
 
 void get_recovery_report(const Services& services, const ExchangePtr& exchange) {
-  on_worker(
-      services, exchange,
-      [&services, has_leader = !services.status.health().leader.empty()](const ExchangePtr& e) {
-        auto found = recover::report_on_server(services.store, services.data_directory,
-                                               services.clock.wall());
-        if (!found) return e->error(found.error());
-        found->has_leader = has_leader;
-        e->json(200, recover::to_json(*found));
-      });
+  std::optional<std::vector<std::string>> keys;
+  if (services.recovery != nullptr) keys = services.recovery->secret_keys();
+  on_worker(services, exchange,
+            [&services, keys,
+             has_leader = !services.status.health().leader.empty()](const ExchangePtr& e) {
+              auto found = recover::report_on_server(services.store, services.data_directory,
+                                                     services.clock.wall());
+              if (!found) return e->error(found.error());
+              found->has_leader = has_leader;
+              found->secret_keys = keys;
+              e->json(200, recover::to_json(*found));
+            });
 }
 
 void get_recoveries(const Services& services, const ExchangePtr& exchange) {

@@ -7,11 +7,14 @@
 
 #include "coordination/recover/report.h"
 #include "core/archive/s3_files.h"
+#include "core/state/calendars/calendars.h"
 #include "core/state/subject.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "store.pb.h"
 #include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
@@ -26,8 +29,11 @@ constexpr std::array kSaveOptions{
     Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
 constexpr std::array kSnapshotJobsOptions{kDocumentFormat};
 constexpr std::array kSnapshotListOptions{kFormat};
-constexpr std::array kSnapshotInspectOptions{kFormat,
-                                             Option{"jobs", Type::Bool, "", "Also list the jobs"}};
+constexpr std::array kSnapshotInspectOptions{
+    kFormat, Option{"jobs", Type::Bool, "", "Also list the jobs"},
+    Option{"objects", Type::Bool, "",
+           "Also list every job, calendar, policy, token and secret by name"}};
+constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile};
 
 using recover::ToldEntry;
 
@@ -110,6 +116,8 @@ std::string to_text(const archive::Contents& contents) {
     if (noun.empty()) continue;
     line("Holds", count_text(size.rows, noun) + ", " + count_text(size.bytes, "byte"));
   }
+  for (const auto& [id, count] : contents.secrets)
+    line("Needs key", id + ", for " + count_text(count, "secret"));
   line("File", std::to_string(contents.file_bytes) + " bytes, checksums verified");
   return text;
 }
@@ -126,7 +134,7 @@ std::string to_json(const archive::Contents& contents) {
     body += ":{\"rows\":" + std::to_string(size.rows) + ",\"bytes\":" + std::to_string(size.bytes) +
             "}";
   }
-  return body + "}";
+  return body + "},\"secrets_by_key\":" + json::serialize(json::value_from(contents.secrets));
 }
 
 std::string job_json(const store::JobDefinition& job) {
@@ -162,6 +170,24 @@ Result<void> append_jobs(const Path& file, bool as_json, std::string* out) {
   return read ? Result<void>() : fail(read.error());
 }
 
+Result<std::string> list_snapshot_objects(const Path& file, bool as_json) {
+  json::array objects;
+  std::string text = "Objects:\n";
+  DK_TRY(archive::decode(file, [&](const archive::Row& row) {
+    const state::RowKind& kind = *state::find_row_kind(row.key);
+    if (kind.content == nullptr) return;
+    const std::string summary = kind.summary == nullptr ? "" : kind.summary(row.value);
+    if (as_json) {
+      objects.push_back({{"kind", kind.json_name},
+                         {"name", row.key.substr(kind.prefix.size())},
+                         {"summary", summary}});
+    } else {
+      text += "  " + state::object_id(row.key) + (summary.empty() ? "" : ": ") + summary + "\n";
+    }
+  }));
+  return as_json ? ",\"objects\":" + json::serialize(objects) : text;
+}
+
 Result<int> inspect_snapshot(const Flags& flags) {
   const auto as_json = wants_json(flags, kSnapshotInspectOptions);
   if (!as_json) return fail(as_json.error());
@@ -176,7 +202,11 @@ Result<int> inspect_snapshot(const Flags& flags) {
     if (auto read = append_jobs(file->file(), *as_json, &text); !read) return fail(read.error());
     if (*as_json) text += ']';
   }
-  print(*as_json ? formatted(flags, text + "}\n") : text);
+  if (config::read_bool(flags.get("objects", kSnapshotInspectOptions))) {
+    DK_ASSIGN(const auto objects, list_snapshot_objects(file->file(), *as_json));
+    text += objects;
+  }
+  print_line(*as_json ? formatted(flags, text + "}\n") : text);
   return 0;
 }
 
@@ -202,6 +232,25 @@ Result<int> extract_jobs(const Flags& flags) {
   if (!missing.empty())
     return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
   print_line(formatted(flags, model::pretty(body + "]")));
+  return 0;
+}
+
+// For `dkron calendar set`.
+Result<int> extract_calendar(const Flags& flags) {
+  if (flags.positional.size() != 2)
+    return usage_error("expected a snapshot file and a calendar name");
+  const std::string& name = flags.positional[1];
+  DK_ASSIGN(const auto file, SnapshotLocation::fetch(flags.positional[0]));
+  std::string fields;
+  DK_TRY(archive::decode(file.file(), [&](const archive::Row& row) {
+    store::Calendar calendar;
+    if (row.key != "c/" + name || !calendar.ParseFromString(row.value)) return;
+    model::append_calendar_fields(&fields, state::get_days(calendar),
+                                  state::get_recurrence(calendar));
+  }));
+  if (fields.empty())
+    return fail(ErrorCode::NotFound, "calendar \"" + name + "\" is not in the snapshot");
+  print_line(model::pretty("{" + fields + "}"));
   return 0;
 }
 
@@ -238,6 +287,7 @@ Result<int> list_snapshots(const Flags& flags) {
 // ---- verify
 
 Result<int> verify(const Flags& flags) {
+  DK_ASSIGN(const auto keys, read_key_file(flags));
   const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
   if (!file) return fail(file.error());
   const auto verified = archive::verify(file->file(), {}, archive::Depth::Invariants);
@@ -253,7 +303,15 @@ Result<int> verify(const Flags& flags) {
                                         ": the state in the snapshot is inconsistent. It can still "
                                         "be restored, with these problems");
   }
+  if (keys) {
+    DK_ASSIGN(const auto problem, check_secrets(file->file(), *keys));
+    if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
+  }
   print_line(file->name() + " is valid: " + summary_of(verified->contents));
+  if (!verified->contents.secrets.empty()) {
+    print_line(keys ? "the key file decrypts all of its secrets"
+                    : "to check that its secrets can be decrypted, add --secrets-key-file");
+  }
   return 0;
 }
 
@@ -293,6 +351,11 @@ Command snapshot_command() {
       "apply` accepts. Needs no running server.",
       kSnapshotJobsOptions, extract_jobs);
   jobs.arguments = "FILE [NAME...]";
+  Command calendar = snapshot_subcommand(
+      "calendar", "Print a calendar in a snapshot",
+      "Prints a calendar in the format that `dkron calendar set` accepts. Needs no running server.",
+      {}, extract_calendar);
+  calendar.arguments = "FILE NAME";
   Command listing = snapshot_subcommand(
       "list", "List the files in a snapshot directory or S3 prefix",
       "Lists the files in a directory or under s3://BUCKET/PREFIX, without reading them. Needs no\n"
@@ -309,12 +372,13 @@ Command snapshot_command() {
                   {"stale", FlagRule::Kind::Excludes, "data-dir"}};
   Command restoring = snapshot_subcommand(
       "restore", "Restore the cluster state from a snapshot",
-      "Atomically replaces the jobs, calendars, executions and ledgers of a running cluster\n"
+      "Atomically replaces the jobs, calendars, secrets and history of a running cluster\n"
       "with those in a snapshot. The set of servers does not change. The command first saves\n"
       "the current state next to FILE, shows what will change, and asks for confirmation.",
       restore_options(), restore_snapshot);
   restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"disable-jobs", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"paused", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"node-name", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"api-addr", FlagRule::Kind::Excludes, "as-new-cluster"}};
   group.commands = {
@@ -325,13 +389,14 @@ Command snapshot_command() {
           "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",
           kSnapshotInspectOptions, inspect_snapshot),
       std::move(jobs),
+      std::move(calendar),
       snapshot_subcommand("verify", "Check whether a snapshot can be restored",
                           "Verifies the checksums of a snapshot, decodes all of its data, and "
                           "checks that the data\n"
                           "is consistent. Exits with status 1 if the snapshot cannot be restored. "
                           "Needs no running\n"
                           "server.",
-                          {}, verify),
+                          kSnapshotVerifyOptions, verify),
       std::move(restoring)};
   group.is_ours = true;
   return group;

@@ -11,10 +11,12 @@
 #include <cstdio>
 #include <iostream>
 
+#include "coordination/recover/apply.h"
 #include "coordination/recover/recovery.h"
 #include "core/archive/compare.h"
 #include "core/archive/new_cluster.h"
 #include "core/archive/pages.h"
+#include "core/state/access/access_rows.h"
 #include "core/state/subject.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
@@ -22,6 +24,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
 #include "tools/cli/progress_bar.h"
 
@@ -39,6 +42,10 @@ constexpr std::array kRestoreOptions{
            "Create the data directory of a new cluster. Needs no running server."},
     Option{"disable-jobs", Type::Bool, "",
            "With --as-new-cluster, disable all jobs in the new cluster"},
+    Option{
+        "paused", Type::Bool, "",
+        "With --as-new-cluster, start with the scheduler paused, until `dkron scheduler resume`"},
+    kSecretsKeyFile,
     Option{"data-dir", Type::String, "",
            "With --as-new-cluster, the data directory to create. It must be empty or absent."},
     Option{"node-name", Type::String, "",
@@ -140,9 +147,9 @@ Result<SnapshotLocation> reserve_safety_file(const std::string& file) {
   }
 }
 
-Result<void> check(const Path& file) {
+Result<archive::Contents> check(const Path& file) {
   DK_ASSIGN(const auto verified, archive::verify(file));
-  if (verified.report.problems.empty()) return {};
+  if (verified.report.problems.empty()) return verified.contents;
   return fail(ErrorCode::Corrupt, file.string() + ": the snapshot cannot be restored: " +
                                       verified.report.problems.front());
 }
@@ -171,6 +178,25 @@ Result<void> show_difference(const Path& before, const Path& after,
     print_difference("removed", objects.removed);
     print_line("    " + std::to_string(objects.same) + " unchanged");
   }
+  print_line(
+      "Running backfills are canceled. The snapshot's unfinished runs are recorded as lost,\n"
+      "and its queued runs are skipped.");
+  return {};
+}
+
+// `server` is null for a new cluster.
+Result<void> warn_about_secrets(const Path& file, const archive::Contents& contents,
+                                const std::optional<secrets::Keyring>& keys,
+                                const ApiClient* server) {
+  const auto warn = [](const std::string& problem) {
+    if (!problem.empty()) print_line("warning: " + problem);
+  };
+  if (keys) DK_TRY(check_secrets(file, *keys).map(warn));
+  if (server != nullptr) return check_secrets(file, contents, *server).map(warn);
+  if (!keys && !contents.secrets.empty()) {
+    warn("without the old secrets-key-file, the new cluster cannot decrypt " +
+         state::describe_undecryptable(contents.secrets, {}));
+  }
   return {};
 }
 
@@ -187,17 +213,18 @@ bool is_free(const Path& data) {
 
 // Whole or not at all, also when the directory is a mount: by the switch that recoveries use.
 Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
-                                     const std::string& node_name, archive::Jobs jobs) {
+                                     const std::string& node_name, archive::Jobs jobs,
+                                     bool is_paused) {
   if (!is_free(data)) {
     return fail(
         ErrorCode::Conflict,
         data.string() + " is not empty: a new cluster requires a new or empty data directory");
   }
-  DK_TRY(check(file));
   DK_TRY(make_directories(data));
   DK_TRY(recover::give_up(data));
   auto cluster =
-      archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs);
+      archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs,
+                            is_paused ? std::optional(recover::operator_name()) : std::nullopt);
   const auto decided = cluster ? recover::decide(data) : recover::give_up(data);
   if (!cluster) return cluster;
   if (!decided) return fail(decided.error());
@@ -211,16 +238,31 @@ Result<int> make_new_cluster(const Path& file, const Flags& flags) {
   if (directory.empty() || node_name.empty())
     return usage_error("--as-new-cluster requires --data-dir and --node-name");
   const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
-  DK_ASSIGN(const auto cluster,
-            fill_directory(file, directory, node_name,
-                           is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere));
+  const bool is_paused = config::read_bool(flags.get("paused", kRestoreOptions));
+  DK_ASSIGN(const auto keys, read_key_file(flags));
+  DK_ASSIGN(const auto contents, check(file));
+  DK_TRY(warn_about_secrets(file, contents, keys, nullptr));
+  DK_ASSIGN(
+      const auto cluster,
+      fill_directory(file, directory, node_name,
+                     is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere, is_paused));
   print_line("created data directory " + directory + " for server " + node_name +
              " in new cluster " + std::to_string(cluster));
-  print_line("start it with: dkron agent --server --node-name=" + node_name +
-             " --data-dir=" + directory);
-  if (!is_disabled)
+  // A snapshot does not show whether certificates or single sign-on protected its cluster, so the
+  // command is never complete without a configuration.
+  print_line(
+      "start it with: dkron agent --server --node-name=" + node_name + " --data-dir=" + directory +
+      (contents.kinds.contains(state::kAccessRows) ? " --acl-enabled" : "") + " --config=<file>");
+  print_line(
+      "a snapshot has no settings: <file> needs the old cluster's TLS, ACL, gossip encryption and "
+      "secrets settings");
+  if (is_paused) {
+    print_line("the scheduler is paused; start it with `dkron scheduler resume`");
+  } else if (!is_disabled) {
     print_line(
-        "jobs are scheduled as soon as it starts; to prevent that, restore with --disable-jobs");
+        "jobs are scheduled as soon as it starts; to prevent that, restore with --paused or "
+        "--disable-jobs");
+  }
   return 0;
 }
 
@@ -235,7 +277,8 @@ Result<int> restore_snapshot(const Flags& flags) {
   const Path& file = source.file();
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
-  DK_TRY(check(file));
+  DK_ASSIGN(const auto keys, read_key_file(flags));
+  DK_ASSIGN(const auto contents, check(file));
   const ApiClient servers = client_of(flags);
   DK_ASSIGN(const auto reserved, reserve_safety_file(source.name()));
   const Path& safety = reserved.file();
@@ -251,6 +294,7 @@ Result<int> restore_snapshot(const Flags& flags) {
                              without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
   DK_TRY(show_difference(safety, file, *present));
+  DK_TRY(warn_about_secrets(file, contents, keys, &client));
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
     std::filesystem::remove(safety, ignored);

@@ -5,6 +5,8 @@
 
 #include "coordination/recover/ingest.h"
 #include "coordination/recover/report.h"
+#include "lib/base/try.h"
+#include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/commands.h"
 
@@ -13,7 +15,7 @@ namespace {
 
 constexpr Option kEntries{"entries", Type::String, "",
                           "Describe the log entries in this range, given as FIRST..LAST"};
-constexpr std::array kInspectOptions{kDataDir, kApiAddr, kFormat, kEntries};
+constexpr std::array kInspectOptions{kDataDir, kApiAddr, kFormat, kEntries, kSecretsKeyFile};
 
 Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& text) {
   const auto dots = text.find("..");
@@ -66,6 +68,8 @@ Result<int> inspect(const Flags& flags) {
   auto found = flags.has("api-addr") ? read_report(flags.get("api-addr", kInspectOptions), flags)
                                      : data_directory(flags).and_then(inspect_directory);
   if (!found) return failed(found.error());
+  DK_ASSIGN(const auto keys, read_key_file(flags));
+  if (keys) found->secret_keys = keys->ids();
   print_line(*as_json ? formatted(flags, recover::to_json(*found)) : describe(*found));
   return found->damage.empty() && found->state_problem.empty() ? 0 : 1;
 }

@@ -7,6 +7,7 @@
 
 #include "coordination/recover/fence.h"
 #include "coordination/recover/outdated_mark.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_support.h"
@@ -25,49 +26,94 @@ constexpr Option kRejoinYes{"yes", Type::Bool, "", "Do not ask for confirmation 
 constexpr std::array kDiffOptions{kApiAddr, kFormat, kFencedServer};
 constexpr std::array kMergeOptions{kApiAddr, kFencedServer};
 constexpr std::array kRejoinOptions{kApiAddr, kStoppedDirectory, kRejoinYes};
-// Both sides send all of their jobs.
+// Both sides send all of their objects.
 constexpr Duration kCompareTimeout = minutes(2);
 
-std::string difference_text(const json::object& job, const std::string& server) {
-  const std::string kind = text_of(job, "difference");
-  if (kind == "only_on_fenced") return "only on " + server;
-  if (kind == "only_on_cluster") return "only in the cluster";
-  std::string fields;
-  for (const json::value& field : array_in(job, "fields")) {
-    if (field.is_string()) fields += (fields.empty() ? "" : ", ") + std::string(field.get_string());
+using DiffRows = std::vector<std::vector<std::string>>;
+
+std::string difference_text(const json::object& object, const std::string& server) {
+  const auto summary = [&object](const char* side) {
+    const std::string text = object.contains("kind") ? text_of(object, side) : "";
+    return text.empty() ? text : " (" + text + ")";
+  };
+  const std::string kind = text_of(object, "difference");
+  if (kind == "only_on_fenced") return "only on " + server + summary("fenced");
+  if (kind == "only_on_cluster") return "only in the cluster" + summary("cluster");
+  if (object.contains("kind"))
+    return "differs between " + server + summary("fenced") + " and the cluster" +
+           summary("cluster");
+  return "differs in " + joined(array_in(object, "fields"), ", ", [](const json::value& field) {
+           return field.is_string() ? std::string(field.get_string()) : "";
+         });
+}
+
+// Names the objects as `merge` expects them.
+DiffRows diff_rows(const json::object& diff, bool only_of_fenced) {
+  DiffRows rows;
+  for (const char* list : {"jobs", "objects"}) {
+    for (const json::value& value : array_in(diff, list)) {
+      const json::object* object = value.if_object();
+      if (object == nullptr || (only_of_fenced && !object->contains("fenced"))) continue;
+      const std::string kind = text_of(*object, "kind");
+      rows.push_back({(kind.empty() ? "" : kind + "/") + text_of(*object, "name"),
+                      difference_text(*object, text_of(diff, "server"))});
+    }
   }
-  return "differs in " + fields;
+  return rows;
+}
+
+// What the rows leave out.
+std::string diff_gaps(const json::object& diff) {
+  std::string text;
+  for (const auto& [list, total] :
+       {std::pair("jobs", "total"), std::pair("objects", "objects_total")}) {
+    const std::string shown = std::to_string(array_in(diff, list).size());
+    if (diff.contains(list) && shown != text_of(diff, total))
+      text += "Only " + shown + " of " + text_of(diff, total) + " " + list + " are shown.\n";
+  }
+  if (diff.contains("objects")) return text;
+  return text +
+         "Only jobs were compared, because a server runs an older release. Upgrade it to compare\n"
+         "calendars, secrets, tokens and policies before you let the server rejoin.\n";
 }
 
 std::string diff_text(const json::object& diff) {
   const std::string server = text_of(diff, "server");
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& job : array_in(diff, "jobs")) {
-    if (job.is_object())
-      rows.push_back(
-          {text_of(job.get_object(), "name"), difference_text(job.get_object(), server)});
-  }
+  const DiffRows rows = diff_rows(diff, false);
   const std::string rejoin = "`dkron recover rejoin " + server + "`";
-  if (rows.empty())
-    return "The fenced server " + server + " and the cluster have the same jobs. Run " + rejoin +
-           ".";
-  std::string text = format_table({"JOB", "DIFFERENCE"}, rows);
-  if (const std::string total = text_of(diff, "total"); total != std::to_string(rows.size()))
-    text += "Only " + std::to_string(rows.size()) + " of " + total + " differences are shown.\n";
-  if (std::ranges::any_of(rows, [&](const auto& row) { return row[1] == "only on " + server; }))
-    text +=
-        "\nA job that is only on " + server + " may have been deleted from the cluster on purpose.";
-  return text +
-         "\nCopy the jobs that you need with "
-         "`dkron recover merge JOB...`, and then run " +
+  if (rows.empty()) {
+    return "The fenced server " + server + " and the cluster have the same jobs" +
+           (diff.contains("objects") ? " and other objects. Run " + rejoin : "") + ".\n" +
+           diff_gaps(diff);
+  }
+  return format_table({"NAME", "DIFFERENCE"}, rows) + diff_gaps(diff) +
+         "\nWhat only one side has may have been deleted or revoked on the other side on purpose.\n"
+         "Copy what you need with `dkron recover merge NAME...`, and then run " +
          rejoin + ".";
+}
+
+Result<std::string> request_diff(const ApiClient& client, const std::string& server) {
+  return client.call("GET", "/v1/recovery/diff?server=" + net::encode_query(server), {},
+                     kCompareTimeout);
+}
+
+std::string discarded_text(const ApiClient& client, const std::string& server) {
+  const auto diff = request_diff(client, server).and_then(object_from);
+  if (!diff) return "Cannot list what a rejoin discards: " + diff.error().message;
+  const DiffRows rows = diff_rows(*diff, true);
+  std::string text =
+      "A rejoin discards the executions and audit records that only " + server + " has";
+  text +=
+      rows.empty() ? ".\n" : ", and its copy of:\n" + format_table({"NAME", "DIFFERENCE"}, rows);
+  if (diff_rows(*diff, false).size() > rows.size())
+    text += "What only the cluster has stays, even if " + server +
+            " deleted it. See `dkron recover diff`.\n";
+  return text + diff_gaps(*diff);
 }
 
 Result<int> run_diff(const Flags& flags) {
   DK_ASSIGN(const auto as_json, wants_json(flags, kDiffOptions));
-  const auto body = client_of(flags).call(
-      "GET", "/v1/recovery/diff?server=" + net::encode_query(flags.get("server", kDiffOptions)), {},
-      kCompareTimeout);
+  const auto body = request_diff(client_of(flags), flags.get("server", kDiffOptions));
   const auto diff = body.and_then(object_from);
   if (!diff) return failed(diff.error());
   print_line(as_json ? formatted(flags, *body) : diff_text(*diff));
@@ -75,26 +121,30 @@ Result<int> run_diff(const Flags& flags) {
 }
 
 Result<int> run_merge(const Flags& flags) {
-  const std::vector<std::string>& jobs = flags.positional;
-  if (jobs.empty()) return usage_error("expected the names of the jobs; see `dkron recover diff`");
-  json::object request{{"jobs", json::array(jobs.begin(), jobs.end())}};
+  const std::vector<std::string>& names = flags.positional;
+  if (names.empty()) return usage_error("expected the names that `dkron recover diff` lists");
+  const auto is_job = [](const std::string& name) { return name.find('/') == std::string::npos; };
+  json::array jobs, objects;
+  for (const std::string& name : names) (is_job(name) ? jobs : objects).emplace_back(name);
+  json::object request{{"jobs", jobs}};
+  if (!objects.empty()) request["objects"] = objects;
   if (flags.has("server")) request["server"] = flags.get("server", kMergeOptions);
   const auto merged =
       client_of(flags)
           .call("POST", "/v1/recovery/merge", json::serialize(request), kCompareTimeout)
           .and_then(object_from);
   if (!merged) return failed(merged.error());
-  for (const std::string& job : jobs)
-    print_line("Copied job " + job + " from " + text_of(*merged, "server") + " to the cluster.");
+  for (const std::string& name : names)
+    print_line((is_job(name) ? "Copied job " : "Copied ") + name + " from " +
+               text_of(*merged, "server") + " to the cluster.");
   return 0;
 }
 
 bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
   if (config::read_bool(flags.get("yes", kRejoinOptions)) || ::isatty(STDIN_FILENO) == 0)
     return true;
-  return says_yes(
-      "Move the data of " + server +
-      " to a backup directory? Jobs that you have not merged will not be in the cluster.");
+  return says_yes("Move the data of " + server +
+                  " to a backup directory? What you have not merged will not be in the cluster.");
 }
 
 Result<int> rejoin_stopped(const Flags& flags) {
@@ -116,6 +166,11 @@ Result<int> rejoin_stopped(const Flags& flags) {
     return fail(ErrorCode::Conflict,
                 "an earlier change was interrupted. Start the server to complete it");
   }
+  const auto report = report_on(data);
+  const std::string held = report ? describe_objects(report->outlook) : "";
+  print_line("A rejoin discards the data of this server" + (held.empty() ? "" : " (" + held + ")") +
+             ",\nincluding token revocations that it has not sent to the cluster. A fenced server "
+             "sends them\nwhile it runs, and `dkron recover diff` then lists what only it has.");
   if (!is_rejoin_confirmed("this server", flags)) return 1;
   const auto backup = recover::reset(data, {}, fence && *fence ? (*fence)->epoch : 0);
   if (!backup) return failed(backup.error());
@@ -135,6 +190,7 @@ Result<int> run_rejoin(const Flags& flags) {
   if (flags.positional.empty() && !is_true(*status, "fenced"))
     return usage_error(node + " is not fenced. Name the fenced server; `dkron status` lists them");
   const std::string server = flags.positional.empty() ? node : flags.positional.front();
+  print_line(discarded_text(client, server));
   if (!is_rejoin_confirmed(server, flags)) return 1;
   const auto accepted =
       client.call("POST", "/v1/recovery/rejoin", json::serialize(json::object{{"server", server}}));
@@ -166,21 +222,23 @@ Result<int> run_forget(const Flags& flags) {
 std::vector<Command> fenced_server_commands() {
   Command diff;
   diff.name = "diff";
-  diff.summary = "List the jobs that differ between a fenced server and the cluster";
+  diff.summary = "List what differs between a fenced server and the cluster";
   diff.description =
-      "Compares the job definitions of a fenced server with those of the cluster that was\n"
-      "recovered without it. --api-addr may name a server of either side. With --format json,\n"
-      "the output includes both definitions.";
+      "Compares the jobs, calendars, policies, tokens and secrets of a fenced server with those "
+      "of\n"
+      "the cluster that was recovered without it. --api-addr may name a server of either side.\n"
+      "With --format json, the output includes both definitions of each job.";
   diff.options = kDiffOptions;
   diff.run = run_diff;
   Command merge;
   merge.name = "merge";
-  merge.summary = "Copy jobs from a fenced server to the cluster";
+  merge.summary = "Copy jobs and other objects from a fenced server to the cluster";
   merge.description =
-      "Creates or replaces the named jobs in the cluster with the definitions that a fenced\n"
-      "server has, all of them or none. Executions are not copied. --api-addr may name a server\n"
-      "of either side.";
-  merge.arguments = "JOB...";
+      "Creates or replaces objects in the cluster with those of a fenced server. NAME is a job, "
+      "or\n"
+      "KIND/NAME as `dkron recover diff` lists it. The jobs are copied last, all of them or none.\n"
+      "Executions are not copied. --api-addr may name a server of either side.";
+  merge.arguments = "NAME...";
   merge.options = kMergeOptions;
   merge.run = run_merge;
   Command rejoin;
@@ -189,7 +247,8 @@ std::vector<Command> fenced_server_commands() {
   rejoin.description =
       "Moves the data of a fenced server to recovery.backup-<time>/ in its data directory. The\n"
       "server then joins the recovered cluster and copies the state from the leader, without a\n"
-      "restart. Without SERVER, it is the server at --api-addr.";
+      "restart. Without SERVER, it is the server at --api-addr. The command first lists what\n"
+      "the rejoin discards.";
   rejoin.arguments = "[SERVER]";
   rejoin.options = kRejoinOptions;
   rejoin.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"}};

@@ -106,7 +106,7 @@ Result<int> recover_online(const Flags& flags) {
   print_line(text_of(*plan, "text"));
   const bool is_paused = config::read_bool(flags.get("paused", kOnlineOptions));
   if (is_paused)
-    print_line("With --paused, no scheduled run starts until you resume the scheduler.");
+    print_line("With --paused, none of these runs starts until you resume the scheduler.");
   if (config::read_bool(flags.get("dry-run", kOnlineOptions))) {
     print_line("\nThis was a dry run. Nothing was changed.");
     return 0;

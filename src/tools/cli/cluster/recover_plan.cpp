@@ -1,4 +1,6 @@
 // `dkron recover plan` and `dkron recover apply`.
+#include <cstdio>
+
 #include "coordination/recover/apart.h"
 #include "coordination/recover/fence.h"
 #include "coordination/recover/report.h"
@@ -70,6 +72,8 @@ Result<int> plan_recovery(const Flags& flags) {
   // Each of them may be able to lead by itself: then the choice is all that is left to do.
   if (!plan && !histories.empty() && plan.error().code == ErrorCode::Conflict) return 0;
   if (!plan) return failed(plan.error());
+  if (const auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost)
+    std::fprintf(stderr, "warning: %s\n", lost.error().message.c_str());
   const std::string file = flags.get("out", kPlanOptions);
   const std::string text = recover::to_json(*plan);
   print_line(*as_json ? formatted(flags, text) : describe(*plan, file, directories));

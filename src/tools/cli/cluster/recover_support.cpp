@@ -72,6 +72,11 @@ void add_log(const recover::Inspection& found, Rows* rows) {
   rows->emplace_back("State", "applied up to index " + std::to_string(found.applied_index) + " (" +
                                   count_text(found.jobs, "job") + "): " +
                                   (found.state_problem.empty() ? "intact" : found.state_problem));
+  if (!found.outlook.objects.empty()) rows->emplace_back("Holds", describe_objects(found.outlook));
+  const std::string secrets =
+      found.secret_keys ? state::describe_undecryptable(found.outlook.secrets, *found.secret_keys)
+                        : "";
+  if (!secrets.empty()) rows->emplace_back("Cannot decrypt", secrets);
   for (const raft::Server& server : found.configuration) {
     rows->emplace_back("Server", server.node_name + " at " + server.address +
                                      (server.is_voter ? "" : " (non-voter)"));
@@ -179,6 +184,10 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
     text += "After a reset, it resyncs from " + plan.chosen.node + " when it starts.\n";
   }
   if (is_trial) return text + "This was a dry run. Nothing was changed.\n";
+  if (!applied.start_by.is_zero()) {
+    text += "If it starts after " + format_rfc3339(applied.start_by) +
+            ", runs that the plan promised may be missed.\n";
+  }
   return text + "The previous data is kept in " + applied.backup.string() +
          "\nStart the server now.\n";
 }

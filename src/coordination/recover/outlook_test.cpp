@@ -1,0 +1,75 @@
+#include "coordination/recover/outlook.h"
+
+#include <gmock/gmock.h>
+
+#include "coordination/recover/json_members.h"
+#include "core/state/test_support.h"
+
+namespace dkron::recover {
+namespace {
+
+class OutlookTest : public testing::Test {
+ protected:
+  static Instant second(std::int64_t number) {
+    return state::testing_support::at(state::testing_support::kStart + number);
+  }
+  void add(const std::string& name, const std::string& schedule, store::MissedRuns::Policy policy) {
+    store::JobDefinition job = state::testing_support::job_named(name);
+    job.set_schedule(schedule);
+    job.mutable_missed_runs()->set_policy(policy);
+    job.mutable_missed_runs()->set_window_ns(Duration(seconds(60)).count());
+    bench_.set_job(job);
+    bench_.aim_at(name, 0);
+  }
+  // As it arrives in a report.
+  Outlook outlook_at(Instant now) {
+    return parse_outlook(to_value(read_outlook(bench_.store.reader(), {}, now).value())).value();
+  }
+  state::testing_support::Bench bench_;
+};
+
+TEST_F(OutlookTest, a_job_keeps_its_runs_until_its_deadline) {
+  int count = 0;
+  for (const char* schedule : {"@every 1s", "@every 7s", "@every 70s", "0 * * * * *", "@hourly"}) {
+    for (const auto policy :
+         {store::MissedRuns::LATEST, store::MissedRuns::ALL, store::MissedRuns::SKIP})
+      add("job" + std::to_string(++count), schedule, policy);
+  }
+  const Outlook planned = outlook_at(second(3));
+  ASSERT_EQ(planned.deadlines.size(), 15U);
+  for (Instant now = second(3); now < second(150); now = now + seconds(1)) {
+    const auto due = runner::list_due_jobs(bench_.store.reader(), now, TimeZone::local()).value();
+    for (const runner::DueJob& job : planned.due_jobs) {
+      if (now > planned.deadlines.at(job.name)) continue;
+      EXPECT_GE(std::ranges::find(due, job.name, &runner::DueJob::name)->runs, job.runs)
+          << job.name;
+    }
+  }
+  EXPECT_EQ(valid_until(planned, second(3)), second(50));
+}
+
+TEST_F(OutlookTest, frequent_jobs_leave_time_to_read_the_plan) {
+  add("latest", "@every 1s", store::MissedRuns::LATEST);
+  add("all", "@every 1s", store::MissedRuns::ALL);
+  add("skip", "@every 10s", store::MissedRuns::SKIP);
+  EXPECT_EQ(valid_until(outlook_at(second(100)), second(100)), second(100) + kLongestValidity);
+}
+
+TEST_F(OutlookTest, lists_child_runs_queued_runs_and_retries) {
+  add("a", "@hourly", store::MissedRuns::LATEST);
+  store::OpenGroup group;
+  group.set_uid(bench_.state("a").uid());
+  group.add_targets()->set_phase(store::Target::RETRY_PENDING);
+  store::FollowUp follow_up;
+  follow_up.set_job_name("a");
+  follow_up.add_children("b");
+  follow_up.add_children("a");
+  bench_.store.batch().put("g/1", group.SerializeAsString());
+  bench_.store.batch().put("f/1", follow_up.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  EXPECT_THAT(describe(outlook_at(second(0)), {}, second(0)),
+              testing::HasSubstr("  b: child run\n  a: queued run\n  a: retry\n"));
+}
+
+}  // namespace
+}  // namespace dkron::recover

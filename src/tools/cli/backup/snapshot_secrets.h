@@ -1,0 +1,24 @@
+// Whether the secrets of a snapshot can be decrypted. Values are never shown.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/archive/verify.h"
+#include "domain/secrets/keyring.h"
+#include "tools/cli/api_command.h"
+
+namespace dkron::cli {
+
+inline constexpr Option kSecretsKeyFile{"secrets-key-file", Type::String, "",
+                                        "Check the secrets against the keys in this file"};
+
+// Nullopt without kSecretsKeyFile.
+Result<std::optional<secrets::Keyring>> read_key_file(const Flags& flags);
+
+// These return a sentence for the operator, which is empty if every secret can be decrypted.
+Result<std::string> check_secrets(const Path& snapshot, const secrets::Keyring& keys);
+Result<std::string> check_secrets(const Path& snapshot, const archive::Contents& contents,
+                                  const ApiClient& server);
+
+}  // namespace dkron::cli
