@@ -12,14 +12,24 @@
 
 namespace dkron::rpc {
 
+// The last entry of a log. A new leader may replace it with another one at the same index.
+struct LogEnd {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;  // 0: unknown, because release 1.0.0 does not send it.
+
+  bool is_of(const Standing& server) const {
+    return index == server.last_index && (term == 0 || term == server.log_term);
+  }
+};
+
 // Tells the chosen survivor to become a single-server cluster.
 struct RecoveryOrder {
   std::string plan_id{};
   // The survivor as the plan saw it. It refuses the order if any of these has changed.
   std::string node_name{};
   std::uint64_t recovery_epoch = 0;
-  std::uint64_t last_index = 0;
-  std::map<std::string, std::uint64_t> followers{};  // The other survivors and their last indexes.
+  LogEnd log_end{};
+  std::map<std::string, LogEnd> followers{};  // The other survivors.
   // For a recovery of fenced servers: the epoch that fenced them, and its servers.
   std::uint64_t overruled_epoch = 0;
   std::vector<raft::Server> overruled_servers{};
@@ -27,14 +37,16 @@ struct RecoveryOrder {
   std::string by{};
 };
 
-struct JobPage {
-  std::vector<model::Job> jobs;
-  std::string next;  // The name to continue from; empty after the last page.
+// The stored rows of the objects that users manage (state/subject.h).
+struct ObjectPage {
+  std::map<std::string, std::string> rows{};
+  std::string next{};          // The key to continue from; empty after the last page.
+  bool has_only_jobs = false;  // The server runs release 1.0.0.
 };
 
 using OnStandings = std::function<void(std::vector<Standing>)>;
 using OnReport = std::function<void(Result<std::string>)>;
-using OnJobPage = std::function<void(Result<JobPage>)>;
+using OnObjectPage = std::function<void(Result<ObjectPage>)>;
 
 class RecoveryService {
  public:
@@ -43,8 +55,8 @@ class RecoveryService {
   virtual void inspect(OnReport done) = 0;
   // Responds when the server has accepted the order, before it carries it out.
   virtual void recover(RecoveryOrder order, OnDone done) = 0;
-  // This server's jobs in the order of their names, starting with `from`.
-  virtual void list_jobs(std::string from, OnJobPage done) = 0;
+  // This server's objects in the order of their keys, starting with `from`.
+  virtual void list_objects(std::string from, OnObjectPage done) = 0;
   // Tells a fenced server to back up its data and join the cluster that fenced it.
   virtual void rejoin(std::string node_name, OnDone done) = 0;
 };
@@ -61,7 +73,7 @@ class RecoveryClient {
                       std::function<void(Result<std::vector<Standing>>)> done) = 0;
   virtual void inspect(const std::string& address, OnReport done) = 0;
   virtual void recover(const std::string& address, const RecoveryOrder& order, OnDone done) = 0;
-  virtual void list_jobs(const std::string& address, std::string from, OnJobPage done) = 0;
+  virtual void list_objects(const std::string& address, std::string from, OnObjectPage done) = 0;
   virtual void rejoin(const std::string& address, std::string node_name, OnDone done) = 0;
 };
 

@@ -66,6 +66,7 @@ enum class Kind : std::uint16_t {
   RecallRun = 49,
   ReopenRuns = 50,
   RaiseFence = 51,
+  AdoptRevocations = 52,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;
