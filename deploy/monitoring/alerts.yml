@@ -56,6 +56,24 @@ groups:
           summary: "Nodes that are unreachable: {{ $value }}."
           runbook: docs/operations/cluster.md#removing-a-node
 
+      - alert: DkronDegraded
+        expr: max by (job, namespace, code) (dkron_health_findings{severity!="warning"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Scheduling is threatened: {{ $labels.code }}. Run dkron status for the node and the cause."
+          runbook: docs/operations/troubleshooting.md#severity-degraded
+
+      - alert: DkronHealthWarning
+        expr: max by (job, namespace, code) (dkron_health_findings{severity="warning"}) > 0
+        for: 30m
+        labels:
+          severity: info
+        annotations:
+          summary: "The cluster has a warning: {{ $labels.code }}. Run dkron status for the node and the cause."
+          runbook: docs/operations/troubleshooting.md#severity-warning
+
   - name: dkron-jobs
     rules:
       # The same reasons as in GET /v1/jobs?missed_within.

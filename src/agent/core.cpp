@@ -7,6 +7,7 @@
 #include "agent/node_security.h"
 #include "agent/plugins/advertised_plugins.h"
 #include "agent/plugins/plugins.h"
+#include "coordination/cluster/health/node_report.h"
 #include "coordination/cluster/server_tags.h"
 #include "coordination/recover/online/survey.h"
 #include "lib/base/log.h"
@@ -33,6 +34,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       job_instruments_(metrics_),
       plugins_(find_plugins_at_startup(config())),
       peers_(system_clock(), config().region),
+      disk_(loop, *workers_, std::bind_front(read_disk_space, config().data_dir)),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
   add_node_gauges(metrics_, config());
@@ -48,6 +50,7 @@ net::WorkerPool& Core::request_workers() {
 
 void Core::stop_workers() {
   plugins_.stop();  // Releases the threads that wait for a processor plugin.
+  disk_.stop();
   request_workers_.reset();
   workers_.reset();
 }
@@ -149,7 +152,7 @@ Result<void> Core::open_tls() {
       {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
   if (!tls) return fail(tls.error());
   tls_ = std::move(*tls);
-  show_certificate_expiry(metrics_, *tls_);
+  certificate_expiry_ = show_certificate_expiry(metrics_, *tls_);
   if (const auto fault = net::find_certificate_fault(tls_->texts())) log::warning("tls: " + *fault);
   return {};
 }
@@ -204,13 +207,18 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
       addresses.push_back(server->rpc_address);
     recover::probe_servers(client_->recovery(), addresses, std::move(done));
   };
+  const auto report_health = [this](v1::NodeReport* report) {
+    cluster::write_report(network_.health_report ? network_.health_report() : own_findings(),
+                          system_clock().wall(), report);
+  };
   auto rpc = rpc::Server::start(
       loop_, {*network_.node,
               network_.server,
               config().node_name,
               network_.recovery,
               survey,
-              {&security_.authenticator(), &security_.audit(), config().data_dir}});
+              {&security_.authenticator(), &security_.audit(), config().data_dir},
+              report_health});
   if (!rpc) return fail(rpc.error());
   rpc_ = std::move(*rpc);
   return {};
@@ -244,6 +252,13 @@ state::ClusterVersion Core::max_cluster_version() const {
   const state::ClusterVersion limit = config().max_cluster_version;
   if (limit == 0) return state::kMaxClusterVersion;
   return std::min(std::max(limit, network_.cluster_version()), state::kMaxClusterVersion);
+}
+
+cluster::Findings Core::own_findings() {
+  return cluster::check_node(
+      {config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
+       security_.secrets().count_undecryptable(), security_.warnings(peers_)},
+      system_clock().wall());
 }
 
 void Core::refresh_metrics() {
@@ -332,7 +347,7 @@ Result<void> Core::reload(const config::Config& config) {
     return {};
   }
   client_->set_tls(client_tls());
-  show_certificate_expiry(metrics_, *tls_);
+  certificate_expiry_ = show_certificate_expiry(metrics_, *tls_);
   return {};
 }
 

@@ -16,10 +16,12 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
+#include "agent/health/sampled.h"
 #include "agent/metrics/gossip_instruments.h"
 #include "agent/metrics/job_instruments.h"
 #include "agent/metrics/metrics_push.h"
 #include "agent/security.h"
+#include "coordination/cluster/health/checks.h"
 #include "coordination/cluster/membership.h"
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
@@ -70,6 +72,7 @@ class Core {
       return state::kFirstClusterVersion;
     };
     rpc::RecoveryService* recovery = nullptr;
+    std::function<cluster::Findings()> health_report{};  // Null: own_findings().
   };
   Result<void> open_calls(NetworkHooks hooks);
   // `lost` names members that a recovery has excluded, so that nothing waits for them.
@@ -81,6 +84,7 @@ class Core {
   void refresh_tags();
   Result<void> reload(const config::Config& config);
   void dump_metrics();
+  cluster::Findings own_findings();
   // Tells the others that this node takes no more runs, and waits until its own are settled, at
   // most config.drain_timeout; `drained` tells how many are left.
   void drain(std::function<void(std::size_t runs_left)> drained);
@@ -149,6 +153,8 @@ class Core {
   executor::Registry executors_;
   cluster::PeerTable peers_;
   net::TlsPtr tls_;
+  std::optional<Instant> certificate_expiry_;
+  Sampled<std::optional<cluster::DiskSpace>> disk_;
   net::LogLimit refusal_log_limit_;
   std::unique_ptr<rpc::Client> client_;
   std::unique_ptr<node::OwnRuns> own_runs_;

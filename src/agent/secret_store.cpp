@@ -83,14 +83,11 @@ Result<void> SecretStore::follow(server::Replica& replica) {
   return load_table(replica.store().reader());
 }
 
-void SecretStore::add_warnings(std::vector<std::string>* warnings) const {
+std::size_t SecretStore::count_undecryptable() const {
   const auto count = std::ranges::count_if(vault_.table(), [this](const auto& entry) {
     return !vault_.keys().has_id(entry.second.value().key_id());
   });
-  if (count == 0) return;
-  warnings->push_back("this server cannot decrypt " + std::to_string(count) +
-                      " of the secrets, so their jobs fail while it is the leader. See `dkron "
-                      "secret list`, and add the missing key to its secrets-key-file");
+  return static_cast<std::size_t>(count);
 }
 
 }  // namespace dkron::agent

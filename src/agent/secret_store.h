@@ -2,6 +2,7 @@
 // its replica. On an agent, the vault stays empty. Main loop's thread.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,7 @@ class SecretStore {
   Result<void> follow(server::Replica& replica);
 
   const secrets::Vault& vault() const { return vault_; }
-  // For `dkron status`.
-  void add_warnings(std::vector<std::string>* warnings) const;
+  std::size_t count_undecryptable() const;
 
  private:
   Result<void> load_table(const store::Reader& reader);

@@ -62,7 +62,8 @@ std::vector<std::string> security_warnings(const config::Config& config,
 }
 
 Security::Security(TaskLoop& loop, const config::Config& config, const Addresses& addresses)
-    : browsers_{config.security.allowed_origins, config.security.allowed_hosts,
+    : is_server_(config.server),
+      browsers_{config.security.allowed_origins, config.security.allowed_hosts,
                 config.security.requires_authentication(), is_loopback_host(addresses.http.host)},
       setting_warnings_(security_warnings(config, addresses)),
       authenticator_(system_clock(), {config.security.username, config.security.password,
@@ -108,7 +109,7 @@ Result<void> Security::follow(server::Replica& replica, state::Control& control,
 
 std::vector<std::string> Security::warnings(const cluster::PeerTable& peers) const {
   std::vector<std::string> all = setting_warnings_;
-  secrets_.add_warnings(&all);
+  if (!is_server_) return all;
   if (authenticator_.is_required()) warn_of_open_nodes(peers, &all);
   if (authenticator_.is_acl_enabled() && !authenticator_.has_password() &&
       authenticator_.table().bootstraps() == 0) {
@@ -117,10 +118,6 @@ std::vector<std::string> Security::warnings(const cluster::PeerTable& peers) con
         "token. Run `dkron acl bootstrap`");
   }
   return all;
-}
-
-api::Access Security::api_access(const cluster::PeerTable& peers) {
-  return {authenticator_, audit_, browsers_, [this, &peers] { return warnings(peers); }, login_};
 }
 
 }  // namespace dkron::agent

@@ -42,11 +42,12 @@ class Security {
   auth::Authenticator& authenticator() { return authenticator_; }
   auth::AuditLog& audit() { return audit_; }
   SecretStore& secrets() { return secrets_; }
-  api::Access api_access(const cluster::PeerTable& peers);
-
- private:
+  api::Access api_access() { return {authenticator_, audit_, browsers_, login_}; }
+  // What is insecure about this node. A server adds what is insecure about the cluster.
   std::vector<std::string> warnings(const cluster::PeerTable& peers) const;
 
+ private:
+  const bool is_server_;
   const api::BrowserPolicy browsers_;
   const std::vector<std::string> setting_warnings_;
   auth::Authenticator authenticator_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/api_listener.h"
+#include "agent/health/server_health.h"
 #include "agent/leader_parts.h"
 #include "agent/metrics/http_watch.h"
 #include "agent/metrics/server_metrics.h"
@@ -109,10 +110,14 @@ class ServerDaemon final : public Daemon {
         LeaderParts::Services{core_, *replica_, instruments_, *version_gate_, deliver_result(),
                               [this] { return locator_->is_stalled(); }, recovery_->guard});
     leaderless_.emplace(cluster::Leaderless::Services{
-        loop, system_clock(), raft, core_.peers(), name, [this](std::string why) {
+        loop, system_clock(), raft, core_.peers(), name,
+        [this](std::string why) {
           if (core_.peers().is_first_server(config().node_name))
             parts_->notifications.on_no_leader(std::move(why));
-        }});
+        },
+        [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
+    health_.emplace(ServerHealth::Services{core_, *replica_, *parts_, *leaderless_,
+                                           recovery_->online.coordinator()});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },
@@ -158,8 +163,9 @@ class ServerDaemon final : public Daemon {
         parts_->hand_over, recovery_->guard, recovery_->join_target, core_.timings(),
         [this] { return core_.max_cluster_version(); },
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
-    metrics_.emplace(
-        ServerMetrics::Services{core_, instruments_, *replica_, parts_->leader, parts_->snapshots});
+    metrics_.emplace(ServerMetrics::Services{
+        core_, instruments_, *replica_, parts_->leader, parts_->snapshots,
+        [this] { return assess_cluster(health_->facts(rpc_->raft_configuration())); }});
     auto opened = core_.open_calls(
         {&*node_calls_, &*rpc_,
          [&raft](UniqueFd connection) { raft.accept(std::move(connection)); },
@@ -170,17 +176,33 @@ class ServerDaemon final : public Daemon {
          [this](const std::string& name) { on_peer_change(name); },
          [this] { metrics_->refresh_server_gauges(); },
          std::bind_front(&recover::EpochGuard::on_later_epoch, &recovery_->guard),
-         [this] { return replica_->cluster_version(); }, &recovery_->online.service()});
+         [this] { return replica_->cluster_version(); }, &recovery_->online.service(),
+         [this] { return health_->monitor().report(); }});
     return opened ? core_.join(recovery_->lost_servers(core_)) : opened;
   }
 
   Result<void> open_api() {
-    backend_.emplace(server::ApiBackend::Services{
-        config().node_name, std::string(version()), core_.options().command_line, *replica_, *log_,
-        *locator_, parts_->leader, *rpc_, core_.client(), core_.own_runs(), core_.membership(),
-        core_.peers(), *leaderless_, *version_gate_, core_.timings(),
-        [this] { return shutdown_->is_stopping(); },
-        std::bind_front(&ServerShutdown::leave, &*shutdown_), core_.options().settings});
+    backend_.emplace(
+        server::ApiBackend::Services{config().node_name,
+                                     std::string(version()),
+                                     core_.options().command_line,
+                                     *replica_,
+                                     *log_,
+                                     *locator_,
+                                     parts_->leader,
+                                     *rpc_,
+                                     core_.client(),
+                                     core_.own_runs(),
+                                     core_.membership(),
+                                     core_.peers(),
+                                     *leaderless_,
+                                     *version_gate_,
+                                     core_.timings(),
+                                     [this] { return shutdown_->is_stopping(); },
+                                     std::bind_front(&ServerShutdown::leave, &*shutdown_),
+                                     core_.options().settings,
+                                     health_->monitor(),
+                                     std::bind_front(&ServerHealth::facts, &*health_)});
     http_watch_.emplace(core_.metrics(), core_.traces());
     api_.emplace(api::Services{core_.loop(),
                                core_.request_workers(),
@@ -199,14 +221,10 @@ class ServerDaemon final : public Daemon {
                                std::string(version()),
                                config().ui,
                                config().data_dir,
-                               {config().snapshots.directory,
-                                [this] { return parts_->snapshots.is_failing(); },
-                                [this] { return parts_->snapshots.last_upload(); },
-                                !config().snapshots.command.empty()},
                                &recovery_->online.coordinator(),
                                &core_.security().secrets().vault(),
                                &core_.plugins()},
-                 core_.security().api_access(core_.peers()));
+                 core_.security().api_access());
     const auto followed = core_.security().follow(*replica_, writes_->for_clients(), *backend_);
     auto http = followed.and_then([this] { return listen_for_api(core_, *api_); });
     if (!http) return fail(http.error());
@@ -265,6 +283,7 @@ class ServerDaemon final : public Daemon {
   std::optional<ServerRecovery> recovery_;
   std::optional<LeaderParts> parts_;
   std::optional<cluster::Leaderless> leaderless_;
+  std::optional<ServerHealth> health_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;
   std::optional<cluster::BootstrapRelay> relay_;

@@ -37,11 +37,11 @@ test('without a leader the page names who is missing and the way back', async ()
   await screenshot(page, 'two-servers');
   await second.kill();
   await page.getByText('No leader: no new runs can start.').waitFor();
-  await page.getByText('Start the missing server, if possible').waitFor();
-  await page.getByText('Start server2 with its existing data, at any address.').waitFor();
+  await page.getByText('Start or reconnect the missing servers, if possible').waitFor();
+  await page.getByText('Issue: voter server2 is down').waitFor();
   await checkLook(page, 'no-leader');
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await page.getByRole('heading', { level: 1, name: 'No leader: quorum lost' }).waitFor();
+  await page.getByRole('heading', { level: 1, name: 'No leader: this server reaches no other node' }).waitFor();
   await screenshot(page, 'no-leader-overview');
 
   // The missing server returns while the operator reads the plan.

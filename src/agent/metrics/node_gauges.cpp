@@ -1,5 +1,6 @@
 #include "agent/metrics/node_gauges.h"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "lib/net/tls/certificate_check.h"
@@ -16,16 +17,14 @@ telemetry::Gauge certificate_expiry_gauge(telemetry::Metrics& metrics) {
 
 // Empty if the file system does not report its size.
 std::vector<telemetry::Series> read_disk_series(const Path& directory) {
-  std::error_code error;
-  const std::uintmax_t size_bytes = std::filesystem::space(directory, error).capacity;
-  const std::optional<std::uint64_t> free_bytes = raft::free_bytes_in(directory);
-  if (error || !free_bytes) return {};
+  const auto disk = read_disk_space(directory);
+  if (!disk) return {};
   telemetry::Series available{.name = "dkron.disk_free_bytes",
                               .help = "Space that this node can still use in its data directory."};
-  available.values.emplace_back(telemetry::Labels(), static_cast<double>(*free_bytes));
+  available.values.emplace_back(telemetry::Labels(), static_cast<double>(disk->free_bytes));
   telemetry::Series size{.name = "dkron.disk_size_bytes",
                          .help = "Size of the file system that holds the data directory."};
-  size.values.emplace_back(telemetry::Labels(), static_cast<double>(size_bytes));
+  size.values.emplace_back(telemetry::Labels(), static_cast<double>(disk->size_bytes));
   return {std::move(available), std::move(size)};
 }
 
@@ -41,8 +40,28 @@ void add_node_gauges(telemetry::Metrics& metrics, const config::Config& config) 
       .set(to_seconds(config.snapshots.interval));
 }
 
-void show_certificate_expiry(telemetry::Metrics& metrics, const net::Tls& tls) {
-  certificate_expiry_gauge(metrics).set(static_cast<double>(net::certificate_expiry(tls.texts())));
+std::optional<Instant> show_certificate_expiry(telemetry::Metrics& metrics, const net::Tls& tls) {
+  const std::int64_t expiry = net::certificate_expiry(tls.texts());
+  certificate_expiry_gauge(metrics).set(static_cast<double>(expiry));
+  return expiry == 0 ? std::nullopt : std::optional(Instant::nearest(expiry, 0));
+}
+
+std::optional<cluster::DiskSpace> read_disk_space(const Path& directory) {
+  std::error_code error;
+  const std::uintmax_t size_bytes = std::filesystem::space(directory, error).capacity;
+  const std::optional<std::uint64_t> free_bytes = raft::free_bytes_in(directory);
+  if (error || !free_bytes) return std::nullopt;
+  return cluster::DiskSpace{*free_bytes, size_bytes};
+}
+
+void show_findings(telemetry::Metrics& metrics, const cluster::Findings& findings) {
+  for (const cluster::FindingKind& kind : cluster::kFindingKinds) {
+    const std::string code(kind.code);
+    metrics
+        .gauge("dkron.health_findings", "Number of findings that `dkron status` lists.",
+               {{"code", code}, {"severity", severity_name(kind.severity)}})
+        .set(static_cast<double>(std::ranges::count(findings, code, &cluster::Finding::code)));
+  }
 }
 
 }  // namespace dkron::agent

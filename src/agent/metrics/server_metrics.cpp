@@ -1,35 +1,9 @@
 #include "agent/metrics/server_metrics.h"
 
-#include <algorithm>
-#include <cstddef>
-
-#include "roles/api/cluster/cluster_health.h"
+#include "agent/metrics/node_gauges.h"
 #include "roles/node/run_spans.h"
 
 namespace dkron::agent {
-namespace {
-
-// As this server sees it. Only the leader knows when it last heard from each of the others.
-std::size_t local_failure_tolerance(const raft::Status& status, const cluster::PeerTable& peers) {
-  if (!status.has_leader) return 0;
-  const Duration now = system_clock().steady();
-  std::size_t voters = 0;
-  std::size_t reachable = 0;
-  for (const raft::Server& server : status.configuration) {
-    if (!server.is_voter) continue;
-    ++voters;
-    const bool is_silent = std::any_of(status.followers.begin(), status.followers.end(),
-                                       [&](const raft::Status::Follower& f) {
-                                         return f.id == server.id && f.heard_at != Duration(0) &&
-                                                now - f.heard_at > api::kServerSilenceLimit;
-                                       });
-    const cluster::Peer* peer = peers.find(server.node_name);
-    if (peer != nullptr && peer->is_alive() && !is_silent) ++reachable;
-  }
-  return api::failure_tolerance(voters, reachable);
-}
-
-}  // namespace
 
 void ServerMetrics::on_change(const state::JobChanged& change) {
   if (!change.definition_changed || !services_.leader.is_established()) return;
@@ -60,12 +34,13 @@ void ServerMetrics::on_change(const state::InstantsSkipped& change) {
 void ServerMetrics::refresh_server_gauges() {
   leader::Leader& leader = services_.leader;
   const raft::Status status = services_.replica.raft().status();
+  const cluster::ClusterHealth health = services_.assess();
+  show_findings(services_.core.metrics(), health.findings);
   services_.instruments.show({status, leader.is_established(), services_.replica.index().size(),
                               services_.core.own_runs().runs().active(),
                               leader.runner_services().nodes.waiting(),
                               leader.launcher().held_back(), services_.replica.cluster_version(),
-                              local_failure_tolerance(status, services_.core.peers()),
-                              services_.replica.is_scheduler_paused()});
+                              health.failure_tolerance, services_.replica.is_scheduler_paused()});
   services_.snapshots.refresh_metrics();
 }
 

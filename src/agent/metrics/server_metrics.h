@@ -4,6 +4,7 @@
 // each once. Main loop's thread, except text().
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "agent/core.h"
@@ -23,6 +24,7 @@ class ServerMetrics final : public api::MetricsBackend {
     const server::Replica& replica;
     leader::Leader& leader;
     const leader::SnapshotSchedule& snapshots;
+    std::function<cluster::ClusterHealth()> assess;
   };
   explicit ServerMetrics(const Services& services) : services_(services) {}
 

@@ -4,6 +4,7 @@
 
 #include "agent/api_listener.h"
 #include "agent/metrics/instruments.h"
+#include "agent/metrics/node_gauges.h"
 #include "coordination/recover/state_source.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
@@ -20,6 +21,7 @@ FencedDaemon::FencedDaemon(net::Loop& loop, DaemonOptions options, Addresses add
   has_leader_gauge(metrics_).set(0);
   failure_tolerance_gauge(metrics_).set(0);
   fenced_gauge(metrics_).set(1);
+  show_findings(metrics_, {cluster::make_finding("server_fenced", "", "")});
 }
 
 FencedDaemon::~FencedDaemon() {
@@ -97,7 +99,7 @@ Result<void> FencedDaemon::open_api() {
   services.ui_enabled = config.ui;
   services.data_directory = config.data_dir;
   services.recovery = &role_->online().coordinator();
-  api_.emplace(std::move(services), core_.security().api_access(core_.peers()));
+  api_.emplace(std::move(services), core_.security().api_access());
   return listen_for_api(core_, *api_).map([this](auto http) { http_ = std::move(http); });
 }
 

@@ -64,7 +64,14 @@ class SurvivorBackend final : public api::ClusterBackend,
     api::Health health;
     health.raft_state = raft_state_;
     health.why_not_ready = no_leader().value().message;
+    const std::string& name = core_.config().node_name;
+    health.no_leader = raft_state_ == "fenced"
+                           ? cluster::make_finding("server_fenced", name, health.why_not_ready)
+                           : cluster::make_finding("no_leader", name, health.why_not_ready);
     return health;
+  }
+  cluster::ClusterFacts cluster_facts(const model::RaftConfiguration& peers) const override {
+    return {peers, health().no_leader, core_.own_findings()};
   }
   void catch_up(rpc::OnDone done) override { done(no_leader()); }
   archive::Meta describe_state() const override {

@@ -78,7 +78,7 @@ Result<void> SurvivorDaemon::open_api() {
       api::Services{core_.loop(), core_.request_workers(), system_clock(), *calls_, index_, *store_,
                     core_.executors(), *backend_, *backend_, *backend_, *backend_, nullptr, nullptr,
                     config.node_name, std::string(version()), config.ui, config.data_dir},
-      core_.security().api_access(core_.peers()));
+      core_.security().api_access());
   auto http = listen_for_api(core_, *api_);
   if (!http) return fail(http.error());
   http_ = std::move(*http);

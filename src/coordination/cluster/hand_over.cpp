@@ -30,7 +30,8 @@ void HandOver::look() {
 void HandOver::transfer(Waiting next) {
   raft::Successor successor;
   for (const auto& [name, peer] : services_.peers.all()) {
-    if (peer.is_draining) successor.except.push_back(name);
+    if (peer.is_draining || (next.node_name.empty() && avoided_.contains(name)))
+      successor.except.push_back(name);
   }
   const Peer* named = services_.peers.find(next.node_name);
   if (named != nullptr && named->is_draining) {

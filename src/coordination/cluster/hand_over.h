@@ -9,6 +9,7 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -38,6 +39,9 @@ class HandOver {
   };
   explicit HandOver(Services services) : services_(std::move(services)) {}
 
+  // Servers that are chosen only by name. The caller ensures that another one can lead.
+  void avoid(std::set<std::string> names) { avoided_ = std::move(names); }
+
   // To the named server, or to the best one when it is "". `done` as of
   // raft::Node::transfer_leadership; Conflict: the named server is going down. Who goes down is
   // never chosen.
@@ -54,6 +58,7 @@ class HandOver {
   void transfer(Waiting next);
 
   Services services_;
+  std::set<std::string> avoided_;
   std::list<Waiting> waiting_;
   std::unique_ptr<Timer> timer_;
 };

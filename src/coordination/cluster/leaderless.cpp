@@ -8,54 +8,77 @@
 namespace dkron::cluster {
 namespace {
 
-std::string gone_text(const PeerTable& peers, const raft::Server& server, Duration now) {
-  const Peer* peer = peers.find(server.node_name);
+bool runs_with_data(const Peer* peer) {
+  return peer != nullptr && peer->is_alive() && peer->is_server && !peer->cluster_id.empty();
+}
+
+std::string gone_text(const Leaderless::Services& services, const raft::Server& server) {
+  const Peer* peer = services.peers.find(server.node_name);
   std::string text = server.node_name + " (" + server.address + ") ";
   if (peer == nullptr) return text + "has not been seen since this server started";
-  if (peer->is_alive())
-    return text + (peer->cluster_id.empty() ? "is running without its data" : "is unresponsive");
-  const Duration gone = now - peer->gone_since;
+  if (runs_with_data(peer)) {
+    const std::string error = services.rpc_error(server.node_name);
+    return text + "is alive in gossip but " +
+           (error.empty() ? "unresponsive" : "unreachable (" + error + ")");
+  }
+  if (peer->is_alive()) return text + "is running without its data";
+  const Duration gone = services.clock.steady() - peer->gone_since;
   text += peer->status == gossip::MemberStatus::Failed ? "was marked as failed " : "shut down ";
   return text + format_duration(gone - gone % seconds(1)) + " ago";
 }
 
+Finding explain_missing_voters(const Leaderless::Services& services, const Voters& voters) {
+  std::string missing;
+  bool is_any_running = false;
+  bool have_all_left = true;
+  for (const raft::Server& server : voters.missing) {
+    const Peer* peer = services.peers.find(server.node_name);
+    missing += (missing.empty() ? "" : ", ") + gone_text(services, server);
+    is_any_running = is_any_running || runs_with_data(peer);
+    have_all_left = have_all_left && peer != nullptr && peer->status == gossip::MemberStatus::Left;
+  }
+  const std::string cause = "no leader: quorum lost (" + describe(voters) + "): " + missing;
+  if (is_any_running) return make_finding("voters_unreachable", "", cause);
+  const bool sees_others = std::ranges::any_of(services.peers.all(), [&](const auto& entry) {
+    return entry.second.is_alive() && entry.first != services.own_name;
+  });
+  if (sees_others || have_all_left) return make_finding("quorum_lost", "", cause);
+  return make_finding("server_isolated", services.own_name,
+                      cause +
+                          ". This server reaches no other node, so it cannot tell whether they are "
+                          "down or it is cut off from a working cluster");
+}
+
 }  // namespace
 
-std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
-                          const std::string& own_name, Duration now) {
+Finding Leaderless::finding() const {
+  const raft::Status status = services_.raft.status();
+  const std::string& name = services_.own_name;
   if (status.role == raft::Status::Role::Outside) {
-    const bool is_alone = peers.alive_servers().size() <= 1;
-    return std::string(
-               "no leader: this server has not joined a cluster yet, so it has no quorum. ") +
-           (is_alone
-                ? "It sees no other servers. Start them with `dkron agent --server`, and check "
-                  "retry-join and the gossip port. Only a single-server cluster needs "
-                  "--bootstrap-expect=1"
-                : "It is waiting for bootstrap-expect servers, or for a leader to add it. Check "
-                  "the other servers with `dkron raft list-peers`");
+    const std::string cause =
+        "no leader: this server has not joined a cluster yet, so it has no quorum. ";
+    if (services_.peers.alive_servers().size() > 1) {
+      return make_finding(
+          "no_leader", name,
+          cause + "It is waiting for bootstrap-expect servers, or for a leader to add it");
+    }
+    return make_finding("no_leader", name, cause + "It sees no other servers",
+                        "Start them with `dkron agent --server`, and check retry-join and the "
+                        "gossip port. Only a single-server cluster needs --bootstrap-expect=1");
   }
-  if (status.configuration.empty()) {
-    return "no leader: this server is waiting for the leader's log and cannot tell whether quorum "
-           "is lost. Check another server with `dkron raft list-peers`";
+  if (std::ranges::count(status.configuration, name, &raft::Server::node_name) == 0) {
+    const std::string state = status.configuration.empty()
+                                  ? "is waiting for the leader's log"
+                                  : "was removed from the Raft configuration";
+    return make_finding(
+        "no_leader", name,
+        "no leader: this server " + state + " and cannot tell whether quorum is lost");
   }
-  const bool is_listed =
-      std::any_of(status.configuration.begin(), status.configuration.end(),
-                  [&own_name](const raft::Server& s) { return s.node_name == own_name; });
-  if (!is_listed)
-    return "no leader: this server was removed from the Raft configuration and cannot tell whether "
-           "quorum is lost. Check another server with `dkron raft list-peers`";
-  const Voters voters = count_voters(status, peers, own_name);
-  if (voters.have_majority()) {
-    return "no leader: quorum is available (" + describe(voters) +
-           ") and an election is in progress, unless servers have just failed. Check again in 10 "
-           "seconds with `dkron raft list-peers`";
-  }
-  std::string missing;
-  for (const raft::Server& server : voters.missing) {
-    missing += (missing.empty() ? "" : ", ") + gone_text(peers, server, now);
-  }
-  return "no leader: quorum lost (" + describe(voters) + "): " + missing +
-         ". Start the missing servers, or run `dkron recover` if they are permanently lost";
+  const Voters voters = count_voters(status, services_.peers, name);
+  if (!voters.have_majority()) return explain_missing_voters(services_, voters);
+  return make_finding("election", "",
+                      "no leader: quorum is available (" + describe(voters) +
+                          ") and an election is in progress, unless servers have just failed");
 }
 
 Leaderless::Leaderless(Services services)
@@ -86,24 +109,23 @@ void Leaderless::look() {
   const bool misses_one = had_leader_ || !status.configuration.empty();
   if (misses_one && now - *since_ >= kTellAfter && services_.on_lasting &&
       !std::exchange(is_told_, true))
-    services_.on_lasting(why_no_leader(status, services_.peers, services_.own_name, now));
+    services_.on_lasting(why());
   const Voters voters = count_voters(status, services_.peers, services_.own_name);
   std::set<std::string> missing;
   for (const raft::Server& server : voters.missing) missing.insert(server.node_name);
-  if (said_at_ && now - *said_at_ < kSayEvery && missing == said_missing_) return;
+  const Finding reason = finding();
+  if (said_at_ && now - *said_at_ < kSayEvery && missing == said_missing_ &&
+      reason.code == said_code_)
+    return;
   said_at_ = now;
+  said_code_ = reason.code;
   said_missing_ = std::move(missing);
-  log::warning("dkron: " + why_no_leader(status, services_.peers, services_.own_name, now));
+  log::warning("dkron: " + reason.text());
 }
 
 bool Leaderless::is_leader_near() const {
   if (services_.raft.status().has_leader || !since_) return true;
   return had_leader_ && services_.clock.steady() - *since_ <= kElectionLimit;
-}
-
-std::string Leaderless::why() const {
-  return why_no_leader(services_.raft.status(), services_.peers, services_.own_name,
-                       services_.clock.steady());
 }
 
 }  // namespace dkron::cluster

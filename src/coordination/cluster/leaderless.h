@@ -12,16 +12,13 @@
 #include <set>
 #include <string>
 
+#include "coordination/cluster/health/finding.h"
 #include "coordination/cluster/peer_table.h"
 #include "lib/base/clock.h"
 #include "lib/base/task_loop.h"
 #include "storage/raft/node.h"
 
 namespace dkron::cluster {
-
-// One sentence, or a few. Pure.
-std::string why_no_leader(const raft::Status& status, const PeerTable& peers,
-                          const std::string& own_name, Duration now);
 
 class Leaderless {
  public:
@@ -39,6 +36,10 @@ class Leaderless {
     std::string own_name;
     // Once in each time without a leader, kTellAfter behind its beginning; may be null.
     std::function<void(std::string why)> on_lasting{};
+    // Why a server does not respond to RPCs, or empty.
+    std::function<std::string(const std::string&)> rpc_error = [](const std::string&) {
+      return std::string();
+    };
   };
   explicit Leaderless(Services services);
 
@@ -46,13 +47,15 @@ class Leaderless {
   void look();
   // There is a leader, or one has been missing for a moment only.
   bool is_leader_near() const;
-  std::string why() const;
+  Finding finding() const;
+  std::string why() const { return finding().text(); }
 
  private:
   Services services_;
   std::optional<Duration> since_;    // Steady time; nothing: there is a leader.
   std::optional<Duration> said_at_;  // In this time without one.
   std::set<std::string> said_missing_;
+  std::string said_code_;
   bool is_told_ = false;
   bool had_leader_ = false;
   std::unique_ptr<Timer> timer_;

@@ -52,11 +52,13 @@ TEST_F(LeaderlessTest, every_reason_mentions_quorum_and_names_a_command) {
   failed.status = gossip::MemberStatus::Failed;
   peers_.apply(failed);
   loop_.pass(seconds(6));
-  EXPECT_EQ(leaderless_.why(),
+  EXPECT_EQ(leaderless_.finding().code, "server_isolated");
+  EXPECT_NE(leaderless_.why().find("cannot tell whether they are down"), std::string::npos);
+  peers_.apply(member("agent"));
+  EXPECT_EQ(leaderless_.finding().code, "quorum_lost");
+  EXPECT_EQ(leaderless_.finding().cause,
             "no leader: quorum lost (1 of 3 voters reachable, 2 required): s2 (s2) was marked as "
-            "failed 6s ago, "
-            "s3 (s3) has not been seen since this server started. Start the missing servers, or "
-            "run `dkron recover` if they are permanently lost");
+            "failed 6s ago, s3 (s3) has not been seen since this server started");
   collect();
   group_.state.configuration.erase(group_.state.configuration.begin());
   collect();
@@ -66,6 +68,16 @@ TEST_F(LeaderlessTest, every_reason_mentions_quorum_and_names_a_command) {
     EXPECT_NE(reason.find("quorum"), std::string::npos) << reason;
     EXPECT_NE(reason.find("`dkron "), std::string::npos) << reason;
   }
+}
+
+TEST_F(LeaderlessTest, no_recovery_is_advised_while_a_missing_server_runs_with_its_data) {
+  know_group();
+  group_.state.silent = {raft::server_id("s2"), raft::server_id("s3")};
+  peers_.apply(server("s2", "7"));
+  EXPECT_EQ(leaderless_.finding().code, "voters_unreachable");
+  EXPECT_EQ(leaderless_.why().find("recover"), std::string::npos);
+  peers_.apply(server("s2"));
+  EXPECT_EQ(leaderless_.finding().code, "quorum_lost");
 }
 
 TEST_F(LeaderlessTest, the_log_says_why_every_thirty_seconds) {

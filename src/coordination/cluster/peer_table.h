@@ -104,6 +104,7 @@ class PeerTable {
 
   // The nodes that an operator has drained, from the replicated state. They need not be members.
   void set_drained(std::set<std::string> names);
+  const std::set<std::string>& drained() const { return drained_; }
   bool is_drained(const std::string& name) const { return drained_.contains(name); }
   // Whether select() leaves out a node for these tags only because it is drained.
   bool matches_drained_node(const std::optional<model::StringMap>& tags) const;

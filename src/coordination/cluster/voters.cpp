@@ -13,7 +13,9 @@ Voters count_voters(const raft::Status& status, const PeerTable& peers, std::str
     const bool is_silent =
         std::find(status.silent.begin(), status.silent.end(), server.id) != status.silent.end();
     if (server.node_name == own_name || (peers.is_alive_server(server.node_name) && !is_silent)) {
-      ++voters.alive;
+      const auto follower =
+          std::ranges::find(status.followers, server.id, &raft::Status::Follower::id);
+      if (follower == status.followers.end() || !follower->is_stuck) ++voters.alive;
     } else {
       voters.missing.push_back(server);
     }

@@ -15,8 +15,8 @@ namespace dkron::cluster {
 
 struct Voters {
   std::size_t total = 0;
-  std::size_t alive = 0;
-  std::vector<raft::Server> missing;  // The others.
+  std::size_t alive = 0;              // Without those that make no progress.
+  std::vector<raft::Server> missing;  // Those that are down or unreachable.
 
   bool have_majority() const { return alive > total / 2; }
 };

@@ -118,6 +118,9 @@ class FakeBackend : public ClusterBackend,
     done(0);
   }
   Health health() const override { return {}; }
+  cluster::ClusterFacts cluster_facts(const model::RaftConfiguration& peers) const override {
+    return {peers};
+  }
   void catch_up(state::OnDone done) override {
     if (on_catch_up_) on_catch_up_();
     done({});

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/cluster/health/assessment.h"
 #include "coordination/gossip/serf/key_queries.h"
 #include "core/archive/archive.h"
 #include "domain/model/cluster_version.h"
@@ -34,6 +35,7 @@ struct Health {
   std::string raft_state;
   std::string why_not_ready;        // A sentence for people; may be empty.
   std::vector<std::string> issues;  // Of plugins. /health responds 503 when there is one.
+  std::optional<cluster::Finding> no_leader;
 };
 
 // The running executions of the cluster, without their output.
@@ -96,6 +98,7 @@ class StatusBackend {
  public:
   virtual ~StatusBackend() = default;
   virtual Health health() const = 0;
+  virtual cluster::ClusterFacts cluster_facts(const model::RaftConfiguration& peers) const = 0;
   // Responds once this server has applied every write that was acknowledged before the call.
   virtual void catch_up(std::function<void(Result<void>)> done) = 0;
   // The header of a snapshot archive, without its index and counts.

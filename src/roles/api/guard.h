@@ -29,8 +29,6 @@ struct Access {
   auth::Authenticator& authenticator;
   auth::AuditLog& audit;
   BrowserPolicy browsers{};
-  // What is insecure about this server, for `dkron status`.
-  std::function<std::vector<std::string>()> warnings = [] { return std::vector<std::string>(); };
   LoginOptions login{};
 };
 

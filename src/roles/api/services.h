@@ -33,13 +33,6 @@ class Vault;
 
 namespace dkron::api {
 
-struct AutomaticSnapshots {
-  Path directory{};  // Empty if this server saves none.
-  std::function<bool()> are_failing = [] { return false; };
-  std::function<std::optional<Instant>()> last_upload = [] { return std::nullopt; };
-  bool has_command = false;  // Which may copy them elsewhere.
-};
-
 struct Services {
   net::Loop& loop;
   net::WorkerPool& workers;
@@ -57,8 +50,7 @@ struct Services {
   std::string node_name{};
   std::string version{};
   bool ui_enabled = true;
-  Path data_directory{};  // Snapshots are also staged there.
-  AutomaticSnapshots snapshots{};
+  Path data_directory{};                     // Snapshots are also staged there.
   recover::Coordinator* recovery = nullptr;  // Null while a peers.json recovery is in progress.
   const secrets::Vault* vault = nullptr;     // Null then too. Main loop's thread.
   const plugin::Host* plugins = nullptr;     // Null then too.

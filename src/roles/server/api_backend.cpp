@@ -32,6 +32,8 @@ void ApiBackend::manage_keys(gossip::KeyAction action, const std::string& key, O
 // The leader's view, or this server's own when no leader responds.
 void ApiBackend::peers(OnPeers done) {
   const OnPeers respond = std::move(done);
+  if (!services_.monitor.rpc_error(services_.replica.raft().status().leader_name).empty())
+    return respond(services_.rpc.raft_configuration());
   services_.locator.route(
       false,
       [this, respond](const Result<rpc::RaftConfiguration>& of_leader) {
@@ -131,7 +133,18 @@ api::Health ApiBackend::health() const {
   health.raft_state = to_string(status.role);
   if (!is_voter)
     health.why_not_ready = "this server is not a voter yet: it is catching up with the leader";
-  if (!status.has_leader) health.why_not_ready = services_.leaderless.why();
+  const cluster::Findings* of_leader = services_.monitor.find_report(status.leader_name);
+  if (status.cannot_commit ||
+      (of_leader != nullptr && has_finding(*of_leader, "voter_stuck", services_.node_name))) {
+    health.is_ready = false;
+    health.why_not_ready = status.role == raft::Status::Role::Leader
+                               ? "this server is the leader, but cannot commit"
+                               : "this server is behind the leader and makes no progress";
+  }
+  if (!status.has_leader) {
+    health.no_leader = services_.leaderless.finding();
+    health.why_not_ready = health.no_leader->text();
+  }
   if (!status.disk_problem.empty()) {
     health.is_ready = false;
     health.why_not_ready = status.disk_problem;

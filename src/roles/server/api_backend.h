@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/cluster/health/monitor.h"
 #include "coordination/cluster/leaderless.h"
 #include "coordination/cluster/membership.h"
 #include "coordination/cluster/version_gate.h"
@@ -47,6 +48,8 @@ class ApiBackend final : public api::ClusterBackend,
     std::function<bool()> is_stopping;
     std::function<void(bool force, rpc::OnDone)> leave;
     std::function<std::map<std::string, std::string>()> settings;  // See config::Loaded::values.
+    const cluster::HealthMonitor& monitor;
+    std::function<cluster::ClusterFacts(const model::RaftConfiguration&)> cluster_facts;
   };
   explicit ApiBackend(Services services);
 
@@ -72,6 +75,9 @@ class ApiBackend final : public api::ClusterBackend,
                       std::function<void(std::uint32_t)> done) override;
 
   api::Health health() const override;
+  cluster::ClusterFacts cluster_facts(const model::RaftConfiguration& peers) const override {
+    return services_.cluster_facts(peers);
+  }
   void catch_up(rpc::OnDone done) override;
   archive::Meta describe_state() const override;
   std::function<std::string()> variables() const override;

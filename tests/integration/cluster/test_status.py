@@ -27,14 +27,15 @@ class Status(ClusterTest):
         eventually(lambda: health(first)["status"] == "healthy", "the cluster is healthy")
         result = status(first, "--format=json")
         report = json.loads(result.stdout)
-        self.assertEqual((result.returncode, report["leader"], report["failure_tolerance"], report["warnings"]),
+        self.assertEqual((result.returncode, report["leader"], report["failure_tolerance"], report["issues"]),
                          (0, leader.name, 1, []))
+        self.assertLessEqual({finding["code"] for finding in report["findings"]}, {"disk_low"})
         self.assert_gauges(leader, 1, 1)
         self.assertRegex(run_dkron("members", "--api-addr", leader.address).stdout,
                          rf"(?m)^{first.name} +\S+ +alive +server ")
 
         first.kill()
-        eventually(lambda: health(leader)["status"] == "degraded", "the voter is reported as down")
+        eventually(lambda: "is down" in str(health(leader)["issues"]), "the voter is reported as down")
         result = status(leader)
         self.assertEqual(result.returncode, 1)
         self.assertIn(f"Issue: voter {first.name} is down", result.stdout)
@@ -66,7 +67,7 @@ class Status(ClusterTest):
         health = eventually(lambda: (found := server.get("/v1/cluster/health"))["status"] == "degraded" and found,
                             "the failure is reported")
         self.assertIn("automatic snapshots are failing", health["issues"][0])
-        self.assertIn("last_snapshot_at", health)
+        eventually(lambda: "last_snapshot_at" in server.get("/v1/cluster/health"), "the snapshot is reported")
 
 
 if __name__ == "__main__":

@@ -51,7 +51,8 @@ GRPC = {
     # The request names the agent itself.
     "fuff.f": "ExecutionDone, FindUnwanted",
     # Only with a server's certificate.
-    "fuffff": """SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
+    "fuffff": """CheckHealth,
+        SetExecution, Promise, Adopt, RequestLeave, SetPaused, ReadIndex, Restore, CancelRuns, StopRun,
         ReadOutput, ListRuns, RestoreJobs, SetJobs, ChangeCalendar, Submit, Survey, Inspect, Recover, ListJobs,
         Rejoin""",
     "ffffff": "AgentRun, Runs",

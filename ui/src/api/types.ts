@@ -37,6 +37,7 @@ export type Member = Schemas['Member'];
 export type Peers = Pick<Schemas['Peers'], 'answered_by' | 'why_no_leader'> & {
   servers: Only<Schemas['Peers']['servers'][number], 'node' | 'state' | 'voter'>[];
 };
+export type Finding = Schemas['Finding'];
 export type Readiness = Schemas['Readiness'];
 export type KeyReport = Required<Schemas['KeyReport']>;
 export type Recovery = Schemas['Recovery'];

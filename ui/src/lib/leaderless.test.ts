@@ -1,15 +1,17 @@
 import { expect, test } from 'vitest';
-import { noLeaderReason, noLeaderTitle, whyNoWrites } from './leaderless';
+import { noLeaderReason, noLeaderTitle, offersRecovery, whyNoWrites } from './leaderless';
 
-test.each([
-  ['no leader: quorum lost (1 of 3 voters reachable, 2 required)', 'No leader: quorum lost'],
-  ['no leader: quorum is available (2 of 3 voters reachable, 2 required)', 'No leader: election in progress'],
-  ['no leader', 'No leader'],
-])('the title for "%s" is "%s"', (issue, title) => expect(noLeaderTitle({ issues: [issue] })).toBe(title));
+test('the title and the offer of a recovery follow the finding, not the text', () => {
+  const finding = { severity: 'critical', title: 'Title', node: '', cause: '', next_step: '' } as const;
+  const ready = (code: string) => ({ issues: ['no leader: quorum lost'], finding: { ...finding, code } });
+  expect(noLeaderTitle(ready('election'))).toBe('Title');
+  expect(noLeaderTitle({ issues: ['no leader: quorum lost'] })).toBe('No leader');
+  expect(offersRecovery(ready('voters_unreachable'))).toBe(false);
+  expect(offersRecovery(ready('quorum_lost'))).toBe(true);
+});
 
-test('the reason is a sentence without the prefix', () => {
-  expect(noLeaderReason({ issues: ['no leader: quorum lost. Start s2'] })).toBe('Quorum lost. Start s2.');
-  expect(noLeaderReason({ issues: ['no leader'] })).toBe('');
+test('the reason is a sentence', () => {
+  expect(noLeaderReason({ issues: ['no leader. Start s2'] })).toBe('No leader. Start s2.');
   expect(noLeaderReason({})).toBe('');
 });
 

@@ -1,4 +1,4 @@
-// Describes a cluster without a leader, from the reason that /health/ready reports.
+// Describes a cluster without a leader, from the finding that /health/ready reports.
 import type { Readiness } from '../api/types';
 
 export const isFenced = (ready?: Partial<Readiness>) => ready?.raft_state === 'fenced';
@@ -9,16 +9,15 @@ export function whyNoWrites(ready?: Readiness): string {
   return `Unavailable: ${isFenced(ready) ? 'this server is fenced' : 'the cluster has no leader'}`;
 }
 
-/** Says whether quorum is lost, if the server reported that. */
-export function noLeaderTitle(ready: Partial<Readiness>): string {
-  if (isFenced(ready)) return 'This server is fenced';
-  const reason = ready.issues?.join('; ') ?? '';
-  if (reason.includes('quorum lost')) return 'No leader: quorum lost';
-  return reason.includes('quorum is available') ? 'No leader: election in progress' : 'No leader';
-}
+export const noLeaderTitle = (ready: Partial<Readiness>) =>
+  isFenced(ready) ? 'This server is fenced' : (ready.finding?.title ?? 'No leader');
 
-/** The server's reason and advice, without the "no leader" prefix. */
+/** The server's reason and advice. */
 export function noLeaderReason({ issues = [] }: Pick<Readiness, 'issues'>): string {
-  const reason = issues.join('; ').replace(/^no leader(: |$)/, '');
+  const reason = issues.join('; ');
   return reason && `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
 }
+
+/** A recovery is not offered while the server reports that the voters are running. */
+export const offersRecovery = ({ finding }: Partial<Readiness>) =>
+  finding?.code !== 'voters_unreachable' && finding?.code !== 'election';

@@ -236,7 +236,7 @@ export function ClusterPage() {
       </header>
       <div className="stack">
         {ready && !ready.leader && !isFenced(ready) && (
-          <RecoveryGuide ready={ready} members={members} onRecover={() => setRecovering(true)} />
+          <RecoveryGuide ready={ready} onRecover={() => setRecovering(true)} />
         )}
         <Fenced onUndo={() => setRecovering(true)} />
         {ready?.leader && <Health />}

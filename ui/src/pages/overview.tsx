@@ -62,6 +62,7 @@ function useHeadline(
 ): { state: State; text: string } {
   const connection = useConnection();
   const ready = useReadiness().data;
+  const issue = useHealth().data?.findings?.find((finding) => finding.severity !== 'warning');
   if (connection === 'lost') return { state: 'lost', text: 'The server is unreachable' };
   if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
   if (loss) return { state: 'failed', text: loss.title };
@@ -73,6 +74,7 @@ function useHeadline(
     };
   if (failing > 0)
     return { state: 'failed', text: `${jobs(failing)} ${failing === 1 ? 'is' : 'are'} failing` };
+  if (issue) return { state: 'partial', text: issue.title };
   if (total === 0) return { state: 'new', text: 'No jobs yet' };
   return {
     state: total === undefined ? 'new' : 'success',

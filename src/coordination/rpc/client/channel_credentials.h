@@ -12,7 +12,7 @@ class ChannelCredentials;
 
 namespace dkron::rpc {
 
-// gRPC verifies the certificate chain, and net::check_node() decides whether it is the right node.
+// net::verify_chain() verifies the certificate, and net::check_node() that it is the right node's.
 std::shared_ptr<grpc::ChannelCredentials> make_channel_credentials(const Client::Options::Tls& tls,
                                                                    const std::string& address,
                                                                    bool needs_server,

@@ -54,6 +54,7 @@ class Channels {
   void reconnect(const std::string& address);
 
   void set_tls(Client::Options::Tls tls);
+  const Client::Options::Tls& tls() const { return tls_; }
 
   bool is_old_family(const std::string& address) const;
   void remember_family(const std::string& address, bool is_old);

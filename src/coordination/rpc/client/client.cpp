@@ -292,6 +292,24 @@ class GrpcClient final : public Client {
         {}, kRepeatableLimit);
   }
 
+  void check_health(const std::string& address, const std::string& agent, Duration timeout,
+                    OnNodeReport done) override {
+    core_->channels().reconnect(address);
+    start_unary(core_,
+                {.address = address,
+                 .method = {Service::Cluster, "CheckHealth"},
+                 .message = std::make_unique<google::protobuf::Empty>(),
+                 .answer = std::make_unique<v1::NodeReport>(),
+                 .metadata = {},
+                 .limit = timeout,
+                 .explains_failure = true,
+                 .agent = agent},
+                [done = std::move(done)](const Result<void>& result,
+                                         const google::protobuf::Message& report) {
+                  done(result, static_cast<const v1::NodeReport&>(report));
+                });
+  }
+
   void call_acl(const std::string& address, const char* method,
                 const google::protobuf::Message& request, google::protobuf::Message* response,
                 OnDone done) override {

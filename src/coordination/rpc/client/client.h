@@ -22,6 +22,10 @@ namespace google::protobuf {
 class Message;
 }
 
+namespace dkron::v1 {
+class NodeReport;
+}
+
 namespace dkron::rpc {
 
 // One AgentRun, at the side that ordered it.
@@ -121,6 +125,11 @@ class Client : public RunClient {
                              std::vector<model::RunKey> runs, ServerService::OnUnwanted done) = 0;
   using OnRuns = std::function<void(Result<std::vector<model::KnownRun>>)>;
   virtual void list_runs(const std::string& address, Instant since, OnRuns done) = 0;
+
+  // `agent` is the name of the expected agent, or empty for a server. An error names its cause.
+  using OnNodeReport = std::function<void(const Result<void>&, const v1::NodeReport&)>;
+  virtual void check_health(const std::string& address, const std::string& agent, Duration timeout,
+                            OnNodeReport done) = 0;
 
   // A method of the DkronPro service. `response` is filled before `done`, and must live until then.
   virtual void call_acl(const std::string& address, const char* method,

@@ -8,6 +8,7 @@
 #include <array>
 
 #include "coordination/rpc/byte_buffer.h"
+#include "coordination/rpc/client/connection_failure.h"
 #include "coordination/rpc/metadata.h"
 #include "coordination/rpc/status.h"
 #include "lib/base/text/numbers.h"
@@ -90,6 +91,10 @@ class UnaryCall final : public Activity, public std::enable_shared_from_this<Una
     if (is_second_ && !is_unknown_method_ &&
         (result_ || result_.error().code == ErrorCode::Internal))
       core_->channels().remember_family(request_->address, is_old_);
+    if (!result_ && !is_ours_ && request_->explains_failure) {
+      std::string& message = result_.error().message;
+      message = explain_connection_failure(message, core_->channels().tls());
+    }
     core_->set_answered_index(applied_index_);
     done_(std::move(result_), *request_->answer);
   }
@@ -170,7 +175,9 @@ void ClientCore::close() {
 }
 
 void start_unary(const std::shared_ptr<ClientCore>& core, UnaryRequest request, OnAnswer done) {
-  auto lease = core->channels().lease(request.address, request.method.target());
+  auto lease = request.agent.empty()
+                   ? core->channels().lease(request.address, request.method.target())
+                   : core->channels().lease_to_node(request.address, request.agent, true);
   const auto shared = std::make_shared<UnaryRequest>(std::move(request));
   if (!lease) {
     core->post([core, shared, done = std::move(done), error = lease.error()] {

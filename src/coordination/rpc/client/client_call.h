@@ -88,6 +88,8 @@ struct UnaryRequest {
   std::unique_ptr<google::protobuf::Message> answer;  // Empty, of the expected type.
   Metadata metadata;
   std::optional<Duration> limit = Client::kCallLimit;  // Nullopt: none.
+  bool explains_failure = false;                       // See connection_failure.h.
+  std::string agent{};  // If set, the call uses the connection that carries this agent's runs.
 };
 using OnAnswer = std::function<void(Result<void>, const google::protobuf::Message& answer)>;
 void start_unary(const std::shared_ptr<ClientCore>& core, UnaryRequest request, OnAnswer done);

@@ -68,6 +68,7 @@ class FakeClient : public Client {
   FakeRecoveryClient recovery_calls;
 
   RecoveryClient& recovery() override { return recovery_calls; }
+  void check_health(const std::string&, const std::string&, Duration, OnNodeReport) override {}
   void call_acl(const std::string&, const char*, const google::protobuf::Message&,
                 google::protobuf::Message*, OnDone) override {}
   void set_tls(Options::Tls) override {}

@@ -78,7 +78,8 @@ class GrpcRecoveryClient final : public RecoveryClient {
                  std::make_unique<Request>(std::move(request)),
                  std::make_unique<Response>(),
                  {},
-                 timeout},
+                 timeout,
+                 /*explains_failure=*/true},
                 [read, done = std::move(done)](const Result<void>& result,
                                                const google::protobuf::Message& response) {
                   if (!result) return done(fail(result.error()));

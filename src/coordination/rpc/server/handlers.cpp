@@ -96,11 +96,21 @@ Handlers::Handlers(TaskLoop& loop, const Server::Services& services)
   state_->server = services.server;
   state_->recovery = services.recovery;
   state_->survey = services.survey;
+  state_->report_health = services.report_health;
   state_->access = services.access;
 }
 
 void Handlers::close() {
   *state_ = State();
+}
+
+void Handlers::check_health(const CallPtr& call, const grpc::ByteBuffer&) const {
+  on_node(call, [call, state = state_](NodeService&) {
+    if (!state->report_health) return call->fail({ErrorCode::Unsupported, "no health checks"});
+    v1::NodeReport report;
+    state->report_health(&report);
+    call->reply(report);
+  });
 }
 
 void Handlers::on_loop(const CallPtr& call, Work work) const {

@@ -58,6 +58,7 @@ class Handlers {
   void list_runs(const CallPtr& call, const grpc::ByteBuffer& request) const;
 
   // recovery_handlers.cpp
+  void check_health(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void survey(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void inspect(const CallPtr& call, const grpc::ByteBuffer& request) const;
   void recover(const CallPtr& call, const grpc::ByteBuffer& request) const;
@@ -86,6 +87,7 @@ class Handlers {
     ServerService* server = nullptr;
     RecoveryService* recovery = nullptr;
     std::function<void(OnStandings)> survey;
+    std::function<void(v1::NodeReport*)> report_health;
     Server::Access access;
     Duration bootstrapping_until{0};
     bool refuses_runs = false;

@@ -145,6 +145,7 @@ constexpr std::array kClusterMethods{
     MethodRow{"SetJobs", &Handlers::set_jobs, kServersOnly},
     MethodRow{"ChangeCalendar", &Handlers::change_calendar, kServersOnly},
     MethodRow{"Submit", &Handlers::submit, kServersOnly},
+    MethodRow{"CheckHealth", &Handlers::check_health, kServersOnly},
     MethodRow{"Survey", &Handlers::survey, kServersOnly},
     MethodRow{"Inspect", &Handlers::inspect, kServersOnly},
     MethodRow{"Recover", &Handlers::recover, kServersOnly},

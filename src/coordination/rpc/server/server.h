@@ -18,6 +18,10 @@ class AuditLog;
 class Authenticator;
 }  // namespace dkron::auth
 
+namespace dkron::v1 {
+class NodeReport;
+}
+
 namespace dkron::rpc {
 
 class Server {
@@ -46,6 +50,7 @@ class Server {
     // Responds with the standings of the servers that this node can reach.
     std::function<void(OnStandings)> survey = [](const OnStandings& done) { done({}); };
     Access access{};
+    std::function<void(v1::NodeReport*)> report_health{};  // Null: UNIMPLEMENTED.
   };
   static Result<std::unique_ptr<Server>> start(TaskLoop& loop, Services services);
   virtual ~Server() = default;  // Ends open calls with UNAVAILABLE.

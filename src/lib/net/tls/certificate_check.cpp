@@ -2,6 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
 #include <ctime>
@@ -30,13 +31,26 @@ struct VerifiedChain {
   CertificateStack certificates;  // The node's own, and its issuers as far as they were found.
 };
 
-VerifiedChain verify_own_chain(const TlsTexts& texts) {
+// The minimum strength of keys and signatures that this system's handshakes accept.
+int handshake_security_level() {
+  static const int level = [] {
+    const std::unique_ptr<SSL_CTX, decltype(&::SSL_CTX_free)> context(
+        ::SSL_CTX_new(::TLS_client_method()), &::SSL_CTX_free);
+    return ::SSL_CTX_get_security_level(context.get());
+  }();
+  return level;
+}
+
+VerifiedChain build_chain(const TlsTexts& texts) {
   const CertificateStack chain = read_certificate_stack(texts.certificate);
   const CertificateStack trusted = read_certificate_stack(texts.trusted);
   const std::unique_ptr<X509_STORE_CTX, decltype(&::X509_STORE_CTX_free)> context(
       ::X509_STORE_CTX_new(), &::X509_STORE_CTX_free);
   ::X509_STORE_CTX_init(context.get(), nullptr, sk_X509_value(chain.get(), 0), chain.get());
   ::X509_STORE_CTX_set0_trusted_stack(context.get(), trusted.get());
+  ::X509_STORE_CTX_set_default(context.get(), "ssl_server");
+  ::X509_VERIFY_PARAM_set_auth_level(::X509_STORE_CTX_get0_param(context.get()),
+                                     handshake_security_level());
   const bool is_valid = ::X509_verify_cert(context.get()) == 1;
   ::ERR_clear_error();
   return {is_valid, ::X509_STORE_CTX_get_error(context.get()),
@@ -46,15 +60,26 @@ VerifiedChain verify_own_chain(const TlsTexts& texts) {
 }  // namespace
 
 std::optional<std::string> find_certificate_fault(const TlsTexts& texts) {
-  const VerifiedChain chain = verify_own_chain(texts);
+  const VerifiedChain chain = build_chain(texts);
   if (chain.is_valid) return std::nullopt;
   return std::string("cert-file does not verify against trusted-ca-file (") +
          ::X509_verify_cert_error_string(chain.error) +
          "), so nodes with the same trusted-ca-file will reject this node";
 }
 
+Result<void> verify_chain(const std::string& chain, const std::string& trusted) {
+  const VerifiedChain built = build_chain({chain, {}, trusted});
+  if (built.is_valid) return {};
+  const std::string cause = ::X509_verify_cert_error_string(built.error);
+  // A signature fails if another CA has the same name as the trusted one.
+  const bool is_foreign = built.error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+                          built.error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+                          built.error == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+  return invalid(is_foreign ? "it was issued by another CA (" + cause + ")" : cause);
+}
+
 std::int64_t certificate_expiry(const TlsTexts& texts) {
-  const CertificateStack chain = verify_own_chain(texts).certificates;
+  const CertificateStack chain = build_chain(texts).certificates;
   std::int64_t earliest = 0;
   for (int i = 0; i < sk_X509_num(chain.get()); ++i) {
     std::tm fields{};

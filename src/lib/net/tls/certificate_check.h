@@ -15,6 +15,10 @@ namespace dkron::net {
 // has expired or another authority signed it.
 std::optional<std::string> find_certificate_fault(const TlsTexts& texts);
 
+// Verifies a TLS server's certificate, which is followed by its intermediate CAs, as a handshake
+// does. It checks no names. Both arguments are PEM.
+Result<void> verify_chain(const std::string& chain, const std::string& trusted);
+
 // When the certificate or one of its issuers expires, whichever comes first, in seconds since the
 // Unix epoch. Trusted certificates that did not issue it do not count. 0 without a certificate.
 std::int64_t certificate_expiry(const TlsTexts& texts);

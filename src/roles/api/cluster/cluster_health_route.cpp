@@ -3,28 +3,44 @@
 #include <string>
 #include <utility>
 
-#include "coordination/recover/online/coordinator.h"
-#include "core/archive/snapshot_files.h"
+#include "coordination/cluster/health/assessment.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
-#include "lib/base/paths.h"
-#include "roles/api/cluster/cluster_health.h"
+#include "roles/api/cluster/finding_json.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
+
+using cluster::ClusterFacts;
+using cluster::ClusterHealth;
 
 const char* cluster_status_name(ClusterHealth::Status status) {
   if (status == ClusterHealth::Status::Healthy) return "healthy";
   return status == ClusterHealth::Status::Degraded ? "degraded" : "no_leader";
 }
 
-std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name) {
-  ClusterHealth health = assess_cluster(facts);
-  health.warnings.insert(health.warnings.end(), facts.security_warnings.begin(),
-                         facts.security_warnings.end());
+void add_findings_json(const cluster::Findings& findings, const auth::Principal& caller,
+                       boost::json::object* body) {
+  for (const char* list : {"findings", "issues", "warnings"}) (*body)[list].emplace_array();
+  for (const cluster::Finding& finding : findings) {
+    boost::json::object row = finding_json(finding);
+    boost::json::array jobs;
+    for (const std::string& job : finding.jobs) {
+      if (auth::may(caller, auth::Capability::Read, job)) jobs.emplace_back(job);
+    }
+    if (!jobs.empty()) row["jobs"] = std::move(jobs);
+    body->at("findings").as_array().push_back(std::move(row));
+    const bool is_warning = finding.severity == cluster::Severity::Warning;
+    body->at(is_warning ? "warnings" : "issues").as_array().emplace_back(finding.text());
+  }
+}
+
+std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name,
+                                const auth::Principal& caller) {
+  const ClusterHealth health = assess_cluster(facts);
   boost::json::array servers;
-  for (const ServerHealth& server : health.servers) {
+  for (const cluster::ServerHealth& server : health.servers) {
     boost::json::object row{{"name", server.name},
                             {"status", server.status},
                             {"voter", server.is_voter},
@@ -38,9 +54,8 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
                            {"failure_tolerance", health.failure_tolerance},
                            {"scheduler_paused", facts.scheduler_pause.has_value()},
                            {"drained_nodes", boost::json::value_from(facts.drained_nodes)},
-                           {"servers", std::move(servers)},
-                           {"issues", boost::json::value_from(health.issues)},
-                           {"warnings", boost::json::value_from(health.warnings)}};
+                           {"servers", std::move(servers)}};
+  add_findings_json(health.findings, caller, &body);
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   return boost::json::serialize(body);
 }
@@ -54,39 +69,22 @@ void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
   }
 }
 
-void add_fencing(const recover::Coordinator& recovery, ClusterFacts* facts) {
-  facts->is_fenced = recovery.standing().fenced_by != 0;
-  for (const store::FencedServer& server : recovery.fenced_servers())
-    facts->fenced_servers.push_back(server.name());
+void get_cluster_health(const Services& services, const ExchangePtr& exchange) {
+  services.cluster.peers([&services, exchange](const model::RaftConfiguration& peers) {
+    on_worker(
+        services, exchange,
+        [&services, facts = services.status.cluster_facts(peers)](const ExchangePtr& e) mutable {
+          add_operator_state(services.store.reader(), &facts);
+          e->json(200, cluster_health_json(facts, services.node_name, e->grant().principal()));
+        });
+  });
 }
 
 }  // namespace
 
 void add_cluster_health_route(Router& router, const Services& services) {
-  const Guard& guard = router.guard();
   router.add(net::Method::Get, "/v1/cluster/health", auth::kByPath,
-             [&services, &guard](const ExchangePtr& exchange) {
-               services.cluster.peers([&services, &guard,
-                                       exchange](const model::RaftConfiguration& peers) {
-                 ClusterFacts facts{peers, services.cluster.members(), services.cluster.versions()};
-                 facts.are_snapshots_failing = services.snapshots.are_failing();
-                 facts.last_snapshot = services.snapshots.last_upload();
-                 facts.security_warnings = guard.access().warnings();
-                 if (services.recovery != nullptr) add_fencing(*services.recovery, &facts);
-                 on_worker(services, exchange,
-                           [&services, facts = std::move(facts)](const ExchangePtr& e) mutable {
-                             if (const auto newest =
-                                     archive::newest_snapshot(services.snapshots.directory)) {
-                               facts.last_snapshot = newest->written_at;
-                               facts.are_snapshots_only_local =
-                                   !services.snapshots.has_command &&
-                                   is_inside_directory(newest->path, services.data_directory);
-                             }
-                             add_operator_state(services.store.reader(), &facts);
-                             e->json(200, cluster_health_json(facts, services.node_name));
-                           });
-               });
-             });
+             loop_handler(services, get_cluster_health));
 }
 
 }  // namespace dkron::api

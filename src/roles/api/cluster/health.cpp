@@ -1,9 +1,11 @@
 // Health, metrics and the redirect of "/" (spec rest-api 9).
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 
 #include "domain/model/jobs/job_json.h"
 #include "extensions/plugin/host.h"
 #include "lib/net/http/gzip.h"
+#include "roles/api/cluster/finding_json.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -71,6 +73,8 @@ void get_readiness(const Services& services, const ExchangePtr& exchange) {
     body += ',';
     append_issues(&body, {std::string(why_not_ready(health))});
   }
+  if (health.no_leader)
+    body += ",\"finding\":" + boost::json::serialize(finding_json(*health.no_leader));
   exchange->json(health.is_ready ? 200 : 503, body + "}");
 }
 

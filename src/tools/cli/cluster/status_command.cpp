@@ -28,6 +28,23 @@ std::string status_notes(const json::object& health, std::string_view name,
   return text;
 }
 
+std::string status_findings(const json::object& health) {
+  // Servers of release 1.0.0 report only sentences.
+  if (!health.contains("findings"))
+    return status_notes(health, "issues", "Issue: ") +
+           status_notes(health, "warnings", "Warning: ");
+  std::string text;
+  for (const json::value& value : array_in(health, "findings")) {
+    const json::object* finding = value.if_object();
+    if (finding == nullptr) continue;
+    text += text_of(*finding, "severity") == "warning" ? "Warning: " : "Issue: ";
+    text += text_of(*finding, "cause") + " [" + text_of(*finding, "code") + "]\n";
+    text += status_notes(*finding, "jobs", "  Job: ");
+    text += "  Next step: " + text_of(*finding, "next_step") + "\n";
+  }
+  return text;
+}
+
 std::string status_report(const json::object& health) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : array_in(health, "servers")) {
@@ -43,8 +60,7 @@ std::string status_report(const json::object& health) {
           text_of(health, "answered_by") + ")\n";
   if (!rows.empty())
     text += "\n" + format_table({"SERVER", "STATUS", "VOTER", "LAG", "VERSION"}, rows);
-  const std::string notes =
-      status_notes(health, "issues", "Issue: ") + status_notes(health, "warnings", "Warning: ");
+  const std::string notes = status_findings(health);
   return notes.empty() ? text : text + "\n" + notes;
 }
 

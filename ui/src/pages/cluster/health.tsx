@@ -1,11 +1,27 @@
 // The cluster's health as `dkron status` reports it, and the scheduler's state.
 import { change } from '../../api/client';
 import { useHealth } from '../../api/cluster';
+import type { Finding } from '../../api/types';
 import { countOf } from '../../lib/count';
 import { useActions } from '../../parts/actions';
 import { StateIcon } from '../../parts/icon';
 import { askResume } from '../../parts/resume-dialog';
 import { WriteButton } from '../../parts/write-button';
+
+export function Findings({ findings = [] }: { findings?: Finding[] }) {
+  return (
+    <>
+      {findings.map(({ code, severity, node, cause, next_step, jobs }) => (
+        <p key={`${code} ${node} ${cause}`} className={severity === 'warning' ? 'note' : 'note error'}>
+          <span>
+            {severity === 'warning' ? 'Warning' : 'Issue'}: {cause}
+            {jobs && `, such as ${jobs.join(', ')}`}. {next_step}. <span className="mono">[{code}]</span>
+          </span>
+        </p>
+      ))}
+    </>
+  );
+}
 
 export function Health() {
   const health = useHealth().data;
@@ -26,16 +42,7 @@ export function Health() {
           ? `The cluster keeps quorum if ${countOf(tolerance, 'voter fails', 'voters fail')}.`
           : 'The cluster loses quorum if a voter fails.'}
       </p>
-      {health.issues.map((issue) => (
-        <p key={issue} className="note error">
-          Issue: {issue}
-        </p>
-      ))}
-      {health.warnings.map((warning) => (
-        <p key={warning} className="note">
-          Warning: {warning}
-        </p>
-      ))}
+      <Findings findings={health.findings} />
     </section>
   );
 }

@@ -1,37 +1,16 @@
 // What to do without a leader, with the names of this cluster in it (docs/operations/outage-recovery.md).
+import { useHealth } from '../../api/cluster';
 import { useRecoveryReport } from '../../api/queries';
-import type { Member, Readiness } from '../../api/types';
-import { noLeaderReason, noLeaderTitle } from '../../lib/leaderless';
+import type { Readiness } from '../../api/types';
+import { noLeaderReason, noLeaderTitle, offersRecovery } from '../../lib/leaderless';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
+import { Findings } from './health';
 
-export function RecoveryGuide({
-  ready,
-  members,
-  onRecover,
-}: {
-  ready: Readiness;
-  members: Member[];
-  onRecover: () => void;
-}) {
+export function RecoveryGuide({ ready, onRecover }: { ready: Readiness; onRecover: () => void }) {
   const { data: report } = useRecoveryReport();
-  const voters = report?.servers.filter((server) => server.voter) ?? [];
-  const isAlive = (name: string) =>
-    members.some((member) => member.Name === name && member.statusText === 'alive');
-  const missing = voters.filter((server) => !isAlive(server.id));
-  const there = voters.filter((server) => isAlive(server.id));
-  const needed = Math.floor(voters.length / 2) + 1;
-  const names = (list: typeof voters) => list.map((server) => server.id).join(', ');
-  const isQuorumLost = missing.length > 0 && there.length < needed;
-  const planButton = (
-    <div className="row">
-      <Allowed to="POST /v1/recovery/plan">
-        <button type="button" onClick={onRecover}>
-          Plan a recovery …
-        </button>
-      </Allowed>
-    </div>
-  );
+  const health = useHealth().data;
+  const voters = health?.servers.filter((server) => server.voter) ?? [];
   return (
     <section className="card guide">
       <header>
@@ -48,45 +27,37 @@ export function RecoveryGuide({
       {voters.length > 0 && (
         <ul className="voters" aria-label="Voters">
           {voters.map((server) => (
-            <li key={server.id}>
-              <StateIcon state={isAlive(server.id) ? 'success' : 'failed'} />
-              <strong>{server.id}</strong>
-              <span className="mono soft">{server.address}</span>
+            <li key={server.name}>
+              <StateIcon state={server.status === 'alive' ? 'success' : 'failed'} />
+              <strong>{server.name}</strong>
+              <span className="soft">{server.status}</span>
             </li>
           ))}
         </ul>
       )}
-      {there.length >= needed && (
-        <p>
-          <strong>
-            Quorum is available ({there.length} of {voters.length} voters reachable).
-          </strong>{' '}
-          An election normally takes a few seconds. If no leader is elected, check that the servers can reach
-          each other at the addresses above.
-        </p>
-      )}
-      {!isQuorumLost && planButton}
-      {isQuorumLost && (
+      {/* The critical finding is the reason above. */}
+      <Findings findings={health?.findings?.filter((finding) => finding.severity !== 'critical')} />
+      {offersRecovery(ready) && (
         <ol className="steps">
           <li>
-            <h3>Start the missing {missing.length > 1 ? 'servers' : 'server'}, if possible</h3>
-            <p>
-              Start {names(missing)} with {missing.length > 1 ? 'their' : 'its'} existing data, at any
-              address.{' '}
-              {missing.length > needed - there.length &&
-                `Starting ${needed - there.length} of them restores quorum. `}
-              This is the safest option.
-            </p>
+            <h3>Start or reconnect the missing servers, if possible</h3>
+            <p>Start them with their existing data, at any address. This is the safest option.</p>
             <pre>systemctl start dkron</pre>
           </li>
           <li>
-            <h3>Recover only if {missing.length > 1 ? 'their' : 'its'} data is permanently lost</h3>
+            <h3>Recover only if their data is permanently lost</h3>
             <p>
               A recovery continues from the survivor with the most recent data, and needs no shell or restart.
-              It is final, so first make sure that {names(missing)} {missing.length > 1 ? 'are' : 'is'} not
-              only cut off by the network. You review a plan before anything changes.
+              It is final, so first make sure that they are not only cut off by the network. You review a plan
+              before anything changes.
             </p>
-            {planButton}
+            <div className="row">
+              <Allowed to="POST /v1/recovery/plan">
+                <button type="button" onClick={onRecover}>
+                  Plan a recovery …
+                </button>
+              </Allowed>
+            </div>
           </li>
           <li>
             <h3>Never delete a data directory to fix an outage</h3>

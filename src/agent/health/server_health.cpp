@@ -1,0 +1,139 @@
+#include "agent/health/server_health.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "core/archive/snapshot_files.h"
+#include "lib/base/log.h"
+#include "lib/base/paths.h"
+#include "roles/leader/run_requirement.h"
+
+namespace dkron::agent {
+namespace {
+
+// The reports of the other servers must be newer than the secret or the key that caused the
+// problem, because they may have it too.
+constexpr Duration kKeylessLeaderDelay = seconds(5);
+
+}  // namespace
+
+ServerHealth::ServerHealth(const Services& services)
+    : services_(services),
+      snapshot_file_(services.core.loop(), services.core.request_workers(),
+                     std::bind_front(find_snapshot_file, services.core.config().snapshots,
+                                     services.core.config().data_dir)),
+      monitor_({services.core.loop(), system_clock(), services.core.peers(), services.core.client(),
+                services.core.config().node_name,
+                [&raft = services.replica.raft()] {
+                  const raft::Status status = raft.status();
+                  return status.has_leader ? status.leader_name : std::string();
+                },
+                [this] { return own_findings(); }}),
+      coverage_(
+          {services.core.loop(), system_clock(), services.core.request_workers(),
+           services.replica.store(), services.core.peers(),
+           [&core = services.core](const model::Job& job, state::ClusterVersion version) {
+             const auto need = leader::executor_need(job, core.executors(), core.peers());
+             return !core.peers().select(job.tags, system_random(), nullptr, version, need).empty();
+           }}),
+      timer_(services.core.loop().make_timer()) {
+  services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
+  services.replica.subscribe(server::Replica::Stage::AfterIndex,
+                             [this](const state::Change& change) { state::notify(*this, change); });
+  steer_leadership();
+}
+
+void ServerHealth::on_change(const state::JobChanged& change) {
+  if (change.definition_changed) coverage_.on_job_saved(change.summary.name);
+}
+
+ServerHealth::SnapshotFile ServerHealth::find_snapshot_file(const config::Snapshots& settings,
+                                                            const Path& data) {
+  const auto newest = archive::newest_snapshot(settings.directory);
+  if (!newest) return {};
+  return {newest->written_at, settings.command.empty() && is_inside_directory(newest->path, data)};
+}
+
+std::optional<Instant> ServerHealth::last_snapshot() const {
+  return std::max(snapshot_file_.value().written_at, services_.parts.snapshots.last_upload());
+}
+
+cluster::Findings ServerHealth::own_findings() const {
+  const config::Config& config = services_.core.config();
+  const std::string& name = config.node_name;
+  const Duration now = system_clock().steady();
+  cluster::Findings found = services_.core.own_findings();
+  add_findings(&found, cluster::check_replication(name, services_.replica.raft().status(), now));
+  if (services_.replica.store().is_out_of_space())
+    found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
+  if (!services_.parts.leader.is_established()) return found;
+  const cluster::BackupFacts backups{.leader = name,
+                                     .leading_for = now - leading_since_,
+                                     .interval = config.snapshots.interval,
+                                     .newest = last_snapshot(),
+                                     .is_failing = services_.parts.snapshots.is_failing(),
+                                     .is_only_local = snapshot_file_.value().is_only_local,
+                                     .has_jobs = services_.replica.index().size() > 0};
+  add_findings(&found, cluster::check_backups(backups, system_clock().wall()));
+  return found;
+}
+
+cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers) const {
+  cluster::ClusterFacts facts{.peers = peers,
+                              .reported = monitor_.findings(),
+                              .last_snapshot = last_snapshot(),
+                              .is_read_only = services_.replica.is_paused(),
+                              .drained_nodes = services_.core.peers().drained()};
+  // Without a leader, the nodes that seem to be down may only be cut off from this server.
+  const bool has_leader = services_.replica.raft().status().has_leader;
+  if (has_leader) {
+    add_findings(&facts.reported, coverage_.findings());
+  } else {
+    facts.no_leader = services_.leaderless.finding();
+  }
+  if (services_.replica.is_scheduler_paused()) facts.scheduler_pause = "by an operator";
+  for (const auto& [name, peer] : services_.core.peers().all()) {
+    if (peer.is_server) facts.server_versions[name] = cluster::tag_of(peer.tags, "version");
+    if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
+    if (has_leader && !peer.is_server && peer.status == gossip::MemberStatus::Failed)
+      facts.failed_agents.insert(name);
+  }
+  for (const store::FencedServer& server : services_.recovery.fenced_servers())
+    facts.fenced_servers.push_back(server.name());
+  return facts;
+}
+
+void ServerHealth::steer_leadership() {
+  timer_->start(cluster::HealthMonitor::kTick, [this] { steer_leadership(); });
+  std::set<std::string> keyless;
+  std::string successor;
+  for (const raft::Server& server : services_.replica.raft().status().configuration) {
+    const std::string& name = server.node_name;
+    const cluster::Findings* report = monitor_.find_report(name);
+    if (!server.is_voter || report == nullptr) continue;
+    if (has_finding(*report, "secrets_undecryptable", name)) {
+      keyless.insert(name);
+    } else if (!has_finding(*report, "voter_stuck", name) &&
+               !has_finding(*report, "disk_full", name)) {
+      successor = name;
+    }
+  }
+  if (successor.empty()) keyless.clear();
+  services_.parts.hand_over.avoid(std::move(keyless));
+
+  const Duration now = system_clock().steady();
+  if (services_.core.security().secrets().count_undecryptable() == 0)
+    next_transfer_at_ = now + kKeylessLeaderDelay;
+  if (now < next_transfer_at_ || successor.empty() || !services_.parts.leader.is_established())
+    return;
+  next_transfer_at_ = now + kKeylessLeaderDelay;
+  log::warning("secrets: Transferring leadership, because this server cannot decrypt all secrets",
+               {{"to", successor}});
+  services_.parts.hand_over.start(successor, [](const Result<void>& result) {
+    if (!result)
+      log::warning("secrets: Could not transfer leadership", {{"error", result.error()}});
+  });
+}
+
+}  // namespace dkron::agent

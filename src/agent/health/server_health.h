@@ -1,0 +1,59 @@
+// ServerHealth: gathers the facts for the health assessment from the parts of a server.
+//
+// It also keeps the leadership away from servers that cannot decrypt the secrets. Main loop's
+// thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "agent/core.h"
+#include "agent/leader_parts.h"
+#include "coordination/cluster/health/assessment.h"
+#include "coordination/cluster/health/job_coverage.h"
+#include "coordination/cluster/health/monitor.h"
+#include "coordination/cluster/leaderless.h"
+#include "coordination/recover/online/coordinator.h"
+
+namespace dkron::agent {
+
+class ServerHealth {
+ public:
+  struct Services {
+    Core& core;
+    server::Replica& replica;
+    LeaderParts& parts;
+    const cluster::Leaderless& leaderless;
+    const recover::Coordinator& recovery;
+  };
+  explicit ServerHealth(const Services& services);
+
+  const cluster::HealthMonitor& monitor() const { return monitor_; }
+  cluster::ClusterFacts facts(const model::RaftConfiguration& peers) const;
+
+  void on_change(const state::JobChanged& change);
+  void on_change(const state::JobDeleted&) { coverage_.on_job_deleted(); }
+  void on_change(const state::StateReplaced&) { coverage_.on_state_replaced(); }
+
+ private:
+  struct SnapshotFile {
+    std::optional<Instant> written_at;
+    bool is_only_local;
+  };
+  static SnapshotFile find_snapshot_file(const config::Snapshots& settings, const Path& data);
+  std::optional<Instant> last_snapshot() const;
+  cluster::Findings own_findings() const;
+  void steer_leadership();
+
+  Services services_;
+  Sampled<SnapshotFile> snapshot_file_;
+  cluster::HealthMonitor monitor_;
+  cluster::JobCoverage coverage_;
+  std::unique_ptr<Timer> timer_;
+  Duration leading_since_{0};  // Steady time, like the next one.
+  Duration next_transfer_at_{0};
+};
+
+}  // namespace dkron::agent

@@ -1,0 +1,124 @@
+#include "coordination/cluster/health/checks.h"
+
+#include <algorithm>
+
+#include "storage/raft/node.h"
+
+namespace dkron::cluster {
+namespace {
+
+constexpr Duration kCertificateNotice = hours(30 * 24);
+constexpr std::uint64_t kFullDiskBytes = std::uint64_t{64} << 20U;
+// A tenth of a large disk is still plenty.
+constexpr std::uint64_t kLowDiskBytes = std::uint64_t{5} << 30U;
+// A new leader gets this long to save its first snapshot.
+constexpr Duration kFirstSnapshotTime = minutes(5);
+
+void check_certificate(const std::string& node, Instant expiry, Instant now, Findings* found) {
+  const std::string subject = "the certificate of " + node + ", or its CA, ";
+  if (expiry <= now) {
+    found->push_back(make_finding(
+        "certificate_expired", node,
+        subject + "expired at " + format_rfc3339(expiry) + ", so new connections fail"));
+  } else if (expiry <= now + kCertificateNotice) {
+    found->push_back(make_finding("certificate_expiring", node,
+                                  subject + "expires at " + format_rfc3339(expiry)));
+  }
+}
+
+void check_disk(const std::string& node, const DiskSpace& disk, Findings* found) {
+  const std::string cause = "the data directory of " + node + " has " +
+                            std::to_string(disk.free_bytes >> 20U) + " of " +
+                            std::to_string(disk.size_bytes >> 20U) + " MiB free";
+  if (disk.free_bytes < kFullDiskBytes) {
+    found->push_back(make_finding("disk_full", node, cause));
+  } else if (disk.free_bytes < std::min(disk.size_bytes / 10, kLowDiskBytes)) {
+    found->push_back(make_finding("disk_low", node, cause));
+  }
+}
+
+Finding stuck_voter(const std::string& name) {
+  return make_finding("voter_stuck", name,
+                      "voter " + name + " is behind the leader and makes no progress");
+}
+
+}  // namespace
+
+Findings check_node(const NodeFacts& node, Instant now) {
+  Findings found;
+  const std::string& name = node.name;
+  if (node.certificate_expiry) check_certificate(name, *node.certificate_expiry, now, &found);
+  if (node.disk) check_disk(name, *node.disk, &found);
+  if (node.is_journal_stalled)
+    found.push_back(make_finding("disk_full", name, name + " cannot write its run journal"));
+  if (node.undecryptable_secrets > 0) {
+    found.push_back(make_finding("secrets_undecryptable", name,
+                                 "server " + name + " cannot decrypt " +
+                                     std::to_string(node.undecryptable_secrets) +
+                                     " of the secrets, so their jobs fail while it is the leader"));
+  }
+  for (const std::string& warning : node.security_warnings)
+    found.push_back(make_finding("insecure_setting", name, warning));
+  return found;
+}
+
+Finding silent_server(const std::string& name) {
+  return make_finding("node_unreachable", name,
+                      name + " is alive in gossip, but the leader gets no Raft messages from it");
+}
+
+Findings check_replication(const std::string& name, const raft::Status& status, Duration now) {
+  Findings found;
+  if (!status.disk_problem.empty())
+    found.push_back(make_finding("disk_full", name, "on " + name + ", " + status.disk_problem));
+  if (!status.has_leader) return found;
+  const bool is_leader = status.role == raft::Status::Role::Leader;
+  if (status.cannot_commit && is_leader) {
+    found.push_back(
+        make_finding("cannot_commit", name,
+                     "the leader " + name + " cannot commit, so writes fail and no runs start"));
+  }
+  for (const raft::Server& server : status.configuration) {
+    if (!server.is_voter) continue;
+    if (server.node_name == name && status.cannot_commit && !is_leader)
+      found.push_back(stuck_voter(name));
+    const auto follower =
+        std::ranges::find(status.followers, server.id, &raft::Status::Follower::id);
+    if (follower == status.followers.end()) continue;
+    if (follower->heard_at != Duration(0) && now - follower->heard_at > kServerSilenceLimit) {
+      found.push_back(silent_server(server.node_name));
+    } else if (follower->is_stuck) {
+      found.push_back(stuck_voter(server.node_name));
+    }
+  }
+  return found;
+}
+
+Findings check_backups(const BackupFacts& backups, Instant now) {
+  const std::string& node = backups.leader;
+  if (backups.interval == Duration(0)) {
+    if (!backups.has_jobs) return {};
+    return {make_finding(
+        "backup_off", node,
+        "the leader " + node + " saves no snapshots, so there may be no recent backup")};
+  }
+  Findings found;
+  if (backups.is_failing)
+    found.push_back(
+        make_finding("backup_failing", node, "automatic snapshots are failing on " + node));
+  const bool is_recent = backups.newest && (now - *backups.newest) / 2 <= backups.interval;
+  if (!is_recent && (backups.is_failing || backups.leading_for > kFirstSnapshotTime)) {
+    const std::string since =
+        backups.newest ? " since " + format_rfc3339(backups.newest->floor_seconds()) : "";
+    found.push_back(make_finding("backup_stale", node,
+                                 "the leader " + node + " has saved no snapshot" + since));
+  }
+  if (backups.is_only_local) {
+    found.push_back(make_finding("backup_only_local", node,
+                                 "the only snapshots are inside the data directory of " + node +
+                                     ", and would be lost with it"));
+  }
+  return found;
+}
+
+}  // namespace dkron::cluster

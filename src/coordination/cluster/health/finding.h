@@ -1,0 +1,128 @@
+// Finding: one thing that is wrong with a cluster, and the table of all codes. Plain values.
+//
+// `dkron status`, the health route, the web UI, the metric and the alerts all show findings. A new
+// check needs a row here, and a section in docs/operations/troubleshooting.md.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace dkron::cluster {
+
+// Critical: no runs start. Degraded: scheduling is threatened. Warning: advice.
+enum class Severity : std::uint8_t { Critical, Degraded, Warning };
+
+constexpr const char* severity_name(Severity severity) {
+  if (severity == Severity::Critical) return "critical";
+  return severity == Severity::Degraded ? "degraded" : "warning";
+}
+
+struct FindingKind {
+  std::string_view code;  // Programs depend on it.
+  Severity severity;
+  std::string_view title;
+  std::string_view next_step;
+};
+
+inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
+    {"no_leader", Severity::Critical, "No leader",
+     "Check the other servers with `dkron raft list-peers`"},
+    {"election", Severity::Critical, "No leader: election in progress",
+     "Check again in 10 seconds with `dkron raft list-peers`"},
+    {"voters_unreachable", Severity::Critical, "No leader: running servers cannot connect",
+     "Repair the connections to the running servers; `dkron status` shows the causes. A server "
+     "that has just crashed is marked as failed within seconds"},
+    {"server_isolated", Severity::Critical, "No leader: this server reaches no other node",
+     "Check the network, and `dkron status` on the other servers. Start them if they are down. "
+     "Use `dkron recover` only after you have confirmed that they are permanently lost"},
+    {"quorum_lost", Severity::Critical, "No leader: quorum lost",
+     "Start the missing servers, or run `dkron recover` if they are permanently lost and not only "
+     "cut off by the network"},
+    {"cannot_commit", Severity::Critical, "The leader cannot commit",
+     "Start or repair the other voters, and check the leader's disk"},
+    {"voter_down", Severity::Degraded, "A voter is down", "Start the server, or replace it"},
+    {"voter_stuck", Severity::Degraded, "A voter makes no progress",
+     "Check its log, its disk and its connection to the leader"},
+    {"node_unreachable", Severity::Degraded, "A node is unreachable by RPC",
+     "Check the certificates of both nodes, the advertised address and the firewall"},
+    {"server_fenced", Severity::Degraded, "A server is fenced",
+     "See `dkron recover diff`, then run `dkron recover rejoin`"},
+    {"certificate_expired", Severity::Degraded, "A certificate has expired",
+     "Replace the certificate, and send SIGHUP to the node"},
+    {"clock_skew", Severity::Degraded, "A clock is wrong", "Synchronize all clocks with NTP"},
+    {"disk_full", Severity::Degraded, "A disk is full or cannot be written",
+     "Free some space, or repair the disk"},
+    {"secrets_undecryptable", Severity::Degraded, "A server cannot decrypt the secrets",
+     "See `dkron secret list`, add the missing key to its secrets-key-file, and send it SIGHUP"},
+    {"jobs_without_node", Severity::Degraded, "Jobs have no node to run on",
+     "Start or undrain their nodes, correct their tags, or disable them"},
+    {"backup_failing", Severity::Degraded, "Automatic snapshots are failing",
+     "See the leader's log"},
+    {"agent_failed", Severity::Warning, "An agent has failed",
+     "Start it, or remove it if it is permanently gone"},
+    {"certificate_expiring", Severity::Warning, "A certificate expires soon",
+     "Replace the certificate, and send SIGHUP to the node"},
+    {"disk_low", Severity::Warning, "A disk is nearly full",
+     "Free some space, or enlarge the disk"},
+    {"read_only", Severity::Warning, "Read-only mode", "Turn it off with POST /v1/unpause"},
+    {"scheduler_paused", Severity::Warning, "Paused scheduler",
+     "Run `dkron scheduler resume` to start scheduled runs again"},
+    {"nodes_drained", Severity::Warning, "Nodes are drained",
+     "Run `dkron node undrain` after the maintenance"},
+    {"backup_off", Severity::Warning, "No automatic backup",
+     "Set snapshot-interval on every server, unless you run `dkron snapshot save` regularly"},
+    {"backup_stale", Severity::Warning, "No recent backup",
+     "Run `dkron snapshot save`, and see the leader's log"},
+    {"backup_only_local", Severity::Warning, "Snapshots are in the data directory",
+     "Set snapshot-dir to s3://BUCKET/PREFIX or to another disk"},
+    {"even_voters", Severity::Warning, "The number of voters is even", "Use an odd number"},
+    {"mixed_versions", Severity::Warning, "Server versions differ", "Finish the upgrade"},
+    {"dkron4_servers", Severity::Warning, "Dkron 4 servers are members",
+     "Stop them, or give the two clusters separate gossip pools"},
+    {"insecure_setting", Severity::Warning, "A setting is insecure",
+     "See docs/operations/security.md"},
+});
+
+// Null for a code of a later release.
+constexpr const FindingKind* find_kind(std::string_view code) {
+  for (const FindingKind& kind : kFindingKinds) {
+    if (kind.code == code) return &kind;
+  }
+  return nullptr;
+}
+
+// A code that is not in the table does not compile.
+struct KnownCode {
+  consteval KnownCode(const char* code) : kind(*find_kind(code)) {}
+  FindingKind kind;
+};
+
+struct Finding {
+  std::string code;
+  Severity severity = Severity::Warning;
+  std::string node;   // Empty if it concerns the whole cluster.
+  std::string cause;  // It names the node too, but never a job.
+  std::string next_step;
+  std::vector<std::string> jobs{};  // Examples. Show only those that the caller may read.
+
+  bool is(KnownCode known) const { return code == known.kind.code; }
+  std::string text() const { return cause + ". " + next_step; }
+};
+using Findings = std::vector<Finding>;
+
+// An empty `next_step` stands for the one in the table.
+inline Finding make_finding(KnownCode code, std::string node, std::string cause,
+                            std::string_view next_step = {}) {
+  return {std::string(code.kind.code), code.kind.severity, std::move(node), std::move(cause),
+          std::string(next_step.empty() ? code.kind.next_step : next_step)};
+}
+
+inline void add_findings(Findings* findings, const Findings& more) {
+  findings->insert(findings->end(), more.begin(), more.end());
+}
+
+}  // namespace dkron::cluster

@@ -1,0 +1,159 @@
+#include "coordination/cluster/health/job_coverage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/views.h"
+#include "lib/base/run_on_worker.h"
+#include "lib/base/try.h"
+
+namespace dkron::cluster {
+namespace {
+
+// Jobs also end without a change of their definition, when they expire or have had their only run.
+constexpr Duration kRecountInterval = minutes(1);
+// Scans take at most a tenth of one worker's time.
+constexpr int kRestPerScan = 9;
+
+}  // namespace
+
+JobCoverage::JobCoverage(Services services)
+    : services_(std::move(services)), timer_(services_.loop.make_timer()) {
+  timer_->start(kStartGrace - kGrace, [this] { tick(); });
+}
+
+void JobCoverage::on_job_saved(const std::string& name) {
+  are_counts_stale_ = true;
+  if (saved_.size() < kJobsPerRead) {
+    saved_.push_back(name);
+  } else {
+    needs_scan_ = true;
+  }
+}
+
+void JobCoverage::count(const model::Job& job, Instant now, Census* census) {
+  const bool has_ended = (!job.expires_at.is_zero() && job.expires_at < now) ||
+                         (job.schedule.starts_with("@at ") && job.next.is_zero());
+  if (job.disabled || has_ended) return;
+  const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
+                            state::requirement_to_run(job).version};
+  if (census->size() == kMaxPlacements && !census->contains(placement)) return;
+  Jobs& jobs = (*census)[placement];
+  if (++jobs.count <= kExampleJobs) jobs.examples.push_back(job.name);
+}
+
+void JobCoverage::tick() {
+  timer_->start(kTick, [this] { tick(); });
+  check_placements();
+  if (is_reading_) return;
+  const Duration now = services_.clock.steady();
+  const bool needs_count = std::ranges::any_of(verdicts_, [&](const auto& entry) {
+    const std::optional<Duration>& since = entry.second.without_node_since;
+    return since &&
+           (are_counts_stale_ || *since > scanned_at_ || now - scanned_at_ > kRecountInterval);
+  });
+  if ((needs_scan_ || needs_count) && now >= next_scan_at_) {
+    needs_scan_ = are_counts_stale_ = false;
+    saved_.clear();
+    scan(std::make_shared<Census>(), "", now);
+  } else if (!needs_scan_ && !saved_.empty()) {
+    read_saved_jobs();
+  }
+}
+
+// The oldest verdicts come first, so that all are renewed even if the members keep changing.
+void JobCoverage::check_placements() {
+  const std::uint64_t revision = services_.peers.revision();
+  std::vector<std::pair<const Placement, Verdict>*> outdated;
+  for (auto& entry : verdicts_) {
+    if (entry.second.peers_revision != revision) outdated.push_back(&entry);
+  }
+  std::ranges::sort(outdated, {}, [](const auto* entry) { return entry->second.peers_revision; });
+  outdated.resize(std::min(outdated.size(), kChecksPerTick));
+  for (auto* entry : outdated) {
+    model::Job job;
+    state::ClusterVersion version = 0;
+    std::tie(job.tags, job.executor, version) = entry->first;
+    Verdict& verdict = entry->second;
+    verdict.peers_revision = revision;
+    if (services_.has_node(job, version)) {
+      verdict.without_node_since.reset();
+    } else if (!verdict.without_node_since) {
+      verdict.without_node_since = services_.clock.steady();
+    }
+  }
+}
+
+void JobCoverage::read_saved_jobs() {
+  const auto read = [&store = services_.store, names = std::exchange(saved_, {}),
+                     now = services_.clock.wall()]() -> Result<Census> {
+    Census census;
+    for (const std::string& name : names) {
+      DK_ASSIGN(const auto job, state::find_job(store.reader(), name));
+      if (job) count(*job, now, &census);
+    }
+    return census;
+  };
+  is_reading_ =
+      run_on_worker(services_.workers, services_.loop, read, [this](const Result<Census>& census) {
+        is_reading_ = false;
+        for (const auto& entry : census.value_or(Census())) verdicts_.try_emplace(entry.first);
+        if (!census || verdicts_.size() > kMaxPlacements) needs_scan_ = true;
+      });
+  if (!is_reading_) needs_scan_ = true;
+}
+
+// In pages, so that neither requests nor a shutdown wait for the worker.
+void JobCoverage::scan(const std::shared_ptr<Census>& census, const std::string& from,
+                       Duration started_at) {
+  const auto read = [&store = services_.store, census, from,
+                     now = services_.clock.wall()]() -> Result<std::string> {
+    std::string next;
+    std::size_t jobs = 0;
+    const auto visit = [&](const model::Job& job) {
+      if (++jobs > kJobsPerRead) next = job.name;
+      if (next.empty()) count(job, now, census.get());
+      return next.empty();
+    };
+    DK_TRY(state::visit_jobs(store.reader(), visit, from));
+    return next;
+  };
+  const auto on_page = [this, census, started_at](const Result<std::string>& next) {
+    if (next && !next->empty()) return scan(census, *next, started_at);
+    is_reading_ = false;
+    const Duration now = services_.clock.steady();
+    next_scan_at_ = now + std::min(kRestPerScan * (now - started_at), kRecountInterval);
+    if (!next) {
+      needs_scan_ = true;
+      return;
+    }
+    scanned_at_ = started_at;
+    census_ = std::move(*census);
+    std::erase_if(verdicts_, [this](const auto& entry) { return !census_.contains(entry.first); });
+    for (const auto& entry : census_) verdicts_.try_emplace(entry.first);
+  };
+  is_reading_ = run_on_worker(services_.workers, services_.loop, read, on_page);
+  if (!is_reading_) needs_scan_ = true;
+}
+
+Findings JobCoverage::findings() const {
+  Jobs all;
+  for (const auto& [placement, verdict] : verdicts_) {
+    const std::optional<Duration>& since = verdict.without_node_since;
+    if (!since || *since > scanned_at_ || services_.clock.steady() - *since < kGrace) continue;
+    const auto jobs = census_.find(placement);
+    if (jobs == census_.end()) continue;
+    all.count += jobs->second.count;
+    for (const std::string& name : jobs->second.examples) {
+      if (all.examples.size() < kExampleJobs) all.examples.push_back(name);
+    }
+  }
+  if (all.count == 0) return {};
+  Finding finding = make_finding("jobs_without_node", "",
+                                 "no live node can run " + std::to_string(all.count) +
+                                     (all.count == 1 ? " enabled job" : " enabled jobs"));
+  finding.jobs = std::move(all.examples);
+  return {finding};
+}
+
+}  // namespace dkron::cluster

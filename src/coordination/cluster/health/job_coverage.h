@@ -1,0 +1,83 @@
+// JobCoverage: finds the enabled jobs that no live node can run.
+//
+// Jobs with the same tags, executor and required node version share a placement, and only
+// placements are compared with the members. The store is scanned once; after that, only changed
+// jobs are read. The placements can therefore include unused ones, so another scan confirms and
+// counts the jobs before they are reported. Main loop's thread; reads run on a worker.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "coordination/cluster/health/finding.h"
+#include "coordination/cluster/peer_table.h"
+#include "lib/base/task_loop.h"
+#include "storage/store/store.h"
+
+namespace dkron::cluster {
+
+class JobCoverage {
+ public:
+  static constexpr std::size_t kMaxPlacements = 4'096;  // Further ones are not checked.
+  static constexpr std::size_t kJobsPerRead = 2'000;
+  static constexpr std::size_t kChecksPerTick = 128;
+  static constexpr std::size_t kExampleJobs = 10;
+  static constexpr Duration kTick = milliseconds(250);
+  static constexpr Duration kStartGrace = seconds(10);  // For the members to join.
+  static constexpr Duration kGrace = seconds(3);        // For a node to restart.
+
+  struct Services {
+    TaskLoop& loop;
+    const Clock& clock;
+    Workers& workers;
+    const store::Store& store;
+    const PeerTable& peers;
+    // The job has only its tags and its executor.
+    std::function<bool(const model::Job&, state::ClusterVersion)> has_node;
+  };
+  explicit JobCoverage(Services services);
+
+  void on_job_saved(const std::string& name);
+  void on_job_deleted() { are_counts_stale_ = true; }
+  void on_state_replaced() { needs_scan_ = true; }
+
+  Findings findings() const;
+
+ private:
+  using Placement = std::tuple<model::StringMap, std::string, state::ClusterVersion>;
+  struct Jobs {
+    std::size_t count = 0;  // As of the last scan.
+    std::vector<std::string> examples;
+  };
+  using Census = std::map<Placement, Jobs>;
+  struct Verdict {
+    std::optional<std::uint64_t> peers_revision;
+    std::optional<Duration> without_node_since;
+  };
+
+  static void count(const model::Job& job, Instant now, Census* census);
+  void tick();
+  void check_placements();
+  void read_saved_jobs();
+  void scan(const std::shared_ptr<Census>& census, const std::string& from, Duration started_at);
+
+  Services services_;
+  std::unique_ptr<Timer> timer_;
+  Census census_;
+  std::map<Placement, Verdict> verdicts_;
+  std::vector<std::string> saved_;
+  bool needs_scan_ = true;
+  bool are_counts_stale_ = false;
+  bool is_reading_ = false;
+  Duration scanned_at_{0};  // When the last complete scan started.
+  Duration next_scan_at_{0};
+};
+
+}  // namespace dkron::cluster

@@ -1,0 +1,73 @@
+#include "coordination/cluster/health/job_coverage.h"
+
+#include "coordination/cluster/test_support.h"
+#include "core/state/test_support.h"
+
+namespace dkron::cluster {
+namespace {
+
+class JobCoverageTest : public testing::Test {
+ protected:
+  void save(const std::string& name, const std::string& pool, bool is_disabled = false) {
+    model::Job job = state::testing_support::job_named(name);
+    job.tags = model::StringMap{{"pool", pool}};
+    job.disabled = is_disabled;
+    bench_.set_job(job);
+    coverage_.on_job_saved(name);
+  }
+
+  std::string cause_after(Duration time) {
+    for (; time > Duration(0); time -= JobCoverage::kTick) {
+      loop_.pass(JobCoverage::kTick);
+      for (; !workers_.tasks.empty(); workers_.tasks.pop_front(), ++reads_) {
+        workers_.tasks.front()();
+        loop_.run();
+      }
+    }
+    return coverage_.findings().empty() ? "" : coverage_.findings().front().cause;
+  }
+
+  testing_support::ManualClock clock_;
+  testing_support::ManualLoop loop_{clock_};
+  runner::testing_support::ManualWorkers workers_;
+  state::testing_support::Bench bench_;
+  PeerTable peers_{clock_, "global"};
+  const gossip::Member web_ = testing_support::member("a1", {{"pool", "web"}});
+  int reads_ = 0;
+  JobCoverage coverage_{{loop_, clock_, workers_, bench_.store, peers_,
+                         [this](const model::Job& job, state::ClusterVersion) {
+                           return !peers_.select(job.tags, system_random()).empty();
+                         }}};
+};
+
+TEST_F(JobCoverageTest, follows_the_nodes_and_does_not_scan_while_all_jobs_have_one) {
+  for (int i = 0; i < 2'001; ++i) save("job" + std::to_string(i), "web");
+  EXPECT_EQ(cause_after(seconds(9)), "") << "the agents may still be joining";
+  peers_.apply(web_);
+  EXPECT_EQ(cause_after(seconds(5)), "");
+  reads_ = 0;
+  save("job1", "web:1");
+  EXPECT_EQ(cause_after(minutes(5)), "");
+  EXPECT_EQ(reads_, 1);
+
+  peers_.apply(testing_support::failed(web_));
+  EXPECT_EQ(cause_after(seconds(2)), "") << "the agent may be restarting";
+  EXPECT_EQ(cause_after(seconds(2)), "no live node can run 2001 enabled jobs");
+  EXPECT_EQ(coverage_.findings().at(0).jobs.size(), JobCoverage::kExampleJobs);
+  peers_.apply(web_);
+  EXPECT_EQ(cause_after(seconds(1)), "");
+}
+
+TEST_F(JobCoverageTest, follows_edits_even_after_the_workers_were_busy) {
+  EXPECT_EQ(cause_after(seconds(15)), "");
+  workers_.is_busy = true;
+  save("job", "typo");
+  EXPECT_EQ(cause_after(seconds(1)), "");
+  workers_.is_busy = false;
+  EXPECT_EQ(cause_after(seconds(5)), "no live node can run 1 enabled job");
+  save("job", "typo", true);
+  EXPECT_EQ(cause_after(seconds(1)), "");
+}
+
+}  // namespace
+}  // namespace dkron::cluster

@@ -1,0 +1,167 @@
+#include "coordination/cluster/health/monitor.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "coordination/cluster/health/assessment.h"
+#include "coordination/cluster/health/node_report.h"
+#include "lib/base/text/saved_text.h"
+#include "node_report.pb.h"
+
+namespace dkron::cluster {
+
+HealthMonitor::HealthMonitor(Services services)
+    : services_(std::move(services)),
+      timer_(services_.loop.make_timer()),
+      leader_reported_at_(services_.clock.steady()) {
+  timer_->start(kTick, [this] { tick(); });
+}
+
+void HealthMonitor::tick() {
+  timer_->start(kTick, [this] { tick(); });
+  update_nodes();
+  const Duration now = services_.clock.steady();
+  std::vector<std::pair<Duration, std::string>> agents;
+  for (const auto& [name, node] : nodes_) {
+    if (node.call != 0 || node.due_at > now) continue;
+    if (node.is_server) {
+      check(name);
+    } else {
+      agents.emplace_back(node.due_at, name);
+    }
+  }
+  std::ranges::sort(agents);
+  agents.resize(std::min(agents.size(), kAgentsPerTick));
+  for (const auto& agent : agents) check(agent.second);
+}
+
+void HealthMonitor::update_nodes() {
+  const Duration now = services_.clock.steady();
+  const std::string leader = services_.leader();
+  if (find_report(leader) != nullptr) leader_reported_at_ = now;
+  const bool checks_agents = leader == services_.own_name || now - leader_reported_at_ >= kGrace;
+  // A node that shuts down may close its port at any time. Dkron 4 has no health checks.
+  const auto is_checked = [&](const Peer& peer) {
+    return (peer.is_server || checks_agents) && peer.is_alive() && !peer.is_draining &&
+           !peer.leaves_for_good && peer.has_journal() && peer.name != services_.own_name;
+  };
+  std::erase_if(nodes_, [&](const auto& entry) {
+    const Peer* peer = services_.peers.find(entry.first);
+    return peer == nullptr || !is_checked(*peer) || peer->rpc_address != entry.second.address ||
+           peer->is_server != entry.second.is_server;
+  });
+  for (const auto& [name, peer] : services_.peers.all()) {
+    if (is_checked(peer) && !nodes_.contains(name))
+      nodes_.emplace(name,
+                     Node{.address = peer.rpc_address, .is_server = peer.is_server, .due_at = now});
+  }
+}
+
+void HealthMonitor::check(const std::string& name) {
+  Node& node = nodes_.at(name);
+  node.call = ++calls_;
+  services_.client.check_health(node.address, node.is_server ? "" : name, kTimeout,
+                                [this, name, call = node.call, sent_at = services_.clock.steady()](
+                                    const Result<void>& result, const v1::NodeReport& report) {
+                                  const auto found = nodes_.find(name);
+                                  if (found != nodes_.end() && found->second.call == call)
+                                    record(name, sent_at, result, report);
+                                });
+}
+
+void HealthMonitor::record(const std::string& name, Duration sent_at, const Result<void>& result,
+                           const v1::NodeReport& report) {
+  Node& node = nodes_.at(name);
+  const Duration now = services_.clock.steady();
+  node.call = 0;
+  node.due_at = sent_at + (node.is_server ? kServerInterval : kAgentInterval);
+  // An earlier release has no report, but its refusal shows that it is reachable.
+  if (result || result.error().code == ErrorCode::Unsupported) {
+    node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
+    if (!result) return;
+    node.report = read_report(report, node.is_server ? "" : name);
+    node.clock_error = (now - sent_at) / 2;
+    node.clock_origin = Instant::from_unix_nanos(report.time_ns()) - (now - node.clock_error);
+    return;
+  }
+  constexpr std::size_t kErrorBytes = 500;
+  node.error = escape_control_characters(result.error().message.substr(0, kErrorBytes));
+  // One failure is never enough, because this server itself may have been stalled.
+  node.is_unreachable = node.failing_since && now - *node.failing_since >= kGrace;
+  if (!node.failing_since) node.failing_since = sent_at;
+  if (node.is_unreachable) {
+    node.report.reset();
+  } else {
+    node.due_at = Duration(0);
+  }
+}
+
+// The reference is the median of the servers' clocks, so that a server whose own clock is wrong
+// does not blame all the others.
+Findings HealthMonitor::check_clocks() const {
+  struct Reading {
+    Instant origin;
+    Duration error;
+    const std::string* node;
+  };
+  std::vector<Reading> all{
+      {services_.clock.wall() - services_.clock.steady(), {}, &services_.own_name}};
+  std::vector<Reading> servers = all;
+  for (const auto& [name, node] : nodes_) {
+    if (!node.report) continue;
+    all.push_back({node.clock_origin, node.clock_error, &name});
+    if (node.is_server) servers.push_back(all.back());
+  }
+  std::ranges::sort(servers, {}, &Reading::origin);
+  const Reading& median = servers[(servers.size() - 1) / 2];
+  Findings found;
+  for (const Reading& clock : all) {
+    const Duration skew =
+        std::max(clock.origin, median.origin) - std::min(clock.origin, median.origin);
+    if (skew <= kSkewLimit + clock.error + median.error) continue;
+    found.push_back(make_finding(
+        "clock_skew", *clock.node,
+        "the clock of " + *clock.node + " is " + format_duration(skew - skew % milliseconds(100)) +
+            (clock.origin > median.origin ? " ahead of" : " behind") + " that of " + *median.node));
+  }
+  return found;
+}
+
+Findings HealthMonitor::report() const {
+  Findings found = check_clocks();
+  for (const auto& [name, node] : nodes_) {
+    if (node.report && !node.is_server) add_findings(&found, *node.report);
+    if (!node.is_unreachable) continue;
+    found.push_back(make_finding("node_unreachable", name,
+                                 name + " is alive in gossip, but " + services_.own_name +
+                                     " cannot reach it at " + node.address + ": " + node.error));
+  }
+  add_findings(&found, services_.own_findings());
+  return condense(std::move(found));
+}
+
+// In the order of the servers' names, so that every server keeps the same one of two duplicates.
+Findings HealthMonitor::findings() const {
+  const Findings own = report();
+  std::map<std::string, const Findings*> reports{{services_.own_name, &own}};
+  for (const auto& [name, node] : nodes_) {
+    if (node.is_server && node.report) reports[name] = &*node.report;
+  }
+  Findings all;
+  for (const auto& entry : reports) add_findings(&all, *entry.second);
+  return all;
+}
+
+const Findings* HealthMonitor::find_report(const std::string& node) const {
+  const auto found = nodes_.find(node);
+  if (found == nodes_.end() || found->second.failing_since || !found->second.report) return nullptr;
+  return &*found->second.report;
+}
+
+std::string HealthMonitor::rpc_error(const std::string& node) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() ? std::string() : found->second.error;
+}
+
+}  // namespace dkron::cluster

@@ -1,0 +1,48 @@
+#include "coordination/cluster/health/node_report.h"
+
+#include <cstddef>
+
+#include "lib/base/text/saved_text.h"
+#include "node_report.pb.h"
+
+namespace dkron::cluster {
+namespace {
+
+constexpr std::size_t kFindingsPerAgent = 16;
+constexpr std::size_t kFindingsPerServer = 1'000;
+constexpr std::size_t kReportedTextBytes = 1'000;
+
+std::string reported_text(std::string_view text) {
+  return escape_control_characters(text.substr(0, kReportedTextBytes));
+}
+
+}  // namespace
+
+void write_report(const Findings& findings, Instant now, v1::NodeReport* report) {
+  report->set_time_ns(now.unix_nanos());
+  for (const Finding& finding : findings) {
+    if (static_cast<std::size_t>(report->findings_size()) == kFindingsPerServer) break;
+    v1::NodeReport::Finding& row = *report->add_findings();
+    row.set_code(finding.code);
+    row.set_is_warning(finding.severity == Severity::Warning);
+    row.set_node(finding.node);
+    row.set_cause(finding.cause);
+    row.set_next_step(finding.next_step);
+  }
+}
+
+Findings read_report(const v1::NodeReport& report, const std::string& agent) {
+  Findings findings;
+  for (const v1::NodeReport::Finding& row : report.findings()) {
+    if (findings.size() == (agent.empty() ? kFindingsPerServer : kFindingsPerAgent)) break;
+    Severity severity = row.is_warning() ? Severity::Warning : Severity::Degraded;
+    if (const FindingKind* kind = find_kind(row.code())) severity = kind->severity;
+    if (!agent.empty() && severity == Severity::Critical) continue;
+    findings.push_back({reported_text(row.code()), severity,
+                        agent.empty() ? reported_text(row.node()) : agent,
+                        reported_text(row.cause()), reported_text(row.next_step())});
+  }
+  return findings;
+}
+
+}  // namespace dkron::cluster
