@@ -41,7 +41,9 @@ test('without a leader the page names who is missing and the way back', async ()
   await page.getByText('Issue: voter server2 is down').waitFor();
   await checkLook(page, 'no-leader');
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await page.getByRole('heading', { level: 1, name: 'No leader: this server reaches no other node' }).waitFor();
+  await page
+    .getByRole('heading', { level: 1, name: 'No leader: this server reaches no other node' })
+    .waitFor();
   await screenshot(page, 'no-leader-overview');
 
   // The missing server returns while the operator reads the plan.

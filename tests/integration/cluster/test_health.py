@@ -6,7 +6,7 @@ import shutil
 import signal
 
 import cases
-from cluster import ClusterTest
+from cluster import ClusterTest, start_together
 from credentials import Authority, key
 from harness import SEED, eventually, run_dkron
 from secured import Secured, checked_dkron
@@ -50,7 +50,9 @@ class Health(ClusterTest):
             install(node, authority)
             node.arguments += [f"--cert-file={node.directory}/cert.pem", f"--key-file={node.directory}/key.pem",
                                f"--trusted-ca-file={authority.certificate}"]
-        return cluster.start(), authority
+        start_together(cluster.nodes.values())
+        eventually(lambda: all(server.ready()["status"] == "ready" for server in cluster.servers), "all are ready")
+        return cluster, authority
 
     def test_expired_certificates_are_named_and_no_recovery_is_advised(self):
         cluster, authority = self.tls_cluster(servers=3)
