@@ -23,7 +23,7 @@ def wait_finding(read, code, node, cause=""):
     try:
         return eventually(find, f"{code} on {node!r} with {cause!r}", NOTICE_S)
     except AssertionError as error:
-        raise AssertionError(f"{error}: {read()}") from None
+        raise AssertionError(f"{read()}: {error}") from None
 
 
 def expect_finding(servers, *finding):

@@ -2,6 +2,7 @@
 
 #include "coordination/cluster/test_support.h"
 #include "core/state/test_support.h"
+#include "domain/model/rows.h"
 
 namespace dkron::cluster {
 namespace {
@@ -9,10 +10,10 @@ namespace {
 class JobCoverageTest : public testing::Test {
  protected:
   void save(const std::string& name, const std::string& pool, bool is_disabled = false) {
-    model::Job job = state::testing_support::job_named(name);
+    model::Job job = model::to_job(state::testing_support::job_named(name), {});
     job.tags = model::StringMap{{"pool", pool}};
     job.disabled = is_disabled;
-    bench_.set_job(job);
+    bench_.set_job(model::to_definition(job));
     coverage_.on_job_saved(name);
   }
 

@@ -31,12 +31,12 @@ std::string explain_connection_failure(const std::string& message,
     return message.substr(start);
   if (message == "Deadline Exceeded")
     return "no response in time: the RPC port is blocked, or the node is stalled";
-  if (!mentions({"failed to connect"})) return message;
   if (mentions({"Connection refused"}))
     return "connection refused: nothing listens on the RPC port, or it is blocked";
   if (mentions({"handshake failed", "Handshake read failed"}))
     return "the TLS handshake failed; the node may not use TLS";
-  if (mentions({"Socket closed", "reset by peer", "Broken pipe", "Unwrap failed"}))
+  if (mentions({"Socket closed", "reset by peer", "Broken pipe", "Unwrap failed", "Stream removed",
+                "Secure read failed", "Endpoint read failed"}))
     return explain_closed_connection(tls);
   return message;
 }
