@@ -66,7 +66,7 @@ test('the survivor is recovered with a paused scheduler, which is then resumed',
   const seen = await open(survivor, '/cluster');
   const { page } = seen;
   const dialog = page.getByRole('dialog');
-  await page.getByText('Start server2 with its existing data').waitFor();
+  await page.getByText('Start or reconnect the missing servers').waitFor();
   await button(page, 'Plan a recovery …').click();
   await dialog.getByText('A one-off job might run a second time.').waitFor();
   expect(await dialog.locator('.entries li').first().innerText()).toMatch(/^once One-off.*Will run once/s);
