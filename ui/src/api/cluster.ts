@@ -18,7 +18,7 @@ export interface RecoveryStatus {
 type Plan = Schemas['RecoveryPlan'];
 export type RecoveryPlan = Pick<
   Plan,
-  'id' | 'recovery_epoch' | 'overruled_epoch' | 'stale_seconds' | 'outlook'
+  'id' | 'recovery_epoch' | 'overruled_epoch' | 'stale_seconds' | 'outlook' | 'valid_until' | 'warnings'
 > & {
   chosen: Pick<Plan['chosen'], 'node' | 'news_at' | 'mends'>;
   others: Pick<Plan['others'][number], 'node' | 'lacks' | 'alone' | 'damage' | 'recovery_epoch'>[];
@@ -67,10 +67,12 @@ export const useJobDiff = (server: string) =>
   useQuery({
     queryKey: ['job-diff', server],
     queryFn: ({ signal }) =>
-      get<{ total: number; jobs: JobDifference[] }>(
-        `v1/recovery/diff?server=${encodeURIComponent(server)}`,
-        signal,
-      ),
+      get<{
+        total: number;
+        jobs: JobDifference[];
+        objects_total?: number;
+        objects?: (Pick<JobDifference, 'name' | 'difference'> & { kind: string })[];
+      }>(`v1/recovery/diff?server=${encodeURIComponent(server)}`, signal),
     refetchInterval: false,
     refetchOnWindowFocus: false,
     retry: false,

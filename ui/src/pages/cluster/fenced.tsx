@@ -15,7 +15,7 @@ function FencedCard(props: { name: string; text: ReactNode; rejoin: () => unknow
   const confirmRejoin = async () => {
     const yes = await ask({
       title: `Let ${name} rejoin the cluster?`,
-      text: `${name} moves its data to a backup directory and joins the recovered cluster empty. After that, its jobs can no longer be merged.`,
+      text: `${name} moves its data to a backup directory and joins the recovered cluster empty. After that, the jobs and other objects in the list of differences can no longer be merged.`,
       action: `Rejoin ${name}`,
       isDangerous: true,
     });

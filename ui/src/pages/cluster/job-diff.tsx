@@ -83,6 +83,24 @@ export function JobDiff({ server }: { server: string }) {
           Showing {formatCount(jobs.length)} of {formatCount(data.total)} jobs that differ.
         </p>
       )}
+      {data && !data.objects && (
+        <p className="note">Only jobs were compared, because a server runs an older release.</p>
+      )}
+      {data?.objects && data.objects.length > 0 && (
+        <>
+          <p className="note">
+            These objects differ too. Copy those that you need with <code>dkron recover merge</code>.
+          </p>
+          <ShortList
+            className="names mono"
+            total={data.objects_total}
+            items={data.objects.map(
+              (object) =>
+                `${object.kind}/${object.name}: ${describeDifference({ name: object.name, difference: object.difference, fields: ['content'] }, server)}`,
+            )}
+          />
+        </>
+      )}
       <div className="row">
         {jobs.some((job) => job.fenced) && (
           <button type="button" className="primary" disabled={chosen.length === 0} onClick={merge}>

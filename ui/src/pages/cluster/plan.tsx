@@ -7,6 +7,9 @@ import { Fact } from '../../parts/fact';
 import { ShortList } from '../../parts/short-list';
 import { Moment } from '../../parts/time';
 
+/** What a plan allows between its confirmation and the start of the scheduler. */
+const RECOVERY_TIME_MS = 10_000;
+
 function Outlook({ outlook }: Pick<RecoveryPlan, 'outlook'>) {
   const running = outlook?.due_jobs.filter((job) => job.runs > 0) ?? [];
   return (
@@ -49,6 +52,11 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
           changes are lost unless you merge them afterwards.
         </p>
       )}
+      {plan.warnings?.map((warning) => (
+        <p key={warning} className="note">
+          {warning}
+        </p>
+      ))}
       <dl className="facts narrow">
         <Fact name="Lost servers">{plan.lost.map((server) => server.id).join(', ') || 'None'}</Fact>
         <Fact name="Chosen survivor">
@@ -72,8 +80,27 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
           )}{' '}
           Changes that did not reach a survivor are lost.
         </Fact>
+        {plan.valid_until && (
+          <Fact name="Valid until">
+            <Moment at={plan.valid_until} />
+          </Fact>
+        )}
       </dl>
       <Outlook outlook={plan.outlook} />
+      <Listing
+        title="Due jobs that may be missed"
+        text="These run only if scheduling starts by the given time."
+        items={(plan.outlook?.deadlines ?? [])
+          .filter(
+            ({ at }) => !plan.valid_until || Date.parse(at) < Date.parse(plan.valid_until) + RECOVERY_TIME_MS,
+          )
+          .map(({ job, at }) => `${job}: ${at}`)}
+      />
+      <Listing
+        title="Pending runs"
+        text="They start unless a reachable node has run them."
+        items={(plan.outlook?.pending ?? []).map(({ job, kind }) => `${job}: ${kind}`)}
+      />
       <Listing
         title="Jobs that were running on a lost server"
         text="Those with retries might run a second time."
