@@ -59,6 +59,7 @@ v1::ListRunsResponse to_message(const std::vector<model::KnownRun>& runs) {
     set_run(run.key, known->mutable_run());
     known->set_job(run.job);
     model::set_origin(run.origin, known);
+    if (!run.started_at.is_zero()) known->set_started_at_ns(run.started_at.unix_nanos());
     if (!run.scheduled_at.is_zero()) known->set_scheduled_at_ns(run.scheduled_at.unix_nanos());
   }
   return message;
@@ -70,6 +71,8 @@ std::vector<model::KnownRun> to_known_runs(const v1::ListRunsResponse& message) 
     model::KnownRun run{to_key(known.run()), known.job(), {}, model::get_origin(known)};
     if (known.scheduled_at_ns() != 0)
       run.scheduled_at = Instant::from_unix_nanos(known.scheduled_at_ns());
+    if (known.started_at_ns() != 0)
+      run.started_at = Instant::from_unix_nanos(known.started_at_ns());
     runs.push_back(run);
   }
   return runs;

@@ -14,6 +14,7 @@ struct KnownRun {
   std::uint64_t job = 0;   // Checksum of the job's name.
   Instant scheduled_at{};  // Zero: none.
   RunOrigin origin{};
+  Instant started_at{};  // Zero unless it has finished.
 };
 
 }  // namespace dkron::model

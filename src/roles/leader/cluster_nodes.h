@@ -75,9 +75,9 @@ class ClusterNodes final : public runner::Nodes {
   void cancel(const state::CancelOrdered& order) override {
     const node::RunKey key{order.uid, order.group, order.attempt};
     if (order.node == own_name_) {
-      own_.stop(key, "by " + order.by);
+      own_.stop(key, node::kCanceledByPrefix + order.by);
     } else {
-      remote_.cancel(order.node, key, "by " + order.by);
+      remote_.cancel(order.node, key, node::kCanceledByPrefix + order.by);
     }
   }
   std::size_t waiting() const override { return backlog(own_name_).waiting + remote_.waiting(); }

@@ -95,7 +95,10 @@ void RunRecall::ask_next() {
 }
 
 void RunRecall::ask(const cluster::Peer& peer) {
-  services_.client.list_runs(peer.rpc_address, since_,
+  // After a failover, the state no longer shows how stale the survivor was.
+  const Instant since =
+      is_collecting_ ? since_ : std::min(since_, services_.own.recovered_at() - kAskFor);
+  services_.client.list_runs(peer.rpc_address, since,
                              [this, turn = turn_, name = peer.name, journal = peer.journal](
                                  const Result<std::vector<model::KnownRun>>& runs) {
                                if (turn == turn_) on_answer(name, journal, runs);
@@ -142,6 +145,7 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
     attempt->set_journal(node.journal);
     attempt->set_attempt(run.key.attempt);
     attempt->set_target_number(run.origin.target_number);
+    if (!run.started_at.is_zero()) model::set_time(attempt->mutable_started_at(), run.started_at);
   }
 }
 

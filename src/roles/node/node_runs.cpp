@@ -354,7 +354,8 @@ void NodeRuns::acknowledge(const RunKey& key) {
                  run.result.success,
                  run.result.lost,
                  run.result.timed_out,
-                 run.order.origin};
+                 run.order.origin,
+                 run.was_canceled || !run.canceled_by.empty()};
   runs_.erase(found);
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
@@ -394,6 +395,7 @@ void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
   execution.exit_code = run.exit_code;
   execution.timed_out = run.timed_out;
   execution.output = kOutputGoneText;
+  if (run.was_canceled) execution.canceled_by = "a request that was lost in an outage";
   if (run.finished_at.is_zero()) {
     execution.finished_at = env_.clock.wall();
     execution.output = kBarredText;
@@ -464,6 +466,7 @@ NodeRuns::Canceled NodeRuns::cancel(const RunKey& key, std::string_view reason) 
     return Canceled::NeverBegins;
   }
   Run& run = found->second;
+  run.was_canceled |= reason.starts_with(kCanceledByPrefix);
   switch (run.phase) {
     case Phase::Journaling:
       // It may wait for the journal without end.
@@ -531,7 +534,7 @@ std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
   for (const auto& [key, run] : ended_) {
     if (!run.finished_at.is_zero() &&
         std::max(run.finished_at, Instant::from_unix_nanos(key.group)) > since)
-      known.push_back({key, run.job, run.scheduled_at, run.origin});
+      known.push_back({key, run.job, run.scheduled_at, run.origin, run.started_at});
   }
   std::ranges::sort(known, {}, &model::KnownRun::key);
   return known;

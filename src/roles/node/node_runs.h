@@ -87,7 +87,11 @@ struct EndedRun {
   bool lost = false;
   bool timed_out = false;
   model::RunOrigin origin{};
+  bool was_canceled = false;
 };
+
+// Starts the reason for a stop after which no retry may follow.
+inline constexpr const char* kCanceledByPrefix = "by ";
 
 // The output of a run whose result is told again.
 inline constexpr std::string_view kOutputGoneText = "the output of this run was lost in an outage";
@@ -227,6 +231,7 @@ class NodeRuns {
     bool is_taken_up = false;  // It may have left a file with its exit behind.
     bool is_cut = false;       // The record has the end of its output only.
     std::string canceled_by;   // Ended here, since no leader did.
+    bool was_canceled = false;  // See kCanceledByPrefix.
   };
 
   NodeRuns(Environment environment, Callbacks callbacks);

@@ -145,5 +145,23 @@ TEST_F(NodeRunsTest, a_rewrite_behind_a_launch_that_waits_keeps_the_launch) {
   EXPECT_EQ(content_of(directory_.path() / "count"), "x\n");
 }
 
+TEST_F(NodeRunsTest, remembers_the_origin_and_the_cancellation_of_a_run_across_a_restart) {
+  RunOrder run = order(1, "true");
+  run.origin = {model::RunOrigin::Cause::Parent, 2, 3, 4};
+  {
+    Node node(runs_directory());
+    node.runs->resume();
+    node.runs->start(run);
+    node.runs->cancel(run.key, "by a user");
+    node.wait_for_results(1);
+  }
+  Node node(runs_directory());
+  const model::KnownRun known = node.runs->list_known({}).at(0);
+  EXPECT_EQ(known.origin, run.origin);
+  EXPECT_FALSE(known.started_at.is_zero());
+  node.runs->tell_end(run.key, "job");
+  EXPECT_NE(node.finished.at(0).second.canceled_by, "");
+}
+
 }  // namespace
 }  // namespace dkron::node

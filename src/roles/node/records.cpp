@@ -106,6 +106,7 @@ journal::Record ended_record(const RunKey& key, const EndedRun& run) {
   ended->set_attempt(key.attempt);
   ended->set_job(run.job);
   model::set_origin(run.origin, ended);
+  ended->set_was_canceled(run.was_canceled);
   ended->set_scheduled_at_ns(to_nanos(run.scheduled_at));
   ended->set_started_at_ns(to_nanos(run.started_at));
   ended->set_finished_at_ns(to_nanos(run.finished_at));
@@ -120,6 +121,7 @@ EndedRun to_ended(const journal::Ended& record) {
   EndedRun run;
   run.job = record.job();
   run.origin = model::get_origin(record);
+  run.was_canceled = record.was_canceled();
   run.scheduled_at = to_instant(record.scheduled_at_ns());
   run.started_at = to_instant(record.started_at_ns());
   run.finished_at = to_instant(record.finished_at_ns());

@@ -36,7 +36,7 @@ RETRIES = {"flaky": (2, [75, "lost"]), "moves": (1, [75, "lost"]), "stubborn": (
 
 def was_withdrawn(attempt):
     """Whether the leader canceled the attempt because its node had not started it within `lost-run-timeout`."""
-    return "the node did not start the run within" in attempt["output"]
+    return any(why in attempt["output"] for why in ("the node did not start the run within", "the start deadline"))
 
 
 def is_tried_again(attempt):

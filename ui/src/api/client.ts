@@ -31,8 +31,11 @@ export function onReached(listener: Listener) {
   return () => void listeners.delete(listener);
 }
 
-function unreached(): ApiError {
+function unreached(method = 'GET'): ApiError {
   for (const listener of listeners) listener(false);
+  if (method !== 'GET') {
+    return new ApiError(0, 'cannot reach the server, so the outcome is unknown. Check it before you try again');
+  }
   return new ApiError(0, 'cannot reach the server. Check your connection and that dkron is running');
 }
 
@@ -77,10 +80,10 @@ async function send(
     response = await fetch(ROOT + path, { ...init, headers });
   } catch (error) {
     if (init?.signal?.aborted) throw error;
-    throw unreached();
+    throw unreached(init?.method);
   }
   // A proxy's own answer: dkron's have its name.
-  if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom')) throw unreached();
+  if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom')) throw unreached(init?.method);
   for (const listener of listeners) listener(true);
   noteStatus(response.status, headers);
   return response;

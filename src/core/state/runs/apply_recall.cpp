@@ -150,6 +150,7 @@ Result<void> advance_target(Txn& txn, const store::RecallRunCommand& command,
   target->set_node(reported.node());
   target->set_journal(reported.journal());
   target->set_attempt(reported.attempt());
+  if (reported.has_started_at()) *target->mutable_started_at() = reported.started_at();
   return {};
 }
 
