@@ -20,7 +20,7 @@ def add_job(server, name, command, **fields):
 
 class Guarantee(ClusterTest):
     def command(self, server, *arguments):
-        result = run_dkron(*arguments, environment={"DKRON_API_ADDR": f"http://{server.api_address}:8080"})
+        result = run_dkron(*arguments, environment={"DKRON_API_ADDR": server.address})
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
         return result.stdout
 
@@ -51,7 +51,7 @@ class Guarantee(ClusterTest):
         eventually(lambda: survivor.call("GET", "/v1/cluster/health").json["status"] == "no_leader",
                    "status names the outage", 15)
         before = [lines(path) for path in (parent, child, queued)]
-        self.command(survivor, "recover", "--yes", f"--rpc-addr={survivor.rpc}", *["--paused"] * is_paused)
+        self.command(survivor, "recover", "--yes", f"--api-addr={survivor.address}", *["--paused"] * is_paused)
         survivor.wait_finished("child", len(before[1]))
         if is_paused:
             survivor.set_job("wait", "sleep 2")  # Longer than the pause before a retry.
