@@ -34,7 +34,10 @@ export function onReached(listener: Listener) {
 function unreached(method = 'GET'): ApiError {
   for (const listener of listeners) listener(false);
   if (method !== 'GET') {
-    return new ApiError(0, 'cannot reach the server, so the outcome is unknown. Check it before you try again');
+    return new ApiError(
+      0,
+      'cannot reach the server, so the outcome is unknown. Check it before you try again',
+    );
   }
   return new ApiError(0, 'cannot reach the server. Check your connection and that dkron is running');
 }
@@ -83,7 +86,8 @@ async function send(
     throw unreached(init?.method);
   }
   // A proxy's own answer: dkron's have its name.
-  if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom')) throw unreached(init?.method);
+  if ([502, 503, 504].includes(response.status) && !response.headers.has('X-Whom'))
+    throw unreached(init?.method);
   for (const listener of listeners) listener(true);
   noteStatus(response.status, headers);
   return response;

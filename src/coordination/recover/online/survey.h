@@ -28,8 +28,8 @@ struct SurveyTargets {
 };
 
 struct Survey {
-  std::vector<rpc::Standing> reachable;  // This server first, and each server once.
-  std::vector<rpc::Standing> indirect;   // As other members reported them.
+  std::vector<rpc::Standing> reachable;         // This server first, and each server once.
+  std::vector<rpc::Standing> indirect;          // As other members reported them.
   std::map<std::string, std::string> errors{};  // Why a server did not respond, by its address.
 };
 
