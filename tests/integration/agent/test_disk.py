@@ -185,6 +185,33 @@ class FullNode(ClusterTest):
         self.assertEqual(full.call("GET", "/v1/jobs?_end=1").headers["X-Total-Count"], "120")
         self.assertTrue((data / "store/db.aside").exists())
 
+    def test_a_leader_that_cannot_commit_is_not_ready(self):
+        cluster = self.cluster(servers=2)
+        full, leader = cluster.servers
+        data = self.put_on_small_disk(full)
+        cluster.start()
+        if cluster.wait_leader() is full:
+            self.assertEqual(full.dkron("raft", "transfer-leadership").returncode, 0)
+            cluster.wait_successor(full)
+        ballast = disks.fill(data, free_bytes=6 << 20)
+        job = {"name": "large", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"},
+               "metadata": {"text": "y" * 250_000}}
+
+        def codes():
+            return {finding["code"] for finding in leader.get("/v1/cluster/health")["findings"]}
+
+        def is_named():
+            # Log compaction frees space. What is left suffices for the store, but not for a log segment.
+            with ballast.open("ab") as file:
+                file.write(bytes(max(0, shutil.disk_usage(data).free - (6 << 20))))
+            return leader.call("POST", "/v1/jobs", job, timeout=30).status != 201 and "cannot_commit" in codes()
+
+        eventually(is_named, "writes fail, and status says why", 60)
+        self.assertEqual(leader.call("GET", "/health/ready").status, 503)
+        ballast.unlink()
+        eventually(lambda: leader.leader() and "cannot_commit" not in codes(), "status stops naming it", 15)
+        leader.set_job("after")
+
     def test_jobs_run_on_a_node_whose_disk_is_full_and_only_their_output_is_lost(self):
         cluster = self.cluster(servers=1, agents=1)
         server, agent = cluster.nodes.values()
