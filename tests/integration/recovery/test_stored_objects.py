@@ -77,7 +77,8 @@ class StoredObjects(ClusterTest):
         diff = self.dkron("recover", "diff", at=survivor)
         self.assertIn("has revoked this token",
                       self.dkron("recover", "merge", f"tokens/{dropped['accessor']}", at=survivor, status=1))
-        self.dkron("recover", "merge", *names, at=leader)
+        self.assertIn("merges only jobs", self.dkron("recover", "merge", *names, at=leader, status=1))
+        self.dkron("recover", "merge", *names, "--server", leader.name, at=survivor)
         self.assertEqual(status_for(late), 200)
         self.ok(survivor, "POST", "/v1/jobs", {
             "name": "use", "schedule": soon(1), "executor": "shell", "secrets": {"env": {"DB": "db"}},

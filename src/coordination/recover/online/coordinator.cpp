@@ -198,6 +198,13 @@ void Coordinator::diff(const std::string& server, std::function<void(Result<Stat
 }
 
 void Coordinator::merge(const std::string& server, std::vector<std::string> ids, OnServer done) {
+  // Otherwise a former administrator could copy their old token or policy back into the cluster.
+  const auto is_job_id = [](const std::string& id) { return id.starts_with("jobs/"); };
+  if (standing().fenced_by != 0 && !std::ranges::all_of(ids, is_job_id)) {
+    return done(fail(ErrorCode::Conflict,
+                     "a fenced server merges only jobs, because its tokens may be out of date. "
+                     "Send this merge to a server of the recovered cluster"));
+  }
   find_sides(server, [this, ids = std::move(ids), done = std::move(done)](Result<Sides> sides) {
     if (!sides) return done(fail(sides.error()));
     compare(*sides, [this, ids, done, sides](const Result<StateDiff>& diff) {

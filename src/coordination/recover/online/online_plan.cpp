@@ -149,7 +149,7 @@ Error refusal_for_live_servers(const Survey& survey, const std::vector<std::stri
           "recovery refused: these servers are not lost. They are alive in gossip, but unreachable "
           "by RPC: " +
               joined(names, "; ", with_cause) +
-              ". Fix that cause, and the cluster continues without a recovery"};
+              ". Fix that cause, or stop them. Recover only if there is still no quorum then"};
 }
 
 std::string to_json(const OnlinePlan& online) {

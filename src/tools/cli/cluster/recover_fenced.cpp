@@ -237,7 +237,7 @@ std::vector<Command> fenced_server_commands() {
       "Creates or replaces objects in the cluster with those of a fenced server. NAME is a job, "
       "or\n"
       "KIND/NAME as `dkron recover diff` lists it. The jobs are copied last, all of them or none.\n"
-      "Executions are not copied. --api-addr may name a server of either side.";
+      "Executions are not copied. Only for jobs may --api-addr name a fenced server.";
   merge.arguments = "NAME...";
   merge.options = kMergeOptions;
   merge.run = run_merge;
