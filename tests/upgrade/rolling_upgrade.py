@@ -2,6 +2,7 @@
 
 import re
 import shutil
+import subprocess
 import unittest
 
 import cases
@@ -231,6 +232,34 @@ class RollingUpgrade(ClusterTest):
         self.nodes.append(empty)
         self.rejoin(empty, CURRENT)
         self.assert_nothing_is_lost()
+
+
+class MixedRecovery(ClusterTest):
+    cluster_class = MixedCluster
+
+    def test_released_servers_join_and_lead_a_cluster_that_this_build_recovered(self):
+        mixed = self.cluster(servers=3).start()
+        survivor, others = mixed.wait_leader(), mixed.followers()
+        survivor.set_job("fenced", "printenv DKRON_FENCE", tags={"node": survivor.name})
+        survivor.run("fenced")
+        for server in mixed.servers:
+            server.kill()
+        data, plan = survivor.directory / "data", survivor.directory / "plan.json"
+        for arguments in (["plan", data, "--force", "--out", plan], ["apply", "--plan", plan, "--data-dir", data]):
+            subprocess.run([CURRENT, "recover", *arguments], check=True, stdout=subprocess.DEVNULL)
+        survivor.start_program(CURRENT, HOLD)
+        for server in others:
+            shutil.rmtree(server.directory / "data")
+            server.start_program(RELEASED)
+        mixed.wait_voters({server.name for server in mixed.servers})
+        result = survivor.dkron("raft", "transfer-leadership", "--to", others[0].name)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        eventually(lambda: mixed.wait_leader() is others[0], "a released server leads")
+
+        others[0].run("fenced", wait=False)
+
+        before, after = sorted(int(run["output"]) for run in others[0].wait_finished("fenced", 2))
+        self.assertGreater(after, before + 2**32)
 
 
 if __name__ == "__main__":
