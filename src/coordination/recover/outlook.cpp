@@ -4,6 +4,7 @@
 #include <set>
 
 #include "coordination/recover/json_members.h"
+#include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
@@ -32,7 +33,7 @@ runner::DueJob read_due_job(Members* fields) {
 Instant find_deadline(const model::Job& job, Instant now) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || job.next.is_zero() || job.next > now) return {};
-  const model::MissedRuns missed = job.missed();
+  const model::MissedRuns missed = runner::missed_runs_with_wait(job.missed(), job.wait_for_node);
   const scheduler::Step launch =
       scheduler::plan({*schedule, missed, job.next, now, job.expires_at}).back();
   if (!launch.is_launch) return {};

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/machine.h"
@@ -29,11 +30,12 @@ scheduler::Step due_range(const cron::Schedule& schedule, Instant first, Instant
 std::uint32_t count_launches(const model::Job& job, const cron::Schedule& schedule, Instant first,
                              Instant now) {
   if (first.is_zero() || first > now) return 0;
+  const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.wait_for_node);
   const scheduler::Step last =
-      scheduler::plan({schedule, job.missed(), first, now, job.expires_at}).back();
+      scheduler::plan({schedule, missed, first, now, job.expires_at}).back();
   if (!last.is_launch) return 0;
   // With policy `all` the plan names only the oldest launch, and the later ones follow it.
-  Instant until = job.missed().policy == model::MissedPolicy::All ? now : last.first;
+  Instant until = missed.policy == model::MissedPolicy::All ? now : last.first;
   if (!job.expires_at.is_zero()) until = std::min(until, job.expires_at);
   const Instant from = last.first < job.starts_at
                            ? first_after(schedule, last.first, job.starts_at - nanoseconds(1))

@@ -44,6 +44,13 @@ TEST_F(DueJobsTest, counts_the_runs_of_each_policy) {
   EXPECT_EQ(runs, (std::vector<std::uint32_t>{10, 3, 1, 0}));
 }
 
+TEST_F(DueJobsTest, a_time_that_may_still_wait_for_a_node_runs) {
+  store::JobDefinition definition = job("a", store::MissedRuns::SKIP);
+  definition.set_wait_for_node_ns(Duration(minutes(5)).count());
+  add(definition);
+  EXPECT_EQ(due_at(97).at(0).runs, 1U);
+}
+
 TEST_F(DueJobsTest, respects_start_and_expiry) {
   store::JobDefinition definition = job("a", store::MissedRuns::ALL);
   model::set_time(definition.mutable_starts_at(), at(kStart + 20));

@@ -4,14 +4,17 @@
 
 namespace dkron::runner {
 
+model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait) {
+  if (wait == Duration(0)) return missed;
+  const bool skips = missed.policy == model::MissedPolicy::Skip;
+  missed.window = std::max(skips ? Duration(0) : missed.window, wait + scheduler::kOnTime);
+  if (skips) missed.policy = model::MissedPolicy::Latest;
+  return missed;
+}
+
 std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
                                                                 Duration wait, bool has_node) {
-  // The wait does not count against the missed-run window. The policy still decides whether all of
-  // the times that have waited run, or only the latest.
-  const bool skips = input.missed.policy == model::MissedPolicy::Skip;
-  input.missed.window =
-      std::max(skips ? Duration(0) : input.missed.window, wait + scheduler::kOnTime);
-  if (skips) input.missed.policy = model::MissedPolicy::Latest;
+  input.missed = missed_runs_with_wait(input.missed, wait);
   const bool is_expired = !input.expires_at.is_zero() && input.due > input.expires_at;
   if (has_node || is_expired) return scheduler::plan(input);
 

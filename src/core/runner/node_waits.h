@@ -13,6 +13,10 @@ namespace dkron::runner {
 
 inline constexpr Duration kNodePollInterval = milliseconds(500);
 
+// The wait does not count against the missed-run window. The policy still decides whether all of
+// the times that have waited run, or only the latest.
+model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait);
+
 // Replaces scheduler::plan(). Nullopt: the oldest due time is waiting.
 std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
                                                                 Duration wait, bool has_node);
