@@ -56,7 +56,7 @@ Findings cluster_advice(const ClusterFacts& facts, std::size_t voters,
     add("nodes_drained", "drained nodes get no new runs: " + joined(facts.drained_nodes));
   if (voters > 0 && voters % 2 == 0) {
     add("even_voters", "the cluster has " + std::to_string(voters) +
-                           " voters, which tolerate no more failures than " +
+                           " voters, but tolerates only as many failures as a cluster of " +
                            std::to_string(voters - 1));
   }
   if (versions.size() > 1)
