@@ -176,7 +176,7 @@ void RemoteRuns::order(Attempt& attempt) {
 }
 
 Instant RemoteRuns::start_deadline(const model::Job& job, std::optional<Duration> since) const {
-  Duration limit = std::max(services_.lost_after, job.wait_for_node);
+  Duration limit = start_timeout(job);
   if (job.max_run_time > Duration(0)) limit = std::min(limit, job.max_run_time);
   return services_.clock.wall() + (since ? *since + limit - services_.clock.steady() : limit);
 }
@@ -406,7 +406,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (attempt.has_ended()) return propose_end(attempt);
   const Duration now = services_.clock.steady();
   const bool is_gone = peer == nullptr || !peer->is_alive();
-  const Duration timeout = std::max(services_.lost_after, attempt.opened.job->wait_for_node);
+  const Duration timeout = start_timeout(*attempt.opened.job);
   attempt.was_away |= is_gone;
   if (attempt.is_waiting() && attempt.stop_because.empty() && !is_gone &&
       now - attempt.ordered_at >= timeout) {

@@ -11,6 +11,7 @@
 // replicated state. Main loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -84,6 +85,9 @@ class RemoteRuns {
   void dispatch(const state::AttemptOpened& attempt);
   // When an attempt that is dispatched now, or was at the steady time `since`, may be given up.
   Instant start_deadline(const model::Job& job, std::optional<Duration> since = {}) const;
+  Duration start_timeout(const model::Job& job) const {
+    return std::max(services_.lost_after, job.wait_for_node);
+  }
   // Tells the node to end it, again and again until it ends.
   void cancel(const std::string& node, const node::RunKey& key, const std::string& why);
   void on_change(const state::AttemptFinished& change);

@@ -75,17 +75,7 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
   }
   for (store::Target& target : *group.mutable_targets()) {
     if (target.phase() == store::Target::OPEN) {
-      store::DoneCommand done;
-      done.set_uid(group.uid());
-      done.set_group(group.group());
-      done.set_node(target.node());
-      done.set_attempt(target.attempt());
-      if (target.has_started_at()) *done.mutable_started_at() = target.started_at();
-      set_time(done.mutable_finished_at(), now);
-      set_time(done.mutable_now(), now);
-      done.set_lost(true);
-      done.set_output(kLostOutput);
-      done.set_output_bytes(done.output().size());
+      const store::DoneCommand done = lost_result(group, target, kLostOutput, now);
       const store::Execution row = execution_row(done, definition->name(), &group);
       DK_TRY(store_result(txn, done, row, &*state));
       target.set_success(false);

@@ -287,6 +287,22 @@ Result<std::int64_t> erase_executions(Txn& txn, std::int64_t from, std::uint32_t
 
 }  // namespace
 
+store::DoneCommand lost_result(const store::OpenGroup& group, const store::Target& target,
+                               const std::string& output, Instant now) {
+  store::DoneCommand done;
+  done.set_uid(group.uid());
+  done.set_group(group.group());
+  done.set_node(target.node());
+  done.set_attempt(target.attempt());
+  if (target.has_started_at()) *done.mutable_started_at() = target.started_at();
+  model::set_time(done.mutable_finished_at(), now);
+  model::set_time(done.mutable_now(), now);
+  done.set_lost(true);
+  done.set_output(output);
+  done.set_output_bytes(output.size());
+  return done;
+}
+
 store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
                                const store::OpenGroup* group) {
   store::Execution row;

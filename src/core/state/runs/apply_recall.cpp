@@ -102,21 +102,15 @@ bool is_superseded_by(const store::Target& target, const ReportedAttempt& report
 Result<void> record_superseded(Txn& txn, const store::RecallRunCommand& command,
                                const store::OpenGroup& group, const store::Target& target,
                                bool has_retry, store::JobState* state) {
-  store::DoneCommand done;
-  done.set_uid(group.uid());
-  done.set_group(group.group());
-  done.set_node(target.node());
-  done.set_attempt(target.attempt());
-  done.set_lost(true);
+  store::DoneCommand done =
+      lost_result(group, target, "the result of this attempt was lost in an outage",
+                  model::get_time(command.now()));
   // The start is part of an execution's ID, so each attempt needs its own.
-  model::set_time(done.mutable_started_at(),
-                  target.has_started_at()
-                      ? model::get_time(target.started_at())
-                      : Instant::from_unix_nanos(group.group()) + nanoseconds(target.attempt()));
+  if (!target.has_started_at()) {
+    model::set_time(done.mutable_started_at(),
+                    Instant::from_unix_nanos(group.group()) + nanoseconds(target.attempt()));
+  }
   *done.mutable_finished_at() = done.started_at();
-  *done.mutable_now() = command.now();
-  done.set_output("the result of this attempt was lost in an outage");
-  done.set_output_bytes(done.output().size());
   store::Execution row = execution_row(done, state->name(), &group);
   row.set_has_retry(has_retry);
   txn.publish(AttemptFinished{group.uid(), model::to_execution(row, {}), false, false, has_retry});

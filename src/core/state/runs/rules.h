@@ -70,6 +70,9 @@ Result<void> replace_deleted_runs(Txn& txn, const store::JobDefinition& definiti
 Result<bool> end_deleted_run(Txn& txn, const store::DoneCommand& command);
 
 // apply_done.cpp
+// The result of a target's current attempt, when its real one is unknown.
+store::DoneCommand lost_result(const store::OpenGroup& group, const store::Target& target,
+                               const std::string& output, Instant now);
 // The record of a finished attempt. `group` is null if its run has finished.
 store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
                                const store::OpenGroup* group);
