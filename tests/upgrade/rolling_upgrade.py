@@ -2,7 +2,6 @@
 
 import re
 import shutil
-import subprocess
 import unittest
 
 import cases
@@ -11,6 +10,7 @@ from harness import eventually
 from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, LongRun, MixedCluster, Writer, manual_job
 from mixed_writes import MixedWrites  # noqa: F401 (its cases run with those of this file)
 from releases import CLUSTER_VERSIONS, FIRST_RELEASE
+from secured import checked_dkron
 from ticking import Ticking
 from versions import highest_cluster_version
 
@@ -245,8 +245,8 @@ class MixedRecovery(ClusterTest):
         for server in mixed.servers:
             server.kill()
         data, plan = survivor.directory / "data", survivor.directory / "plan.json"
-        for arguments in (["plan", data, "--force", "--out", plan], ["apply", "--plan", plan, "--data-dir", data]):
-            subprocess.run([CURRENT, "recover", *arguments], check=True, stdout=subprocess.DEVNULL)
+        checked_dkron("recover", "plan", data, "--force", "--out", plan)
+        checked_dkron("recover", "apply", "--plan", plan, "--data-dir", data)
         survivor.start_program(CURRENT, HOLD)
         for server in others:
             shutil.rmtree(server.directory / "data")
