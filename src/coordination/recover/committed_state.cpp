@@ -35,9 +35,13 @@ class CopyReader final : public store::Reader {
   const std::unique_ptr<store::Store> copy_;
 };
 
-bool has_commands(const raft::LogContents& log, std::uint64_t after) {
+std::uint64_t last_index_of(const raft::LogContents& log, LogExtent extent) {
+  return extent == LogExtent::Whole ? log.last_index() : log.certain_index;
+}
+
+bool has_commands(const raft::LogContents& log, std::uint64_t after, std::uint64_t last) {
   return std::any_of(log.entries.begin(), log.entries.end(), [&](const raft::LoggedEntry& entry) {
-    return entry.index > after && entry.index <= log.certain_index &&
+    return entry.index > after && entry.index <= last &&
            entry.kind == raft::LoggedEntry::Kind::Commands;
   });
 }
@@ -75,12 +79,11 @@ Result<void> replay_into(store::Store& copy, const raft::LogContents& log, std::
   return {};
 }
 
-// The copy of a state, with what the log knows to be committed behind it.
+// Applies the log up to `last` to the copy of a state.
 Result<std::unique_ptr<store::Reader>> catch_up(std::unique_ptr<Scratch> scratch,
                                                 std::unique_ptr<store::Store> copy,
-                                                const raft::LogContents& log) {
-  if (auto replayed = replay_into(*copy, log, log.certain_index); !replayed)
-    return fail(replayed.error());
+                                                const raft::LogContents& log, std::uint64_t last) {
+  DK_TRY(replay_into(*copy, log, last));
   return std::make_unique<CopyReader>(std::move(scratch), std::move(copy));
 }
 
@@ -98,7 +101,7 @@ Result<std::unique_ptr<store::Store>> open_copy(const Path& data, const raft::Lo
 }  // namespace
 
 Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& live,
-                                                            const Path& data) {
+                                                            const Path& data, LogExtent extent) {
   if (auto made = make_directories(preparation(data)); !made) return fail(made.error());
   auto scratch = Scratch::make(preparation(data));
   if (!scratch) return fail(scratch.error());
@@ -108,15 +111,17 @@ Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& 
   auto state = live.snapshot();
   const auto applied = read_applied_index(*state);
   if (!applied) return fail(applied.error());
-  if (!has_commands(*log, *applied)) return state;
+  const std::uint64_t last = last_index_of(*log, extent);
+  if (!has_commands(*log, *applied, last)) return state;
   if (auto checked = check_not_half_restored(*state); !checked) return fail(checked.error());
   auto store = store::Store::open((*scratch)->path());
   if (!store) return fail(store.error());
   if (auto copied = copy(*state, store->get()); !copied) return fail(copied.error());
-  return catch_up(std::move(*scratch), std::move(*store), *log);
+  return catch_up(std::move(*scratch), std::move(*store), *log, last);
 }
 
-Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data, std::string* problem) {
+Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data, LogExtent extent,
+                                                          std::string* problem) {
   if (auto finished = check_finished(data); !finished) return fail(finished.error());
   auto scratch = Scratch::make();
   if (!scratch) return fail(scratch.error());
@@ -129,7 +134,7 @@ Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data, std:
   }
   auto store = open_copy(data, *log, (*scratch)->path());
   if (!store) return fail(store.error());
-  return catch_up(std::move(*scratch), std::move(*store), *log);
+  return catch_up(std::move(*scratch), std::move(*store), *log, last_index_of(*log, extent));
 }
 
 Result<StateCopy> copy_held_state(const Path& data, const raft::LogContents& log) {

@@ -16,16 +16,21 @@
 
 namespace dkron::recover {
 
+// How much of the log a state includes. A backup holds only what is known to be committed, while
+// a recovery also applies the entries after that.
+enum class LogExtent { Committed, Whole };
+
 // The state of this moment. `live` is the store of the server in `data_directory`, which goes on as
 // it was: entries that it has not applied are applied to a copy in recovery.making/, which goes
 // with the reader, or with the next start. Blocks on the disk.
 Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& live,
-                                                            const Path& data_directory);
+                                                            const Path& data_directory,
+                                                            LogExtent extent);
 
 // The same of a data directory that no server uses. Where the log cannot be read the state on disk
 // is all there is, and `*problem` says why.
 Result<std::unique_ptr<store::Reader>> read_stopped_state(const Path& data_directory,
-                                                          std::string* problem);
+                                                          LogExtent extent, std::string* problem);
 
 // A store of its own with everything that a server holds, including the entries that are not known
 // to be committed. It is stored in recovery.making/ and removed with this object.

@@ -20,7 +20,7 @@ Result<Inspection> report_on_directory(const Path& data_directory, Instant now) 
   auto found = inspect(data_directory);
   if (!found || !is_usable(*found)) return found;
   std::string ignored;
-  add_outlook(read_stopped_state(data_directory, &ignored), now, &*found);
+  add_outlook(read_stopped_state(data_directory, LogExtent::Whole, &ignored), now, &*found);
   return found;
 }
 
@@ -32,7 +32,7 @@ Result<Inspection> report_on_server(const store::Store& live, const Path& data_d
   if (!found || !is_usable(*found)) return found;
   // The store of a fenced server is a copy that also has the uncertain entries.
   if (found->fenced_by == 0) take_applied(*applied, &*found);
-  add_outlook(read_committed_state(live, data_directory), now, &*found);
+  add_outlook(read_committed_state(live, data_directory, LogExtent::Whole), now, &*found);
   return found;
 }
 

@@ -352,6 +352,11 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   plan.outlook = best.outlook;
   plan.valid_until = valid_until(best.outlook, now);
   plan.warnings = warnings_about(best);
+  if (*kept < best.last_index) {
+    plan.warnings.emplace_back(
+        "The objects and runs in this plan include the effects of the discarded entries. A run "
+        "that one of them launched may start again. Apply the plan with --paused to review that.");
+  }
   plan.overruled_epoch = fenced_by;
   return plan;
 }

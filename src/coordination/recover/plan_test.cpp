@@ -1,5 +1,6 @@
 #include "coordination/recover/plan.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "coordination/recover/apart.h"
@@ -108,6 +109,7 @@ TEST(Plan, drops_what_it_is_told_to_and_nothing_that_was_applied) {
   EXPECT_EQ(plan->chosen.kept_index, 97U);
   EXPECT_TRUE(plan->forced.empty());
   EXPECT_EQ(indexes(plan->dropped), (std::vector<std::uint64_t>{98, 99, 100}));
+  EXPECT_THAT(plan->warnings, testing::Contains(testing::HasSubstr("the discarded entries")));
   options.up_to = 95;
   EXPECT_EQ(make_plan({left}, options, kNow)->chosen.kept_index, 95U);
   options.up_to = 94;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "coordination/recover/full_report.h"
 #include "coordination/recover/inspect.h"
 #include "coordination/recover/outdated_mark.h"
 #include "core/state/commands.h"
@@ -207,6 +208,16 @@ TEST_F(RecoveryTest, drops_what_the_order_drops_and_never_what_was_applied) {
   auto refused = prepare(order_, clock_);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::InvalidArgument);
+}
+
+TEST_F(RecoveryTest, the_outlook_includes_entries_that_are_not_known_to_be_committed) {
+  write({"one", "two", "three"});
+  lose_state();
+  std::filesystem::remove(data_ / "raft" / "committed");
+  const auto report = report_on_directory(data_, clock_.now());
+  ASSERT_TRUE(report) << report.error().message;
+  ASSERT_LT(report->certain_index, report->last_index);
+  EXPECT_EQ(report->outlook.objects.at("jobs"), 3U);
 }
 
 TEST_F(RecoveryTest, gives_the_directory_to_another_name) {

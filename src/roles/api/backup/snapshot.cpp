@@ -90,7 +90,8 @@ void send_snapshot(const Services& services, std::atomic<bool>& is_busy,
       services, is_busy, exchange,
       [&services, meta = services.status.describe_state()](const ExchangePtr& e) -> Task {
         auto state = e->flag("stale")
-                         ? recover::read_committed_state(services.store, services.data_directory)
+                         ? recover::read_committed_state(services.store, services.data_directory,
+                                                         recover::LogExtent::Committed)
                          : services.store.snapshot();
         if (!state) return [e, error = state.error()] { e->error(error); };
         return [e, body = write_archive(**state, meta, services.data_directory)] {

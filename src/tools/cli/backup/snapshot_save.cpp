@@ -44,7 +44,7 @@ Result<void> write_state_of(const Path& data, const Path& file, std::string* pro
                     " (to save from a running server, use --stale instead of --data-dir)");
   }
   const auto identity = raft::read_identity(data / "raft");  // Not needed when it is damaged.
-  const auto state = recover::read_stopped_state(data, problem);
+  const auto state = recover::read_stopped_state(data, recover::LogExtent::Committed, problem);
   if (!state) return fail(state.error());
   auto opened = open_file(file, O_CREAT | O_TRUNC | O_WRONLY);
   if (!opened) return fail(opened.error());
