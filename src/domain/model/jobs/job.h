@@ -107,6 +107,9 @@ struct Job {
   Duration expect_success_within{0};         // 0: no expectation.
   Duration wait_for_node{0};                 // 0: a run without a node fails at once.
 
+  // Saved by a caller with limited executors. Its runs may not read the credentials of their node.
+  bool is_confined = false;
+
   // Given by the state machine.
   std::uint64_t uid = 0;
   std::uint64_t revision = 0;
