@@ -267,6 +267,23 @@ test('the attempts of a run stand together, and a long log is searched', async (
   await finish(seen);
 });
 
+test('one long line of output does not freeze the page', async () => {
+  await server.set('minified', `yes '{"id":1234},' | head -n 20000 | tr -d '\\n'; echo end; exit 1`);
+  await server.run('minified');
+  const seen = await open('/jobs');
+  const { page } = seen;
+  const browser = await page.context().newCDPSession(page);
+  await browser.send('Performance.enable', { timeDomain: 'threadTicks' }); // CPU time, not wall time.
+  await page.getByRole('link', { name: 'minified', exact: true }).click();
+  await page.locator('.excerpt').waitFor();
+  await page.getByRole('link', { name: /^Failed, / }).click();
+  await page.getByLabel('Search the log').fill('end');
+  await page.locator('.chosen .found').waitFor();
+  const { metrics } = await browser.send('Performance.getMetrics');
+  expect(metrics.find(({ name }) => name === 'TaskDuration')!.value).toBeLessThan(5);
+  await finish(seen);
+});
+
 test('JSON that is not whole is kept, and what the server refuses is told', async () => {
   const seen = await open('/jobs/nightly/show/settings');
   const { page } = seen;

@@ -30,3 +30,12 @@ test('a progress bar shows its last state', () => {
 
 test('markup is text', () =>
   expect(pieces('<script>alert(1)</script>')).toEqual([['<script>alert(1)</script>', '']]));
+
+// With quadratic rendering, any one of these exceeds the time limit of a test many times over.
+test.each(['{"a":1},', '\r', 'a\r', '\x1b[', '\x1b]', '1;'])(
+  'a long line of %j takes linear time',
+  (unit) => {
+    const line = unit.repeat(600_000 / unit.length);
+    expect(parseAnsi(`\r\x1b[${line}m.\nend`).at(-1)!.text).toMatch(/end$/);
+  },
+);

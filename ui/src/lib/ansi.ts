@@ -28,9 +28,9 @@ function palette(index: number): string {
 
 /** Reads "5;N" or "2;R;G;B" behind a 38 or 48; takes them out of the codes. */
 function extended(codes: number[]): string {
-  const kind = codes.shift();
-  if (kind === 5) return palette((codes.shift() ?? 0) & 255);
-  if (kind === 2) return `rgb(${[0, 1, 2].map(() => (codes.shift() ?? 0) & 255).join(' ')})`;
+  const kind = codes.pop();
+  if (kind === 5) return palette((codes.pop() ?? 0) & 255);
+  if (kind === 2) return `rgb(${[0, 1, 2].map(() => (codes.pop() ?? 0) & 255).join(' ')})`;
   return '';
 }
 
@@ -51,8 +51,9 @@ const FLAGS_OFF: Record<number, string[]> = {
 };
 
 function apply(style: Style, codes: number[]) {
+  codes.reverse(); // Removing from the front of a long array takes linear time.
   while (codes.length > 0) {
-    const code = codes.shift()!;
+    const code = codes.pop()!;
     if (code === 0) {
       style.flags.clear();
       style.front = style.back = '';
@@ -84,10 +85,12 @@ function piece(text: string, style: Style): Piece {
 
 /** What a terminal shows of a line that is written over by carriage returns, as progress bars do. */
 const overwrite = (text: string) =>
-  text
-    .replace(/\r+\n/g, '\n')
-    .replace(/[^\n]*\r(?=[^\n])/g, '')
-    .replace(/\r/g, '');
+  text.includes('\r')
+    ? text
+        .split('\n')
+        .map((line) => line.split('\r').filter(Boolean).at(-1) ?? '')
+        .join('\n')
+    : text;
 
 // CSI sequences; OSC sequences (titles, links); other escapes; control characters.
 const ESCAPES =
