@@ -78,7 +78,9 @@ void CodeFlow::finish(const std::string& code, const std::string& verifier, OnId
 void CodeFlow::get_endpoints(Provider::OnMetadata done) {
   verifier_.provider().get_metadata([done = std::move(done)](const auto& metadata) {
     if (metadata && ((*metadata)->authorization_url.empty() || (*metadata)->token_url.empty()))
-      return done(fail(ErrorCode::Unavailable, "the identity provider does not offer logins"));
+      return done(fail(ErrorCode::Unavailable,
+                       "the identity provider does not offer logins: its authorization_endpoint "
+                       "and token_endpoint must be https URLs"));
     done(metadata);
   });
 }

@@ -6,23 +6,25 @@
 
 #include "extensions/oidc/encoding.h"
 #include "lib/base/log.h"
+#include "lib/net/http/http.h"
 
 namespace dkron::oidc {
 namespace {
 
+// Empty unless the document has a URL there that is as well protected as the issuer's. An issuer
+// without logins may publish no endpoints, as Kubernetes does, or a URN, as Amazon EKS does.
+std::string protected_url(const boost::json::object& document, std::string_view name,
+                          const std::string& issuer) {
+  const std::string url = string_of(document, name);
+  const bool is_downgrade = url.starts_with("http:") && issuer.starts_with("https");
+  return config::is_protected_url(url) && !is_downgrade ? url : "";
+}
+
 Result<void> check_discovery(const boost::json::object& document, const std::string& issuer) {
   if (const std::string named = string_of(document, "issuer"); named != issuer)
     return invalid("it calls itself " + quote_briefly(named) + "; the setting must match exactly");
-  const auto unprotected = [](const std::string& name) {
-    return invalid("its " + name + " is not an https URL");
-  };
-  for (const std::string_view name : {"jwks_uri", "authorization_endpoint", "token_endpoint"}) {
-    const std::string url = string_of(document, name);
-    // Kubernetes and GitHub Actions publish only keys.
-    if (url.empty() && name != "jwks_uri") continue;
-    if (!config::is_protected_url(url) || (url.starts_with("http:") && issuer.starts_with("https")))
-      return unprotected(std::string(name));
-  }
+  if (protected_url(document, "jwks_uri", issuer).empty())
+    return invalid("its jwks_uri is not an https URL");
   return {};
 }
 
@@ -56,7 +58,8 @@ void Provider::check_signature(const std::shared_ptr<const Jwt>& jwt,
 }
 
 void Provider::send(net::FetchOptions request, OnFetched done) const {
-  request.headers.emplace_back("Accept", "application/json");
+  if (net::find_header(request.headers, "Accept").empty())
+    request.headers.emplace_back("Accept", "application/json");
   request.headers.emplace_back("User-Agent", "dkron");
   request.timeout = kTimeout;
   request.body_limit_bytes = kResponseLimitBytes;
@@ -96,6 +99,8 @@ void Provider::refresh(OnMetadata done) {
 void Provider::get_document(const std::string& url, std::function<void(const std::string&)> use) {
   net::FetchOptions request;
   request.url = url;
+  // The Kubernetes API server refuses to serve its keys as plain JSON.
+  request.headers = {{"Accept", "application/json, application/jwk-set+json"}};
   send(std::move(request), [this, url, use = std::move(use)](const auto& response) {
     if (!response) return finish(fail(response.error()));
     if (response->status != 200)
@@ -110,9 +115,9 @@ void Provider::on_discovery(const std::string& body) {
   if (auto checked = check_discovery(*document, issuer_.url); !checked)
     return finish(fail(checked.error()));
   get_document(string_of(*document, "jwks_uri"), [this, document](const std::string& keys) {
-    finish(KeySet::parse(keys).map([&document](const KeySet& set) {
-      return Metadata{string_of(*document, "authorization_endpoint"),
-                      string_of(*document, "token_endpoint"),
+    finish(KeySet::parse(keys).map([&](const KeySet& set) {
+      return Metadata{protected_url(*document, "authorization_endpoint", issuer_.url),
+                      protected_url(*document, "token_endpoint", issuer_.url),
                       supports_only_secret_in_body(*document), set};
     }));
   });

@@ -137,6 +137,12 @@ TEST_F(VerifierTest, uses_known_keys_for_an_hour_while_the_provider_is_down) {
   EXPECT_EQ(verify(jwt), "alice operator");
 }
 
+TEST_F(VerifierTest, accepts_an_issuer_that_offers_no_logins) {
+  discovery_["authorization_endpoint"] = "urn:kubernetes:programmatic_authorization";
+  discovery_.erase("token_endpoint");
+  EXPECT_EQ(verify(key_.sign(claims())), "alice operator");
+}
+
 TEST_F(VerifierTest, refuses_a_discovery_document_that_it_cannot_trust) {
   const std::string jwt = key_.sign(claims());
   for (const char* url : {"http://id.test/keys", "http://127.0.0.1/keys"}) {
