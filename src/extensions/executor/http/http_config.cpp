@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "domain/model/unicode.h"
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
@@ -292,8 +293,12 @@ std::string check_answer(const HttpPlan& plan, int status, const std::string& bo
     return "received response code does not match the expected code";
   }
   if (!plan.expect_body) return "";
-  const bool matches = body_matches(*plan.expect_body, body) ||
-                       body_matches(expression_without_slashes(*plan.expect_body), body);
+  // As in Go, each byte that is not UTF-8 counts as U+FFFD. RE2 would match no such byte.
+  const std::string repaired = model::is_valid_utf8(body) ? "" : model::to_valid_utf8(body);
+  const std::string& text = repaired.empty() ? body : repaired;
+  const std::string bare = expression_without_slashes(*plan.expect_body);
+  const bool matches = body_matches(*plan.expect_body, text) ||
+                       (bare != *plan.expect_body && body_matches(bare, text));
   return matches ? "" : "received response body did not match the expected body";
 }
 

@@ -241,6 +241,13 @@ TEST_F(HttpTest, matches_the_body) {
             "received response code does not match the expected code");
 }
 
+TEST_F(HttpTest, matches_a_body_that_is_not_utf8) {
+  answer_->body = "Gr\xfc\xdf" "e: ok";
+  EXPECT_EQ(get({{"expectBody", "^Gr..e: ok$"}}).error, "");
+  EXPECT_EQ(get({{"expectBody", "^[^:]*: ok"}}).error, "");
+  EXPECT_FALSE(get({{"expectBody", "^Gr.e"}}).success);
+}
+
 TEST(HttpConfig, takes_the_files_of_tls_and_warns_of_those_that_it_cannot_use) {
   const testing_support::TemporaryDirectory directory;
   const std::string good = (directory.path() / "good").string();

@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "lib/base/file.h"
+#include "lib/base/text/base64.h"
 #include "lib/net/http/gzip.h"
 #include "lib/net/http/http_server.h"
 #include "lib/net/test_support.h"
@@ -184,6 +185,14 @@ TEST_F(HttpClientTest, redirects_change_the_method_as_go_does) {
     options.redirect_limit = 0;
     EXPECT_EQ(http_fetch(options)->status, status);
   }
+}
+
+TEST_F(HttpClientTest, a_user_name_and_a_password_may_contain_an_at_sign) {
+  FetchOptions options = to("/echo");
+  options.url.insert(options.url.find("//") + 2, "me@example.com:p@ss@");
+  const auto echo = http_fetch(options);
+  ASSERT_TRUE(echo) << echo.error().message;
+  EXPECT_NE(echo->body.find(encode_base64("me@example.com:p@ss")), std::string::npos);
 }
 
 TEST_F(HttpClientTest, another_host_gets_no_secrets) {

@@ -107,7 +107,7 @@ std::string choose_proxy(const ProxySettings& settings, std::string_view url) {
   if (proxy.empty()) return "";
   const std::string host = url_host(url);
   if (is_exempted(settings.no_proxy, {host, url_port(url), parse_ip_bytes(host)})) return "";
-  return to_curl_proxy(proxy);
+  return with_escaped_user(to_curl_proxy(proxy));
 }
 
 }  // namespace dkron::net

@@ -16,6 +16,7 @@ TEST(HttpProxy, is_chosen_by_the_scheme) {
   EXPECT_EQ(choose_proxy({"a:1", "b:2", ""}, "https://h/"), "http://b:2");
   EXPECT_EQ(choose_proxy({"a:1", "", ""}, "https://h/"), "");
   EXPECT_EQ(choose_proxy({"http://u:p@a/", "", ""}, "http://h/"), "http://u:p@a:80");
+  EXPECT_EQ(choose_proxy({"u@b:p@a:1", "", ""}, "http://h/"), "http://u%40b:p@a:1");
   EXPECT_EQ(choose_proxy({"socks5://a:9", "", ""}, "http://h/"), "socks5h://a:9");
 }
 

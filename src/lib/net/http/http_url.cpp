@@ -134,8 +134,16 @@ std::string escaped_target(std::string_view url) {
   return escaped;
 }
 
+std::string with_escaped_user(std::string_view url) {
+  const std::size_t last = url.substr(0, target_offset(url)).rfind('@');
+  if (last == url.npos) return std::string(url);
+  std::string escaped;
+  for (const char c : url.substr(0, last)) c == '@' ? escaped += "%40" : escaped += c;
+  return escaped.append(url.substr(last));
+}
+
 std::string with_escaped_target(std::string_view url) {
-  return std::string(url.substr(0, target_offset(url))) + escaped_target(url);
+  return with_escaped_user(url.substr(0, target_offset(url))) + escaped_target(url);
 }
 
 std::string url_scheme(std::string_view url) {

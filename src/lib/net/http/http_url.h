@@ -24,7 +24,9 @@ std::string url_origin(std::string_view url);
 // Path and query as Go sends them: the path with everything escaped that a URL cannot hold, and the
 // query with its blanks escaped.
 std::string escaped_target(std::string_view url);
-// The URL with that target and without a fragment.
+// Go splits an authority at its last `@`, and libcurl at the first. This escapes all but the last.
+std::string with_escaped_user(std::string_view url);
+// The URL with that user and that target, and without a fragment.
 std::string with_escaped_target(std::string_view url);
 
 // In lower case; "" when there is none.
