@@ -2,6 +2,9 @@
 #
 # Servers with the same `job` and `namespace` labels are taken to be one cluster. The `runbook`
 # annotation names the section of the manual that says what to do.
+#
+# increase() misses what a counter already holds in its first sample. So the rules for single events
+# also look for a server that has just started, and for a series that has appeared since.
 groups:
   - name: dkron-cluster
     rules:
@@ -76,12 +79,23 @@ groups:
 
   - name: dkron-jobs
     rules:
-      # The same reasons as in GET /v1/jobs?missed_within.
       - alert: DkronRunsMissed
         expr: |
-          sum by (job, namespace, reason) (increase(dkron_instants_without_run_total{
+          sum by (job, namespace, reason) (
+            increase(dkron_instants_without_run_total[15m]) > 0
+            or (
+              dkron_instants_without_run_total > 0
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+            )
+            or (
+              (dkron_instants_without_run_total > 0 unless dkron_instants_without_run_total offset 15m)
+              and on (job, instance) dkron_build_info offset 15m
+            )
+          )
+          # The same reasons as in GET /v1/jobs?missed_within.
+          and on (job, namespace, reason) last_over_time(dkron_instants_without_run_total{
             reason=~"no target|drained|unknown time zone|outside window|superseded|policy skip|overload|parent lost"
-          }[15m])) > 0
+          }[15m])
         labels:
           severity: warning
         annotations:
@@ -100,19 +114,17 @@ groups:
           summary: Runs keep being launched late, or more are due than the nodes can start.
           runbook: docs/schedules.md#spreading-load
 
-      # A job's counter appears with its first failure, which increase() cannot see. The second
-      # and third terms find it in a series that is new, and on a server that has just started.
       - alert: DkronJobFailing
         expr: |
           group by (job, namespace, job_name) (
             increase(dkron_job_executions_failed_total[15m]) > 0
             or (
-              (dkron_job_executions_failed_total unless dkron_job_executions_failed_total offset 15m)
-              and on (job, instance) dkron_build_info offset 15m
+              dkron_job_executions_failed_total > 0
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
             )
             or (
-              dkron_job_executions_failed_total
-              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+              (dkron_job_executions_failed_total > 0 unless dkron_job_executions_failed_total offset 15m)
+              and on (job, instance) dkron_build_info offset 15m
             )
           )
         labels:
@@ -122,12 +134,53 @@ groups:
           runbook: docs/jobs.md#executions-and-output
 
       - alert: DkronExecutionsLost
-        expr: sum by (job, namespace) (increase(dkron_executions_lost_total[15m])) > 0
+        expr: |
+          sum by (job, namespace) (
+            increase(dkron_executions_lost_total[15m]) > 0
+            or (
+              dkron_executions_lost_total > 0
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+            )
+          )
         labels:
           severity: warning
         annotations:
           summary: A node became unreachable while it ran a job, so the result is unknown.
           runbook: docs/concepts.md#exceptions
+
+      - alert: DkronNotificationsLost
+        expr: |
+          sum by (job, namespace) (
+            increase(dkron_notifications_lost_total[15m]) > 0
+            or (
+              dkron_notifications_lost_total > 0
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: An email, webhook or Cronitor call was not delivered. The leader's log has the cause.
+          runbook: docs/notifications.md#delivery
+
+      - alert: DkronProcessorFailing
+        expr: |
+          sum by (job, namespace, processor) (
+            increase(dkron_processor_failures_total[15m]) > 0
+            or (
+              dkron_processor_failures_total > 0
+              and on (job, instance) time() - process_start_time_seconds < 15 * 60
+            )
+            or (
+              (dkron_processor_failures_total > 0 unless dkron_processor_failures_total offset 15m)
+              and on (job, instance) dkron_build_info offset 15m
+            )
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: The processor {{ $labels.processor }} did not deliver an output. The leader's log has the cause.
+          runbook: docs/executors.md#processors
 
   - name: dkron-resources
     rules:

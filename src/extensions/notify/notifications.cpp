@@ -16,6 +16,7 @@
 #include "lib/base/time_zone.h"
 #include "lib/net/http/http_client.h"
 #include "lib/net/http/http_url.h"
+#include "lib/net/http/retry_after.h"
 
 namespace dkron::notify {
 namespace {
@@ -23,6 +24,7 @@ namespace {
 constexpr Duration kWebhookLimit = seconds(10);
 constexpr Duration kCronitorLimit = seconds(5);
 constexpr std::size_t kShownAnswerBytes = 1024;
+constexpr std::size_t kLoggedEntriesLimit = 10;
 constexpr int kTooManyRequests = 429;
 // Parts of a URL that are shorter are words.
 constexpr std::size_t kSecretBytes = 8;
@@ -96,22 +98,25 @@ std::string without_secrets(std::string text, std::string_view url) {
   return text;
 }
 
-Result<void> call(net::FetchOptions request, const char* what, const std::atomic<bool>& canceled) {
+SendResult call(net::FetchOptions request, const char* what, const std::atomic<bool>& canceled) {
   request.canceled = &canceled;
   const auto answer = net::http_fetch(request);
   if (!answer) {
     const ErrorCode code = answer.error().code;
     const bool is_final = code == ErrorCode::InvalidArgument || code == ErrorCode::Canceled;
-    return fail(is_final ? code : ErrorCode::Unavailable, answer.error().message);
+    return tl::unexpected(
+        SendError{{is_final ? code : ErrorCode::Unavailable, answer.error().message}});
   }
   const std::string body = without_secrets(answer->body, request.url);
   log::debug(std::string("notifier: ") + what + " call response",
              {{"status", answer->status}, {"body", body}});
   if (answer->status < 400) return {};
   const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests;
-  return fail(
-      may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
-      net::url_origin(request.url) + ": status " + std::to_string(answer->status) + ": " + body);
+  SendError error{
+      {may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
+       net::url_origin(request.url) + ": status " + std::to_string(answer->status) + ": " + body},
+      net::requested_pause(*answer, system_clock().wall())};
+  return tl::unexpected(std::move(error));
 }
 
 net::FetchOptions request_to(std::string url, Duration limit) {
@@ -204,6 +209,7 @@ void add_mail(const config::Notifications& settings, const Report& report,
   mail.password = settings.mail_password;
   mail.from = settings.mail_from;
   auto recipients = model::parse_mail_addresses(report.job.owner_email);
+  recipients.invalid.resize(std::min(recipients.invalid.size(), kLoggedEntriesLimit));
   for (const std::string& entry : recipients.invalid) {
     log::warning("notifier: Skipping an entry of owner_email that is not an address",
                  {{"job", e.job_name}, {"entry", entry}});
@@ -223,7 +229,8 @@ void add_mail(const config::Notifications& settings, const Report& report,
   std::string destination = "smtp://" + mail.host;
   out->push_back({"email", std::move(destination), size_bytes,
                   [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {
-                    return send_mail(mail, addressees.get(), canceled);
+                    return send_mail(mail, addressees.get(), canceled)
+                        .map_error([](const Error& error) { return SendError{error}; });
                   }});
 }
 

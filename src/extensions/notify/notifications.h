@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,13 +30,19 @@ struct Report {
   std::string reporting_node;
 };
 
+struct SendError : Error {
+  // Set if the receiver is throttling its clients: the least time that it asks them to wait.
+  std::optional<Duration> retry_after{};
+};
+using SendResult = tl::expected<void, SendError>;
+
 struct Notification {
   std::string what;         // "email", "webhook" ...: for the log.
   std::string destination;  // Who may keep send() waiting. May hold secrets.
   std::size_t size_bytes = 0;
   // Unavailable: another try may help, not before this one has ended. `canceled` ends it with
   // Canceled within a second or so.
-  std::function<Result<void>(const std::atomic<bool>& canceled)> send;
+  std::function<SendResult(const std::atomic<bool>& canceled)> send;
 };
 
 // Faults in the templates, the headers and the sender, which would otherwise show at the first run.

@@ -88,7 +88,7 @@ class ElasticsearchProcessor final : public Processor {
                              net::encode_segment(attempt_key(execution));
     for (std::string& url : target.urls) url += path;
     DK_ASSIGN(const auto response,
-              deliver(request_for(execution, target.entry), target.urls, true));
+              deliver(request_for(execution, target.entry), target.urls, true, retry_wait()));
     if (response.status / 100 != 2 && response.status != kAlreadyStored)
       return fail(refusal_in(response));
     return "Output in the Elasticsearch index " + target.index;

@@ -1,6 +1,7 @@
 // The email processor: one message for each attempt.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -76,9 +77,14 @@ class EmailProcessor final : public AlertProcessor {
     addressees.reserve(mail.to.size());
     for (const model::MailAddress& one : mail.to) addressees.push_back(one.address);
     const std::atomic<bool> is_canceled = false;
-    if (auto sent = notify::send_mail(mail, &addressees, is_canceled); !sent)
-      return fail(sent.error());
-    return "Output sent by email";
+    const Duration deadline = system_clock().steady() + kThrottlingLimit;
+    // Each try goes to those whom the last one did not reach.
+    for (Duration backoff = seconds(1);; backoff = std::min(2 * backoff, kLongestBackoff)) {
+      const auto sent = notify::send_mail(mail, &addressees, is_canceled);
+      if (sent) return "Output sent by email";
+      if (sent.error().code != ErrorCode::Unavailable || !retry_wait().wait(backoff, deadline))
+        return fail(sent.error());
+    }
   }
 
  private:

@@ -1,10 +1,10 @@
 #include "extensions/processor/http_delivery.h"
 
 #include <algorithm>
-#include <thread>
 
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/net/http/retry_after.h"
 
 namespace dkron::processor {
 namespace {
@@ -13,16 +13,12 @@ constexpr int kTooManyRequests = 429;
 constexpr Duration kFirstPause = milliseconds(100);
 constexpr std::size_t kResponseLimitBytes = std::size_t{64} * 1024;
 
-Duration requested_pause(const net::FetchResult& response) {
-  const auto count = go::parse_int(net::find_header(response.headers, "Retry-After")).value_or(0);
-  return seconds(std::clamp<std::int64_t>(count, 0, 3'600));
-}
-
 }  // namespace
 
 Result<net::FetchResult> deliver(net::FetchOptions request, const std::vector<std::string>& urls,
-                                 bool is_idempotent) {
-  const Duration deadline = system_clock().steady() + kDeliveryLimit;
+                                 bool is_idempotent, RetryWait& retry_wait) {
+  const Duration start = system_clock().steady();
+  Duration deadline = start + kDeliveryLimit;
   bool was_sent = false;
   request.on_connected = [&was_sent] { was_sent = true; };
   request.headers.emplace_back("Content-Type", "application/json");
@@ -30,12 +26,14 @@ Result<net::FetchResult> deliver(net::FetchOptions request, const std::vector<st
   request.redirect_limit = 0;
   request.hides_url = request.uses_proxy = true;
   Error last{ErrorCode::InvalidArgument, "there is no URL"};
-  Duration pause = kFirstPause;
-  for (int round = 1;; ++round) {
+  bool is_throttled = false;
+  Duration backoff = kFirstPause;
+  for (int round = 1;; ++round, backoff = std::min(2 * backoff, kLongestBackoff)) {
+    Duration pause = backoff;
     for (std::size_t i = 0; i < urls.size(); ++i) {
       // A server that hangs must leave time for the others.
-      request.timeout =
-          (deadline - system_clock().steady()) / static_cast<std::int64_t>(urls.size() - i);
+      request.timeout = std::min(kDeliveryLimit, deadline - system_clock().steady()) /
+                        static_cast<std::int64_t>(urls.size() - i);
       if (request.timeout <= Duration(0)) return fail(last);
       request.url = urls[i];
       was_sent = false;
@@ -44,11 +42,15 @@ Result<net::FetchResult> deliver(net::FetchOptions request, const std::vector<st
         return response;
       last = response ? refusal_in(*response) : response.error();
       if (!response && was_sent && !is_idempotent) return fail(last);
-      if (response) pause = std::max(pause, requested_pause(*response));
+      if (!response) continue;
+      if (const auto requested = net::requested_pause(*response, system_clock().wall())) {
+        is_throttled = true;
+        deadline = start + kThrottlingLimit;
+        pause = std::max(pause, *requested);
+      }
     }
-    if (round == kDeliveryRounds || system_clock().steady() + pause >= deadline) return fail(last);
-    std::this_thread::sleep_for(pause);
-    pause *= 2;
+    if ((round == kDeliveryRounds && !is_throttled) || !retry_wait.wait(pause, deadline))
+      return fail(last);
   }
 }
 

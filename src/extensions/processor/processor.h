@@ -22,6 +22,7 @@
 
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
+#include "extensions/processor/retry_wait.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
 #include "lib/net/lanes.h"
@@ -49,6 +50,11 @@ class Processor {
   // Answers the note that stands for the output when it is not forwarded.
   virtual Result<std::string> process(const model::Execution& execution,
                                       const Settings& settings) = 0;
+
+  RetryWait& retry_wait() { return retry_wait_; }
+
+ private:
+  RetryWait retry_wait_;
 };
 
 // Output on standard output, or standard error after a failure; one block each.
@@ -84,6 +90,8 @@ class Processors {
   void process(const std::map<std::string, Settings>& wanted,
                std::shared_ptr<const model::Execution> execution, net::Lanes& lanes,
                OnFailure on_failure, OnNote done) const;
+  // Deliveries that are waiting for another try fail at once.
+  void stop() const;
 
  private:
   const std::unique_ptr<Destinations> destinations_;

@@ -179,6 +179,10 @@ Processors::Processors(std::vector<std::unique_ptr<Processor>> processors, Durat
 
 Processors::~Processors() = default;
 
+void Processors::stop() const {
+  for (const auto& [name, processor] : processors_) processor->retry_wait().stop();
+}
+
 void Processors::process(const std::map<std::string, Settings>& wanted,
                          std::shared_ptr<const model::Execution> execution, net::Lanes& lanes,
                          OnFailure on_failure, OnNote done) const {

@@ -80,7 +80,8 @@ class SlackProcessor final : public AlertProcessor {
     net::FetchOptions request;
     request.method = "POST";
     request.body = boost::json::serialize(message);
-    const auto response = deliver(std::move(request), {entry->at("webhook_url")}, false);
+    const auto response =
+        deliver(std::move(request), {entry->at("webhook_url")}, false, retry_wait());
     if (!response) return fail(response.error());
     if (response->status / 100 != 2) return fail(refusal_in(*response));
     // Slack has only the end of a long output, so the execution keeps it.

@@ -47,6 +47,7 @@ Processing::Processing(net::Loop& loop, const store::Store& store, telemetry::Me
                                  "processor")) {}
 Processing::~Processing() {
   *self_ = nullptr;
+  processors_.stop();
 }
 
 void Processing::process(std::uint64_t uid, model::Execution execution, OnProcessed done) {

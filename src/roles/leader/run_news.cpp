@@ -1,9 +1,13 @@
 #include "roles/leader/run_news.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/state/views.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/base/random.h"
 #include "lib/base/try.h"
 
 namespace dkron::leader {
@@ -51,33 +55,52 @@ bool is_silent(const config::Notifications& settings) {
          settings.pre_webhook.endpoint.empty() && settings.cronitor_endpoint.empty();
 }
 
+// The pause after `tries` failed tries of a notification of this age. Nullopt: it is given up.
+std::optional<Duration> pause_after(const notify::SendError& error, std::size_t tries,
+                                    Duration age) {
+  const auto& pauses = RunNews::kPauses;
+  if (error.code != ErrorCode::Unavailable) return std::nullopt;
+  if (!error.retry_after)
+    return tries > pauses.size() ? std::nullopt : std::optional(pauses[tries - 1]);
+  // The jitter spreads notifications that were throttled together.
+  const Duration backoff = pauses[std::min(tries, pauses.size() - 1) - 1];
+  const Duration jitter = milliseconds(system_random().below(backoff / milliseconds(1)));
+  const Duration pause = std::max(*error.retry_after, backoff) + jitter;
+  return age + *error.retry_after < RunNews::kThrottlingLimit ? std::optional(pause) : std::nullopt;
+}
+
 }  // namespace
 
 // A piece of work on its way through queues, which may drop it anywhere: when they are full, and
 // when the server ends.
 struct RunNews::Errand {
-  Errand(notify::Notification one, std::string about)
-      : notification(std::move(one)), job_name(std::move(about)) {}
+  Errand(notify::Notification one, std::string about, telemetry::Counter lost_counter)
+      : notification(std::move(one)), job_name(std::move(about)), lost(lost_counter) {}
   Errand(const Errand&) = delete;
   Errand& operator=(const Errand&) = delete;
   ~Errand() {
     if (is_over) return;
+    lost.add();
     log::error("notifier: Dropped an unsent notification",
                {{"notification", notification.what}, {"job_name", job_name}});
   }
 
   const notify::Notification notification;
   const std::string job_name;
+  const telemetry::Counter lost;
+  const Duration created_at = system_clock().steady();
   std::size_t tries = 0;
   bool is_over = false;
 };
 
 RunNews::RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
-                 std::string node_name, config::Notifications settings)
+                 telemetry::Metrics& metrics, std::string node_name, config::Notifications settings)
     : loop_(loop),
       post_(loop.poster()),
       store_(store),
       index_(index),
+      lost_(metrics.counter("dkron.notifications_lost_total",
+                            "Notifications that were dropped, or given up after failed tries.")),
       node_name_(std::move(node_name)) {
   set(std::move(settings));
 }
@@ -200,7 +223,7 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
   // Until it is known what there is to send.
   const auto errand = std::make_shared<Errand>(
       notify::Notification{std::string(to_string(news)), kReadingLane, size_bytes, {}},
-      report.execution.job_name);
+      report.execution.job_name, lost_);
   lanes_.try_post(
       kReadingLane,
       [this, errand, uid, report = std::move(report), settings = settings_]() mutable {
@@ -208,7 +231,7 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
             report.job.uid != 0 ? Result<bool>(true) : complete(store_.reader(), uid, &report);
         if (!is_there)
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
-        errand->is_over = true;
+        errand->is_over = is_there.has_value();
         if (!is_there || !*is_there) return;
         // Without its time zone the job never runs again, so its default notifications apply too.
         if (report.reason == state::reason_name(store::LedgerRow::UNKNOWN_TIMEZONE) &&
@@ -220,37 +243,40 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
 }
 
 void RunNews::send_all(std::vector<notify::Notification> all, const std::string& job_name) {
-  for (notify::Notification& one : all) send(std::make_shared<Errand>(std::move(one), job_name));
+  for (notify::Notification& one : all)
+    send(std::make_shared<Errand>(std::move(one), job_name, lost_));
 }
 
 void RunNews::send(const ErrandPtr& errand) {
   const auto work = [this, errand] {
-    const Result<void> sent = errand->notification.send(is_given_up_);
+    const notify::SendResult sent = errand->notification.send(is_given_up_);
     ++errand->tries;
     errand->is_over = sent.has_value();
     if (sent || sent.error().code == ErrorCode::Canceled) return;
-    const bool is_last =
-        sent.error().code != ErrorCode::Unavailable || errand->tries > kPauses.size();
-    errand->is_over = is_last;
+    const auto pause =
+        pause_after(sent.error(), errand->tries, system_clock().steady() - errand->created_at);
     log::error("notifier: error sending " + errand->notification.what,
                {{"job_name", errand->job_name},
-                {"error", sent.error()},
-                {"next_try", is_last ? "none" : format_duration(kPauses[errand->tries - 1])}});
-    if (is_last) return;
-    post_([self = self_, errand] {
-      if (*self != nullptr) (*self)->send_later(errand);
+                {"error", sent.error().message},
+                {"next_try", pause ? format_duration(*pause) : "none"}});
+    if (!pause) {
+      errand->is_over = true;
+      return lost_.add();
+    }
+    post_([self = self_, errand, pause] {
+      if (*self != nullptr) (*self)->send_later(errand, *pause);
     });
   };
   lanes_.try_post(errand->notification.destination, work, errand->notification.size_bytes);
 }
 
-void RunNews::send_later(const ErrandPtr& errand) {
+void RunNews::send_later(const ErrandPtr& errand, Duration pause) {
   const std::size_t size_bytes = errand->notification.size_bytes;
   if (timers_.size() >= kWaitingLimit || waiting_bytes_ + size_bytes > kWaitingBytes) return;
   waiting_bytes_ += size_bytes;
   const std::uint64_t id = ++last_timer_;
   timers_[id] = loop_.make_timer();
-  timers_[id]->start(kPauses[errand->tries - 1], [this, id, errand, size_bytes] {
+  timers_[id]->start(pause, [this, id, errand, size_bytes] {
     const auto timer = timers_.extract(id);
     waiting_bytes_ -= size_bytes;
     send(errand);

@@ -23,6 +23,7 @@
 #include "extensions/notify/notifications.h"
 #include "lib/net/lanes.h"
 #include "lib/net/loop.h"
+#include "lib/telemetry/metrics.h"
 #include "storage/store/store.h"
 
 namespace dkron::leader {
@@ -34,13 +35,15 @@ class RunNews {
   // Before the second try, and so on.
   static constexpr std::array<Duration, 4> kPauses = {seconds(2), seconds(10), minutes(1),
                                                       minutes(6)};
+  // A throttled notification has no limit on its tries, but on the time since it was due.
+  static constexpr Duration kThrottlingLimit = minutes(15);
   // What waits for another try.
   static constexpr std::size_t kWaitingLimit = 10'000;
   static constexpr std::size_t kWaitingBytes = std::size_t{64} << 20;
   static constexpr Duration kPartingLimit = seconds(3);
 
   RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
-          std::string node_name, config::Notifications settings);
+          telemetry::Metrics& metrics, std::string node_name, config::Notifications settings);
   ~RunNews();
 
   void set(config::Notifications settings);
@@ -64,12 +67,13 @@ class RunNews {
   // On any thread.
   void send_all(std::vector<notify::Notification> all, const std::string& job_name);
   void send(const ErrandPtr& errand);
-  void send_later(const ErrandPtr& errand);
+  void send_later(const ErrandPtr& errand, Duration pause);
 
   net::Loop& loop_;
   const Post post_;
   const store::Store& store_;
   const state::JobIndex& index_;
+  const telemetry::Counter lost_;
   const std::string node_name_;
   Settings settings_;
   bool is_silent_ = true;  // But for webhooks of single jobs.

@@ -11,7 +11,7 @@ import time
 
 import cases
 from cluster import ClusterTest
-from harness import DEADLINE_S, ServerTest
+from harness import DEADLINE_S, ServerTest, eventually
 from receivers import Receiver, Smtp, open_web
 
 
@@ -114,6 +114,19 @@ class News(ServerTest):
         self.assertEqual(ends[0][1]["X-Link"], "https://a:1")
         self.assertEqual(ends[0][1]["Content-Type"], "application/json")
         self.assertEqual(json.loads(ends[0][2]), {"text": 'exit status 1\na "b"\n', "ok": False, "try": 2})
+
+    def test_a_webhook_waits_out_throttling_and_a_lost_one_is_counted(self):
+        web = self.web(hook=[(429, {"Retry-After": "5"}), 200, 404])
+        s = self.server(arguments=[f"--webhook-endpoint=http://127.0.0.1:{web.port}/hook", "--enable-prometheus",
+                                   "--webhook-payload={{.ExecutionID}}"]).start()
+        s.set_job("hook")
+        began = time.monotonic()
+        s.run("hook")
+        self.assertEqual(web.get()[2], web.get()[2])
+        self.assertGreater(time.monotonic() - began, 5)
+        self.assertIn("\ndkron_notifications_lost_total 0\n", s.call("GET", "/metrics").text)
+        s.run("hook")
+        eventually(lambda: "\ndkron_notifications_lost_total 1\n" in s.call("GET", "/metrics").text, "it is counted")
 
     def test_a_template_that_does_not_parse_is_told_at_the_start_and_in_place_of_its_text(self):
         web = self.web()

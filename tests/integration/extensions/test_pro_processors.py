@@ -5,11 +5,13 @@ import email
 import email.policy
 import json
 import signal
+import socketserver
 import subprocess
+import time
 
 import cases
 from harness import ROOT, ServerTest, eventually
-from receivers import open_web
+from receivers import Receiver, Smtp, open_web
 
 
 class ProProcessors(ServerTest):
@@ -67,6 +69,30 @@ class ProProcessors(ServerTest):
         self.assertEqual(attachment["text"].count("```"), 2)
         self.assertIn("kept", self.output_of("echo kept; exit 1", slack={"team": "old"}))
         self.s.wait_log("A processor failed.*status 404")
+
+    def test_slack_waits_out_throttling(self):
+        web = open_web(self, hook=[429, 429, 429, (429, {"Retry-After": "11"})], busy=[(429, {"Retry-After": "100"})])
+        self.write("slack", {team: {"webhook_url": f"http://127.0.0.1:{web.port}/{team}"} for team in ("hook", "busy")})
+        self.s.start()
+        began = time.monotonic()
+        self.assertIn("exit status 1", self.output_of("exit 1", slack={"team": "hook"}))
+        self.assertEqual(len({web.get()[2] for _ in range(5)}), 1)
+        self.assertGreater(time.monotonic() - began, 11)
+        self.assertNotIn("A processor failed", self.s.log())
+
+        self.s.set_job("job", "false", processors={"slack": {"team": "busy"}})
+        self.s.run("job", wait=False)
+        web.get()
+        self.assertEqual(self.s.stop(), 0)  # Its deadline is shorter than the wait.
+        self.assertRegex(self.s.log(), "A processor failed.*status 429")
+
+    def test_email_is_sent_again_after_a_temporary_refusal(self):
+        mail = Receiver(self, socketserver.ThreadingTCPServer(("127.0.0.1", 0), Smtp))
+        mail.server.refusals = {"RCPT TO:<a@example.com>": [b"450 4.2.1 too many messages\r\n"]}
+        self.write("email", {"ops": {"host": "127.0.0.1", "port": mail.port, "from": "cron@example.com"}})
+        self.s.start()
+        self.output_of("exit 1", email={"provider": "ops", "emails": "a@example.com"})
+        self.assertEqual(mail.get()[0][1:], ["RCPT TO:<a@example.com>"])
 
     def test_elasticsearch_fails_over_and_keeps_credentials_from_a_jobs_url(self):
         web, other = open_web(self), open_web(self)

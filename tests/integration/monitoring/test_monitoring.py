@@ -112,7 +112,7 @@ class Prometheus(ClusterTest):
             server.wait_up()
         leader = cluster.wait_leader()
         leader.set_job("succeeds", schedule="@every 1s")
-        leader.set_job("fails", "false", schedule="@every 1s")
+        leader.set_job("fails", "false", schedule="@every 1s", processors={"slack": {"team": "none"}})
         leader.set_job("misses", schedule="@every 1s", tags={"no": "such node"})
 
         for title, expression in dashboard_queries():
@@ -120,7 +120,7 @@ class Prometheus(ClusterTest):
         for name in set(re.findall(r"\b(?:dkron|process)_\w+", RULES.read_text())):
             eventually(lambda name=name: self.query(name), f"the metric {name} of the rules")
         summaries = self.wait_alerts({"DkronJobFailing", "DkronRunsMissed", "DkronCertificateExpiring",
-                                      "DkronCertificateExpiryImminent"})
+                                      "DkronCertificateExpiryImminent", "DkronProcessorFailing"})
         self.assertEqual(summaries["DkronRunsMissed"], "Scheduled runs were not launched: no target.")
 
         self.assertEqual(self.query("max(dkron_snapshot_interval_seconds)"), [3600])

@@ -2,17 +2,20 @@
 
 A case changes some series of a healthy cluster with the servers a, b and c, and says which alerts fire at which
 minute. All other alerts must be quiet then. Values use promtool's notation, with one sample a minute.
+Every case in which an alert fires is repeated after a restart of all servers.
 """
 
 DAY = 86400
 FAILED = 'dkron_job_executions_failed_total{job_name="report"}'
 LATE = 'dkron_launches_total{late="true"}'
+PROCESSOR = 'dkron_processor_failures_total{processor="slack"}'
+START = "process_start_time_seconds"
 EXPIRY = "dkron_certificate_expiry_time_seconds"
 
 ON_EVERY_SERVER = {
     "dkron_build_info": 1, "dkron_is_leader": 0, "dkron_cluster_failure_tolerance": 1, "dkron_raft_peers": 3,
     "dkron_server_fenced": 0, 'dkron_members{status="failed"}': 0, 'dkron_members{status="left"}': 1, LATE: 0,
-    "dkron_jobs_held_back": 0, "dkron_executions_lost_total": 2, "process_start_time_seconds": -DAY,
+    "dkron_jobs_held_back": 0, "dkron_executions_lost_total": 2, START: -DAY, "dkron_notifications_lost_total": 2,
     "dkron_snapshot_age_seconds": -1, "dkron_snapshot_interval_seconds": 3600, "dkron_snapshot_failures_total": 2,
     "dkron_disk_free_bytes": 2e9, "dkron_disk_size_bytes": 1e10, "dkron_run_journal_stalled": 0, EXPIRY: 30 * DAY}
 HEALTHY = {**{(server, name): value for server in "abc" for name, value in ON_EVERY_SERVER.items()},
@@ -47,6 +50,8 @@ CASES = {
     "a warning": (on_leader('dkron_health_findings{code="disk_low",severity="warning"}', 1),
                   {20: [], 35: ["DkronHealthWarning"]}),
     "a missed run": (on_leader(skipped("no target"), "0x4 1x50"), {4: [], 6: ["DkronRunsMissed"], 25: []}),
+    "the first missed run": (on_leader(skipped("overload"), "_x20 1x30"), {19: [], 21: ["DkronRunsMissed"], 40: []}),
+    "the first run is skipped on purpose": (on_leader(skipped("concurrency"), "_x20 1x30"), {21: []}),
     "runs are skipped on purpose": ({("a", skipped(reason)): "0+1x50" for reason in ("concurrency", "disabled")},
                                     {20: []}),
     "late runs after one failover": (on_leader(LATE, "0x4 30x50"), {6: [], 14: [], 21: []}),
@@ -54,10 +59,11 @@ CASES = {
     "jobs are held back": (on_leader("dkron_jobs_held_back", 9), {10: [], 20: ["DkronRunsLate"]}),
     "a job fails again": (on_leader(FAILED, "1x19 2x30"), {19: [], 21: ["DkronJobFailing"], 40: []}),
     "a job's first failure": (on_leader(FAILED, "_x20 1x30"), {19: [], 21: ["DkronJobFailing"], 40: []}),
-    "a failure just after a start": ({**on_leader(FAILED, "_x2 1x50"), **on_leader("process_start_time_seconds", 0)},
-                                     {3: ["DkronJobFailing"], 20: []}),
     "a failure from before the first scrape": (on_leader(FAILED, 4), {3: [], 20: []}),
     "a lost execution": (on_leader("dkron_executions_lost_total", "0x4 1x50"), {6: ["DkronExecutionsLost"], 25: []}),
+    "a lost notification": (on_leader("dkron_notifications_lost_total", "0x4 1x50"),
+                            {4: [], 6: ["DkronNotificationsLost"], 25: []}),
+    "a processor's first failure": (on_leader(PROCESSOR, "_x20 1x30"), {19: [], 21: ["DkronProcessorFailing"], 40: []}),
     "an old snapshot": (on_leader("dkron_snapshot_age_seconds", 7300), {20: [], 31: ["DkronBackupStale"]}),
     "no snapshot": (on_leader("dkron_snapshot_age_seconds", -1), {31: ["DkronBackupStale"]}),
     "snapshots are off": ({**on_leader("dkron_snapshot_age_seconds", -1),
@@ -75,15 +81,48 @@ CASES = {
 }
 
 
+# One such event is enough to fire the alert.
+EVENTS = {skipped("no target"): "DkronRunsMissed", FAILED: "DkronJobFailing", PROCESSOR: "DkronProcessorFailing",
+          "dkron_executions_lost_total": "DkronExecutionsLost",
+          "dkron_notifications_lost_total": "DkronNotificationsLost"}
+RESTART = 30  # The minute of the first scrape after a restart. The two before it have failed.
+
+
+def samples(values):
+    return values if isinstance(values, str) else f"{values:.0f}+0x50"
+
+
+def after_restart(changes, firing, earlier=None):
+    """The case, moved to after a restart. `earlier` are changes to the healthy series before it."""
+    before = {**HEALTHY, **(earlier or {})}
+    fresh = {key: 0 if "_total" in key[1] else RESTART * 60 if key[1] == START else value
+             for key, value in HEALTHY.items()}
+    series = {key: (f"{before[key]:.0f}+0x{RESTART - 3} stale _ " if key in before else f"_x{RESTART} ") + samples(values)
+              for key, values in {**fresh, **changes}.items()}
+    return series, {RESTART + minute: alerts for minute, alerts in firing.items()}
+
+
+def all_cases():
+    yield from CASES.items()
+    yield "a restart", after_restart({}, {0: [], 5: [], 45: []})
+    for name, (changes, firing) in CASES.items():
+        # A counter that does not start at zero is an event of its own, which the next cases cover.
+        if any(firing.values()) and name != "a job fails again":
+            yield f"{name}, after a restart", after_restart(changes, firing)
+    for series, alert in EVENTS.items():
+        for name, earlier in (("first", None), ("repeated", on_leader(series, 1))):
+            yield (f"a {name} {series} before the first scrape",
+                   after_restart(on_leader(series, 1), {1: [alert], 20: []}, earlier))
+
+
 def input_series(changes):
     for (server, series), values in {**HEALTHY, **changes}.items():
         name, _, labels = series.rstrip("}").partition("{")
-        yield {"series": f'{name}{{job="dkron",instance="{server}",{labels}}}',
-               "values": values if isinstance(values, str) else f"{values:.0f}+0x50"}
+        yield {"series": f'{name}{{job="dkron",instance="{server}",{labels}}}', "values": samples(values)}
 
 
 def promtool_tests():
-    for name, (changes, firing) in CASES.items():
+    for name, (changes, firing) in all_cases():
         checks = [{"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": f"{minute}m",
                    "exp_samples": [{"labels": f'{{alertname="{alert}"}}', "value": 1} for alert in alerts]}
                   for minute, alerts in firing.items()]

@@ -37,7 +37,10 @@ class Web(http.server.BaseHTTPRequestHandler):
         self.server.received.put((self.path, dict(self.headers), body.decode()))
         statuses = self.server.statuses.get(self.path)
         status = statuses.pop(0) if statuses else 200
+        status, headers = status if isinstance(status, tuple) else (status, {})
         self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name, value)
         self.end_headers()
 
     do_GET = do_POST = do_PUT = answer
@@ -69,7 +72,7 @@ def open_sink(test):
 
 
 def open_web(test, **statuses):
-    """`statuses`: the first answers to a path, without its slash."""
+    """`statuses`: the first answers to a path, without its slash. Each is a status, or (status, headers)."""
     server = WebServer(("127.0.0.1", 0), Web)
     server.statuses = {"/" + path: answers for path, answers in statuses.items()}
     return Receiver(test, server)

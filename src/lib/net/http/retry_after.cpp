@@ -24,4 +24,11 @@ std::optional<Duration> retry_after(std::string_view header_value, Instant now) 
   return seconds(std::clamp<std::int64_t>(date - now.unix_seconds(), 0, kLimitSeconds));
 }
 
+std::optional<Duration> requested_pause(const FetchResult& response, Instant now) {
+  constexpr int kTooManyRequests = 429;
+  const auto pause = retry_after(find_header(response.headers, "Retry-After"), now);
+  if (response.status == kTooManyRequests) return pause.value_or(Duration(0));
+  return response.status >= 500 ? pause : std::nullopt;
+}
+
 }  // namespace dkron::net

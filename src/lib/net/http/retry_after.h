@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "lib/base/time.h"
+#include "lib/net/http/http_client.h"
 
 namespace dkron::net {
 
@@ -13,5 +14,8 @@ inline constexpr Duration kRetryAfterLimit = hours(24);
 // How long the server asks its client to wait, between zero and kRetryAfterLimit. The value is a
 // number of seconds or an HTTP date. Nullopt if it is neither.
 std::optional<Duration> retry_after(std::string_view header_value, Instant now);
+
+// Nullopt unless the response throttles the client: by status 429, or by 5xx with Retry-After.
+std::optional<Duration> requested_pause(const FetchResult& response, Instant now);
 
 }  // namespace dkron::net
