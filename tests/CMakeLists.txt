@@ -128,6 +128,7 @@ dkron_integration_test(simulate TIMEOUT 120 CORES 0.3 SECONDS 12)
 dkron_integration_test(secrets TIMEOUT 120 CORES 0.3 SECONDS 20)
 dkron_integration_test(brokers TIMEOUT 300 CORES 0.7 SECONDS 25)
 dkron_integration_test(pubsub TIMEOUT 180 CORES 0.4 SECONDS 10)
+dkron_integration_test(stalls TIMEOUT 400 CORES 1.5 SECONDS 30)
 dkron_integration_test(slow_clients TIMEOUT 120)
 set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.
 
@@ -162,6 +163,7 @@ dkron_soak_test(snapshot snapshot)
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
 dkron_soak_test(portable portable)
+dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
 dkron_soak_test(image image)  # Also needs buildah and podman.
 set_tests_properties(soak.starts soak.serf_peer soak.package soak.image PROPERTIES RUN_SERIAL TRUE)
 foreach(name helm kubernetes)

@@ -19,6 +19,7 @@
 #include "agent/health/sampled.h"
 #include "agent/metrics/gossip_instruments.h"
 #include "agent/metrics/job_instruments.h"
+#include "agent/metrics/loop_delay.h"
 #include "agent/metrics/metrics_push.h"
 #include "agent/security.h"
 #include "coordination/cluster/health/checks.h"
@@ -143,6 +144,7 @@ class Core {
   std::optional<net::WorkerPool> request_workers_;
   telemetry::Metrics metrics_;
   telemetry::Timings timings_{metrics_};
+  LoopDelay loop_delay_{loop_, metrics_};
   GossipInstruments gossip_instruments_;
   JobInstruments job_instruments_;
   std::unique_ptr<rpc::TraceExporter> traces_;

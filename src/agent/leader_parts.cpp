@@ -55,6 +55,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .is_stalled = services.is_stalled,
       .has_checked_epoch = [&guard = services.epoch_guard] { return guard.has_checked(); },
       .vault = &core.security().secrets().vault(),
+      .check_workers = &core.request_workers(),
   };
 }
 

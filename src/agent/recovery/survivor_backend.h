@@ -44,8 +44,14 @@ class SurvivorBackend final : public api::ClusterBackend,
 
   // No job is accepted here, so the refusal of the write is the only error.
   Result<void> validate(const model::Job&) const override { return {}; }
-  std::vector<std::string> warnings(const model::Job&) const override { return {}; }
-  std::optional<std::string> find_run_obstacle(const model::Job&) const override { return {}; }
+  model::JobReview review(const model::Job&) const override { return {}; }
+  std::vector<std::string> warnings(const model::Job&, const model::JobReview&) const override {
+    return {};
+  }
+  std::optional<std::string> find_run_obstacle(const model::Job&,
+                                               const model::JobReview&) const override {
+    return {};
+  }
   bool is_paused() const override { return false; }
 
   void busy(std::function<void(api::Busy)> done) override {

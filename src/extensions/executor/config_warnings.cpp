@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "domain/model/jobs/job_review.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/go_text.h"
 
@@ -54,13 +55,19 @@ std::optional<std::string> find_config_failure(const Registry& registry,
 
 std::vector<std::string> config_warnings(const Registry& registry, const std::string& executor,
                                          const Config& config) {
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings = setting_warnings(registry, executor, config);
   if (auto failure = find_config_failure(registry, executor, config))
-    warnings.push_back(std::move(*failure));
+    warnings.insert(warnings.begin(), std::move(*failure));
+  return warnings;
+}
+
+std::vector<std::string> setting_warnings(const Registry& registry, const std::string& executor,
+                                          const Config& config) {
   const Descriptor* descriptor = registry.find(executor);
-  if (descriptor == nullptr) return warnings;
-  for (std::string& own : descriptor->warnings(config)) warnings.push_back(std::move(own));
+  if (descriptor == nullptr) return {};
+  std::vector<std::string> warnings = descriptor->warnings(config);
   for (const auto& [key, value] : config) {
+    if (warnings.size() > model::JobReview::kWarningsLimit) break;
     if (value.empty() || descriptor->settings.empty()) continue;
     const auto setting = std::ranges::find(descriptor->settings, key, &Setting::name);
     if (setting == descriptor->settings.end()) {

@@ -15,6 +15,10 @@ namespace dkron::executor {
 std::optional<std::string> find_config_failure(const Registry& registry,
                                                const std::string& executor, const Config& config);
 
+// The rest of config_warnings().
+std::vector<std::string> setting_warnings(const Registry& registry, const std::string& executor,
+                                          const Config& config);
+
 std::vector<std::string> config_warnings(const Registry& registry, const std::string& executor,
                                          const Config& config);
 

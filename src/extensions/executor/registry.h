@@ -68,6 +68,9 @@ struct Descriptor {
   // Rewrites settings into the forms that Dkron 4 and nodes below cluster version 4 understand.
   std::function<void(Config*)> simplify = [](Config*) {};
 
+  // True if the three checks below take time only in proportion to the size of the settings. They
+  // may then run on the main loop; see is_quick_to_check().
+  std::function<bool(const Config&)> has_linear_checks = [](const Config&) { return false; };
   // A job that fails this check is rejected.
   Check<Config> validate = [](const Config&) { return Result<void>(); };
   // A job that fails this check is saved with a warning: Dkron 4 accepts it, but every run fails.

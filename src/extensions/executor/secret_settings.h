@@ -20,6 +20,11 @@ Config config_with_examples(const Registry& registry, const model::Job& job);
 // Checks the job's settings, secrets and declared inputs. An unknown executor passes.
 Result<void> check_job_settings(const Registry& registry, const model::Job& job);
 
+// A job or a request of up to this size is checked on the main loop, which saves two thread hops.
+inline constexpr std::size_t kQuickCheckLimitBytes = 4'096;
+// Whether validating the job and finding its warnings is certain to be quick.
+bool is_quick_to_check(const Registry& registry, const model::Job& job);
+
 // Fails with the reason why the run cannot have its secrets.
 Result<SecretValues> resolve_secrets(const model::JobSecrets& references,
                                      const model::RunSecrets& secrets);

@@ -12,6 +12,7 @@ namespace dkron::processor {
 namespace {
 
 constexpr std::size_t kSuggestedWordBytes = 64;
+constexpr std::size_t kWarningsLimit = 20;
 
 std::vector<std::string> common_warnings(const Settings& settings) {
   std::vector<std::string> warnings;
@@ -59,10 +60,15 @@ std::vector<std::string> Processors::warnings(const std::string& name,
   std::vector<std::string_view> known = found->second->setting_names();
   known.insert(known.end(), {"forward", "only", "order"});
   for (const auto& [key, value] : settings) {
+    if (all.size() > kWarningsLimit) break;
     if (!found->second->accepts_any_setting() && std::ranges::find(known, key) == known.end())
       all.push_back("unknown setting " + go::quote(key) + " is ignored" + suggestion(key, known));
   }
   for (std::string& own : found->second->warnings(settings)) all.push_back(std::move(own));
+  if (all.size() > kWarningsLimit) {
+    all.resize(kWarningsLimit);
+    all.emplace_back("further warnings are omitted");
+  }
   const std::string prefix = "processor " + name + ": ";
   for (std::string& warning : all) warning.insert(0, prefix);
   return all;

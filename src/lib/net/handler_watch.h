@@ -3,8 +3,7 @@
 // Stands on the stack of a function that the loop calls; main loop's thread.
 #pragma once
 
-#include "lib/base/clock.h"
-#include "lib/base/log.h"
+#include "lib/base/time.h"
 
 namespace dkron::net {
 
@@ -12,16 +11,14 @@ class HandlerWatch {
  public:
   static constexpr Duration kSlow = milliseconds(50);
 
-  HandlerWatch() : before_(system_clock().steady()) {}
-  ~HandlerWatch() {
-    const Duration took = system_clock().steady() - before_;
-    if (took > kSlow) log::debug("main: A handler blocked the event loop", {{"took", took}});
-  }
+  HandlerWatch();
+  ~HandlerWatch();
   HandlerWatch(const HandlerWatch&) = delete;
   HandlerWatch& operator=(const HandlerWatch&) = delete;
 
  private:
   Duration before_;
+  Duration cpu_before_;
 };
 
 }  // namespace dkron::net

@@ -105,8 +105,14 @@ class FakeBackend : public ClusterBackend,
     record("transfer to " + to, false, done);
   }
   Result<void> validate(const model::Job&) const override { return {}; }
-  std::vector<std::string> warnings(const model::Job&) const override { return {}; }
-  std::optional<std::string> find_run_obstacle(const model::Job&) const override { return {}; }
+  model::JobReview review(const model::Job&) const override { return {}; }
+  std::vector<std::string> warnings(const model::Job&, const model::JobReview&) const override {
+    return {};
+  }
+  std::optional<std::string> find_run_obstacle(const model::Job&,
+                                               const model::JobReview&) const override {
+    return {};
+  }
   bool is_paused() const override { return false; }
   void busy(std::function<void(Busy)> done) override { done({}); }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t offset, std::uint64_t,

@@ -17,6 +17,7 @@
 #include "domain/model/cluster_version.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/jobs/job_review.h"
 #include "domain/model/member.h"
 #include "domain/model/raft_servers.h"
 #include "roles/api/router.h"
@@ -72,10 +73,14 @@ class JobBackend {
   virtual ~JobBackend() = default;
   // Whether the definition would be accepted. Any thread.
   virtual Result<void> validate(const model::Job& job) const = 0;
+  // Any thread. Both can take long unless executor::is_quick_to_check().
+  virtual model::JobReview review(const model::Job& job) const = 0;
   // What the author of an accepted job should know.
-  virtual std::vector<std::string> warnings(const model::Job& job) const = 0;
+  virtual std::vector<std::string> warnings(const model::Job& job,
+                                            const model::JobReview& review) const = 0;
   // Why a run that started now would find no node, or would fail on any node.
-  virtual std::optional<std::string> find_run_obstacle(const model::Job& job) const = 0;
+  virtual std::optional<std::string> find_run_obstacle(const model::Job& job,
+                                                       const model::JobReview& review) const = 0;
   // Whether job submissions are paused.
   virtual bool is_paused() const = 0;
 };

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include "lib/base/run_on_worker.h"
 #include "roles/api/router.h"
 #include "roles/api/services.h"
 #include "roles/api/write_options.h"
@@ -33,6 +34,14 @@ void on_worker(const Services& services, const ExchangePtr& exchange,
 // Calls `proceed` if the permission check passes, which runs on a worker thread if it may block.
 void after_check(const Services& services, const ExchangePtr& exchange, bool needs_store,
                  std::function<Result<void>(const store::Reader&)> check, Task proceed);
+
+// Calls `proceed` on the main loop with the result of `work`. Slow work runs on a worker thread,
+// unless too many tasks are waiting there: then it runs here, because a write may already be
+// committed, and its response must say so.
+template <class Work, class Proceed>
+void compute(const Services& services, bool is_slow, Work work, Proceed proceed) {
+  if (!is_slow || !run_on_worker(services.workers, services.loop, work, proceed)) proceed(work());
+}
 
 // A callback that responds with an empty object, or with the error.
 state::OnDone respond_when_done(const ExchangePtr& exchange);

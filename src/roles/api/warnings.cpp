@@ -15,15 +15,17 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
 
 }  // namespace
 
-std::vector<std::string> find_warnings(const Services& services, const model::Job& stored) {
-  std::vector<std::string> warnings = services.jobs.warnings(stored);
+std::vector<std::string> find_warnings(const Services& services, const model::Job& stored,
+                                       const model::JobReview& review) {
+  std::vector<std::string> warnings = services.jobs.warnings(stored, review);
   if (auto obstacle = find_secret_obstacle(services, stored))
     warnings.push_back(std::move(*obstacle));
   return warnings;
 }
 
-std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job) {
-  if (auto obstacle = services.jobs.find_run_obstacle(job)) return obstacle;
+std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job,
+                                             const model::JobReview& review) {
+  if (auto obstacle = services.jobs.find_run_obstacle(job, review)) return obstacle;
   return find_secret_obstacle(services, job);
 }
 

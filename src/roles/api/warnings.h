@@ -20,10 +20,12 @@ inline constexpr std::string_view kMalformedText =
     "the request is not valid UTF-8; invalid characters were replaced with U+FFFD";
 
 // Those of a job as it is stored.
-std::vector<std::string> find_warnings(const Services& services, const model::Job& stored);
+std::vector<std::string> find_warnings(const Services& services, const model::Job& stored,
+                                       const model::JobReview& review);
 
 // Why the job cannot run now. If find_warnings() reports the same cause, the texts are equal.
-std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job);
+std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job,
+                                             const model::JobReview& review);
 
 // `job_name` may be "": of no single job.
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings);

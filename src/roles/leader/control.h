@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "core/runner/services.h"
 #include "core/state/command_table.h"
 #include "core/state/control.h"
+#include "domain/model/jobs/job_review.h"
 #include "extensions/executor/registry.h"
 #include "lib/base/run_on_worker.h"
 #include "roles/leader/restorer.h"
@@ -50,6 +52,8 @@ class LeaderControl final : public state::Control {
     std::function<std::string()> leader_name;
     // What of a job's settings for a processor will not work.
     std::function<Result<void>(const std::string&, const model::StringMap&)> check_processor;
+    // For checks that may take long, so that they delay no launch. Null: the runner's workers.
+    Workers* check_workers = nullptr;
   };
   explicit LeaderControl(Services services)
       : services_(std::move(services)),
@@ -61,14 +65,17 @@ class LeaderControl final : public state::Control {
   bool is_leader() const override { return services_.is_leader(); }
   std::string leader_name() const override { return services_.leader_name(); }
 
-  // Whether a definition would be accepted; also where another server leads.
+  // Whether a definition would be accepted; also where another server leads. Any thread.
   Result<void> validate(const model::Job& job) const;
+  // Any thread.
+  model::JobReview review(const model::Job& job) const;
 
   // What people should know of an accepted job, each a part of a sentence: as in the original a job
   // may name an executor or processors that are not there.
-  std::vector<std::string> warnings(const model::Job& job) const;
+  std::vector<std::string> warnings(const model::Job& job, const model::JobReview& review) const;
   // See executor_warnings.h.
-  std::optional<std::string> find_run_obstacle(const model::Job& job) const;
+  std::optional<std::string> find_run_obstacle(const model::Job& job,
+                                               const model::JobReview& review) const;
 
   // Calls back when a run that is committed here has finished. Works on any server.
   void wait_for_run(const state::StartedRun& run, state::OnRun done);
@@ -113,6 +120,10 @@ class LeaderControl final : public state::Control {
 
   Result<void> admit() const;
   Result<void> check_inputs(const model::Job& job, const model::RunInputsPtr& inputs) const;
+  // On a worker if that may take long. `done` must keep the jobs alive.
+  void validate_all(std::span<const model::Job> jobs, state::OnDone done);
+  void save_valid(state::SaveJob request, state::OnJob done);
+  void restore_valid(state::RestoreJobs request, state::OnDone done);
   void propose_job(state::SaveJob request, state::OnJob done);
   using Commands = std::vector<raft::Command>;
   using OnCommands = std::function<void(Result<Commands>)>;

@@ -52,24 +52,65 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
   return executor::check_job_settings(services_.executors, job);
 }
 
-std::vector<std::string> LeaderControl::warnings(const model::Job& job) const {
-  std::vector<std::string> warnings = executor_warnings(job, services_.executors, services_.peers);
-  for (std::string& warning :
-       model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall()))
-    warnings.push_back(std::move(warning));
+model::JobReview LeaderControl::review(const model::Job& job) const {
+  constexpr std::size_t kLimit = model::JobReview::kWarningsLimit;
+  model::JobReview review;
+  review_executor(job, services_.executors, &review);
+  review.other_warnings =
+      model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall());
   for (const auto& [name, settings] : job.processors) {
     if (const auto checked = services_.check_processor(name, settings); !checked)
-      warnings.push_back(checked.error().message);
+      review.other_warnings.push_back(checked.error().message);
   }
+  for (auto* warnings : {&review.executor_warnings, &review.other_warnings}) {
+    if (warnings->size() <= kLimit) continue;
+    warnings->resize(kLimit);
+    warnings->emplace_back("further warnings are omitted");
+  }
+  return review;
+}
+
+std::vector<std::string> LeaderControl::warnings(const model::Job& job,
+                                                 const model::JobReview& review) const {
+  std::vector<std::string> warnings =
+      executor_warnings(job, review, services_.executors, services_.peers);
+  warnings.insert(warnings.end(), review.other_warnings.begin(), review.other_warnings.end());
   return warnings;
 }
 
-std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& job) const {
-  return leader::find_run_obstacle(job, services_.executors, services_.peers);
+std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& job,
+                                                            const model::JobReview& review) const {
+  return leader::find_run_obstacle(job, review, services_.executors, services_.peers);
+}
+
+void LeaderControl::validate_all(std::span<const model::Job> jobs, OnDone done) {
+  const auto check = [this, jobs]() -> Result<void> {
+    for (const model::Job& job : jobs) DK_TRY(validate(job));
+    return {};
+  };
+  if (jobs.size() == 1 && executor::is_quick_to_check(services_.executors, jobs.front()))
+    return done(check());
+  Workers& workers =
+      services_.check_workers != nullptr ? *services_.check_workers : services_.runner.workers;
+  if (!run_on_worker(workers, services_.runner.loop, check, done))
+    done(fail(ErrorCode::Overloaded, "too many jobs are waiting to be checked; retry later"));
 }
 
 void LeaderControl::execute(state::SaveJob request, OnJob done) {
-  if (auto valid = validate(request.job); !valid) return done(fail(valid.error()));
+  const auto shared = std::make_shared<state::SaveJob>(std::move(request));
+  validate_all({&shared->job, 1}, [this, shared, done = std::move(done)](Result<void> valid) {
+    valid ? save_valid(std::move(*shared), done) : done(fail(std::move(valid.error())));
+  });
+}
+
+void LeaderControl::execute(state::RestoreJobs request, OnDone done) {
+  const auto shared = std::make_shared<state::RestoreJobs>(std::move(request));
+  validate_all(shared->jobs, [this, shared, done = std::move(done)](Result<void> valid) {
+    valid ? restore_valid(std::move(*shared), done) : done(std::move(valid));
+  });
+}
+
+void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
   if (request.is_restore || !has_run_history(request.job))
     return propose_job(std::move(request), std::move(done));
   // A new job keeps its history and an update ignores it. The index can be overtaken by another
@@ -104,11 +145,8 @@ void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
   make_set_commands(std::move(jobs), request.is_restore, request.options.by, std::move(propose));
 }
 
-void LeaderControl::execute(state::RestoreJobs request, OnDone done) {
+void LeaderControl::restore_valid(state::RestoreJobs request, OnDone done) {
   const state::WriteOptions& options = request.options;
-  for (const model::Job& job : request.jobs) {
-    if (auto valid = validate(job); !valid) return done(fail(valid.error()));
-  }
   const std::string by =
       options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
   make_set_commands(std::move(request.jobs), true, by,

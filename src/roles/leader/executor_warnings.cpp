@@ -82,16 +82,20 @@ std::string describe_unreachable_plugin(const model::Job& job) {
 
 }  // namespace
 
-std::optional<std::string> find_run_obstacle(const model::Job& job,
+void review_executor(const model::Job& job, const executor::Registry& executors,
+                     model::JobReview* review) {
+  const executor::Config config = executor::config_with_examples(executors, job);
+  review->executor_failure = executor::find_config_failure(executors, job.executor, config);
+  review->executor_warnings = executor::setting_warnings(executors, job.executor, config);
+}
+
+std::optional<std::string> find_run_obstacle(const model::Job& job, const model::JobReview& review,
                                              const executor::Registry& executors,
                                              const cluster::PeerTable& peers) {
   const ExecutorPresence presence = find_executor_presence(job, executors, peers);
   if (presence == ExecutorPresence::OnlyOnOtherNodes) return describe_unreachable_plugin(job);
-  if (presence == ExecutorPresence::Described) {
-    auto failure = executor::find_config_failure(executors, job.executor,
-                                                 executor::config_with_examples(executors, job));
-    if (failure) return failure;
-  }
+  if (presence == ExecutorPresence::Described && review.executor_failure)
+    return review.executor_failure;
   const cluster::ExecutorNeed need = executor_need(job, executors, peers);
   const state::ClusterVersion version = state::requirement_to_run(job).version;
   if (!peers.select(job.tags, system_random(), nullptr, version, need).empty()) return std::nullopt;
@@ -99,7 +103,7 @@ std::optional<std::string> find_run_obstacle(const model::Job& job,
          peers.explain_no_match(job.tags.value_or(model::StringMap()), need);
 }
 
-std::vector<std::string> executor_warnings(const model::Job& job,
+std::vector<std::string> executor_warnings(const model::Job& job, const model::JobReview& review,
                                            const executor::Registry& executors,
                                            const cluster::PeerTable& peers) {
   std::vector<std::string> warnings;
@@ -107,8 +111,8 @@ std::vector<std::string> executor_warnings(const model::Job& job,
   if (presence == ExecutorPresence::OnlyOnOtherNodes) {
     warnings.push_back(describe_unreachable_plugin(job));
   } else if (presence == ExecutorPresence::Described) {
-    warnings = executor::config_warnings(executors, job.executor,
-                                         executor::config_with_examples(executors, job));
+    warnings = review.executor_warnings;
+    if (review.executor_failure) warnings.insert(warnings.begin(), *review.executor_failure);
   }
   // A job that needs a newer node is never sent to Dkron 4.
   if (state::requirement_to_run(job).version > state::kFirstClusterVersion) return warnings;

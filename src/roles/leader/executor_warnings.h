@@ -7,18 +7,23 @@
 
 #include "coordination/cluster/peer_table.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/jobs/job_review.h"
 #include "extensions/executor/registry.h"
 
 namespace dkron::leader {
 
-// Thread-safe.
-std::vector<std::string> executor_warnings(const model::Job& job,
+// Fills in the executor's part of a review. Thread-safe, and may take long.
+void review_executor(const model::Job& job, const executor::Registry& executors,
+                     model::JobReview* review);
+
+// Main loop's thread.
+std::vector<std::string> executor_warnings(const model::Job& job, const model::JobReview& review,
                                            const executor::Registry& executors,
                                            const cluster::PeerTable& peers);
 
 // Why a run that started now would find no node, or would fail on any node. If executor_warnings()
 // reports the same cause, the texts are equal. Main loop's thread.
-std::optional<std::string> find_run_obstacle(const model::Job& job,
+std::optional<std::string> find_run_obstacle(const model::Job& job, const model::JobReview& review,
                                              const executor::Registry& executors,
                                              const cluster::PeerTable& peers);
 

@@ -40,7 +40,12 @@ class MixedNodesTest : public testing::Test {
   }
   Names warnings_for(const std::string& executor) {
     job_.executor = executor;
-    return executor_warnings(job_, executors_, peers_);
+    return executor_warnings(job_, review(), executors_, peers_);
+  }
+  model::JobReview review() const {
+    model::JobReview found;
+    review_executor(job_, executors_, &found);
+    return found;
   }
 
   const gossip::Member host_ =
@@ -77,7 +82,7 @@ TEST_F(MixedNodesTest, a_dkron4_agent_may_have_any_executor) {
 TEST_F(MixedNodesTest, the_obstacle_to_a_run_follows_from_the_executor_and_the_nodes) {
   const auto obstacle_for = [this](const std::string& executor) {
     job_.executor = executor;
-    return find_run_obstacle(job_, executors_, peers_).value_or("");
+    return find_run_obstacle(job_, review(), executors_, peers_).value_or("");
   };
   job_.executor_config = model::StringMap{{"will fail", "x"}};
   EXPECT_EQ(obstacle_for("shell"), "") << "a warning that quotes these words is no obstacle";

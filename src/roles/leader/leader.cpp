@@ -28,7 +28,8 @@ Leader::Leader(Services services)
                std::bind_front(&RunRecall::start, &recall_)}),
       control_({runner_services_, groups_, services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
-                [this] { return services_.raft.status().leader_name; }, services_.check_processor}),
+                [this] { return services_.raft.status().leader_name; }, services_.check_processor,
+                services_.check_workers}),
       results_(runner_services_, services_.node_name, services_.process_output),
       members_timer_(services_.loop.make_timer()) {}
 

@@ -81,6 +81,7 @@ class Leader {
     // of them may have been recovered without it.
     std::function<bool()> has_checked_epoch = [] { return true; };
     const secrets::Vault* vault = nullptr;  // See RemoteRuns::Services.
+    Workers* check_workers = nullptr;       // See LeaderControl::Services.
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;

@@ -65,12 +65,18 @@ Result<void> ApiBackend::validate(const model::Job& job) const {
   return services_.leader.control().validate(job);
 }
 
-std::vector<std::string> ApiBackend::warnings(const model::Job& job) const {
-  return services_.leader.control().warnings(job);
+model::JobReview ApiBackend::review(const model::Job& job) const {
+  return services_.leader.control().review(job);
 }
 
-std::optional<std::string> ApiBackend::find_run_obstacle(const model::Job& job) const {
-  return services_.leader.control().find_run_obstacle(job);
+std::vector<std::string> ApiBackend::warnings(const model::Job& job,
+                                              const model::JobReview& review) const {
+  return services_.leader.control().warnings(job, review);
+}
+
+std::optional<std::string> ApiBackend::find_run_obstacle(const model::Job& job,
+                                                         const model::JobReview& review) const {
+  return services_.leader.control().find_run_obstacle(job, review);
 }
 
 // The leader follows all runs of the cluster. Without it, a server knows only its own.

@@ -64,8 +64,11 @@ class ApiBackend final : public api::ClusterBackend,
   void transfer_leadership(const std::string& to, OnDone done) override;
 
   Result<void> validate(const model::Job& job) const override;
-  std::vector<std::string> warnings(const model::Job& job) const override;
-  std::optional<std::string> find_run_obstacle(const model::Job& job) const override;
+  model::JobReview review(const model::Job& job) const override;
+  std::vector<std::string> warnings(const model::Job& job,
+                                    const model::JobReview& review) const override;
+  std::optional<std::string> find_run_obstacle(const model::Job& job,
+                                               const model::JobReview& review) const override;
   bool is_paused() const override { return services_.replica.is_paused(); }
 
   void busy(std::function<void(api::Busy)> done) override;

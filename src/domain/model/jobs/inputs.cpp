@@ -8,6 +8,8 @@
 namespace dkron::model {
 namespace {
 
+constexpr std::size_t kVariablesLimit = 10'000;
+
 Result<void> check_value(const std::string& name, const DeclaredInput& input,
                          const std::string& value) {
   const auto& options = input.options;
@@ -38,6 +40,8 @@ Result<void> validate(const DeclaredInputs& declared, bool runs_by_itself) {
 }
 
 Result<void> check_run(const DeclaredInputs& declared, const RunInputsPtr& inputs) {
+  if (inputs != nullptr && inputs->env.size() > kVariablesLimit)
+    return invalid("a run can be given at most " + std::to_string(kVariablesLimit) + " variables");
   if (declared.empty()) return {};
   static const RunInputs kNone;
   const RunInputs& given = inputs != nullptr ? *inputs : kNone;

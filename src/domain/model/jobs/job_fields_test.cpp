@@ -66,8 +66,8 @@ std::string openapi_type_of(const boost::json::value& property) {
 }
 
 TEST(JobFields, match_the_protobuf_messages) {
-  FieldNames stored{"uid", "revision", "schedule_revision", "changed_at", "changed_by",
-                    "is_confined"};
+  FieldNames stored{"uid",        "revision",   "schedule_revision",
+                    "changed_at", "changed_by", "is_confined"};
   FieldNames sent{"uid",          "revision",    "schedule_revision", "version",
                   "last_instant", "open_groups", "empty_maps",        "is_confined"};
   for (const JobField& field : job_fields()) {

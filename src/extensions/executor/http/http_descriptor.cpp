@@ -88,6 +88,8 @@ Descriptor http_descriptor(net::Loop& loop) {
                           {"url", "https://example.com/"},
                           {"username", "user"}},
       .simplify = simplify_http_settings,
+      // Even a short regular expression can compile to a large program.
+      .has_linear_checks = [](const Config& config) { return !config.contains("expectBody"); },
       .validate = validate_http,
       .check_plan = check_http_plan,
       .warnings = http_warnings,

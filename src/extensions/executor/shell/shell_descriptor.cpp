@@ -64,6 +64,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
       .capabilities = {.passes_environment = true},
       .secret_examples = {{"command", "true"}, {"cwd", "/"}, {"payload", "AAAA"}},
       .simplify = simplify_shell_settings,
+      .has_linear_checks = [](const Config&) { return true; },
       .validate = [options](const Config& config) { return validate_shell(config, options); },
       .check_plan =
           [options](const Config& config) {

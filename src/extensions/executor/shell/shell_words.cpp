@@ -67,7 +67,8 @@ class Splitter {
     if (c == '`' || (c == '$' && is_expansion)) note(quote_ == Quote::Double ? '"' : c);
     if (quote_ == Quote::Double) return;
     const std::string_view ahead = rest.substr(0, c == '{' ? 256 : 0);
-    const std::string_view start = ahead.substr(0, ahead.find_first_of(" \t\n}"));
+    // Stopping at the next brace keeps the time linear.
+    const std::string_view start = ahead.substr(0, ahead.find_first_of(" \t\n{}", 1));
     const bool is_in_path = word_.starts_with('/') || word_.starts_with("./");
     if (((c == '?' || c == '[') && is_in_path) ||
         (c == '{' && !word_.starts_with('-') && start.find(',') != start.npos &&

@@ -135,8 +135,9 @@ std::string quote(std::string_view text) {
 }
 
 std::string quote_for_time(std::string_view text) {
+  constexpr std::size_t kShownBytes = 256;  // Far more than any time or duration has.
   std::string out = "\"";
-  for (const char c : text) {
+  for (const char c : text.substr(0, kShownBytes)) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte >= 0x80 || byte < ' ') {
       out += hex("\\x%02x", byte);
@@ -145,7 +146,7 @@ std::string quote_for_time(std::string_view text) {
       out += c;
     }
   }
-  return out + "\"";
+  return out + (text.size() > kShownBytes ? "...\"" : "\"");
 }
 
 Result<std::int64_t> parse_int(std::string_view text) {

@@ -4,6 +4,7 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
+#include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
@@ -46,24 +47,26 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
 }
 
-void answer_created(const Services& services, const ExchangePtr& exchange, const model::Job& job,
+void answer_created(const Services& services, const ExchangePtr& exchange, model::Job stored,
                     std::vector<std::string> warnings) {
-  for (std::string& found : find_warnings(services, job)) warnings.push_back(std::move(found));
-  if (model::has_malformed_characters(exchange->request().body))
-    warnings.emplace_back(kMalformedText);
-  log_warnings(job.name, warnings);
-  add_warning_header(exchange, warnings);
-  exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
-  answer_stored(exchange, 201, job);
+  const auto job = std::make_shared<const model::Job>(std::move(stored));
+  compute(
+      services, !executor::is_quick_to_check(services.executors, *job),
+      [&services, job] { return services.jobs.review(*job); },
+      [&services, exchange, job, warnings](const model::JobReview& review) mutable {
+        for (std::string& found : find_warnings(services, *job, review))
+          warnings.push_back(std::move(found));
+        if (model::has_malformed_characters(exchange->request().body))
+          warnings.emplace_back(kMalformedText);
+        log_warnings(job->name, warnings);
+        add_warning_header(exchange, warnings);
+        exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job->name));
+        answer_stored(exchange, 201, *job);
+      });
 }
 
-void save_job(const Services& services, const ExchangePtr& exchange, model::Job job,
-              std::vector<std::string> warnings) {
-  // A bad definition is told as such also while there is no leader.
-  const bool is_leader = services.control.is_leader();
-  if (const auto valid = is_leader ? Result<void>() : services.jobs.validate(job); !valid) {
-    return answer_refusal(exchange, valid.error());
-  }
+void submit_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+                std::vector<std::string> warnings) {
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   services.control.submit(
@@ -90,13 +93,24 @@ void save_job(const Services& services, const ExchangePtr& exchange, model::Job 
       });
 }
 
-void set_job(const Services& services, const ExchangePtr& exchange,
-             const std::string& name_in_path) {
-  // Elsewhere the leader decides: this server may not know yet that the pause is over.
-  if (services.control.is_leader() && services.jobs.is_paused())
-    return exchange->error(503, kPausedText);
-  std::vector<std::string> warnings;
-  auto job = model::parse_job(exchange->request().body, true, &warnings);
+void save_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+              std::vector<std::string> warnings) {
+  if (services.control.is_leader())
+    return submit_job(services, exchange, std::move(job), std::move(warnings));
+  // A bad definition is reported as such even while there is no leader.
+  const auto shared = std::make_shared<model::Job>(std::move(job));
+  compute(
+      services, !executor::is_quick_to_check(services.executors, *shared),
+      [&services, shared] { return services.jobs.validate(*shared); },
+      [&services, exchange, shared, warnings](const Result<void>& valid) {
+        if (!valid) return answer_refusal(exchange, valid.error());
+        submit_job(services, exchange, std::move(*shared), warnings);
+      });
+}
+
+void set_parsed_job(const Services& services, const ExchangePtr& exchange,
+                    const std::string& name_in_path, Result<model::Job> job,
+                    std::vector<std::string> warnings) {
   if (!job) {
     return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
   }
@@ -119,6 +133,20 @@ void set_job(const Services& services, const ExchangePtr& exchange,
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
       [&services, exchange, wanted, warnings] {
         save_job(services, exchange, std::move(*wanted), warnings);
+      });
+}
+
+void set_job(const Services& services, const ExchangePtr& exchange,
+             const std::string& name_in_path) {
+  // Elsewhere the leader decides: this server may not know yet that the pause is over.
+  if (services.control.is_leader() && services.jobs.is_paused())
+    return exchange->error(503, kPausedText);
+  const auto warnings = std::make_shared<std::vector<std::string>>();
+  compute(
+      services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
+      [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
+      [&services, exchange, name_in_path, warnings](Result<model::Job> job) {
+        set_parsed_job(services, exchange, name_in_path, std::move(job), std::move(*warnings));
       });
 }
 
@@ -158,10 +186,10 @@ void start_run(const Services& services, const ExchangePtr& exchange,
   });
 }
 
-void run_job(const Services& services, const ExchangePtr& exchange) {
+void run_with_inputs(const Services& services, const ExchangePtr& exchange,
+                     Result<model::RunInputsPtr> inputs) {
   const auto write = read_write_options(*exchange);
   if (!write) return exchange->error(write.error());
-  auto inputs = model::parse_run_inputs(exchange->request().body);
   if (!inputs) return exchange->error(inputs.error());
   if (const auto more =
           *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
@@ -174,6 +202,13 @@ void run_job(const Services& services, const ExchangePtr& exchange) {
         return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
       },
       [&services, exchange, request] { start_run(services, exchange, request); });
+}
+
+void run_job(const Services& services, const ExchangePtr& exchange) {
+  compute(
+      services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
+      [exchange] { return model::parse_run_inputs(exchange->request().body); },
+      std::bind_front(run_with_inputs, std::cref(services), exchange));
 }
 
 void repeat_run(const Services& services, const ExchangePtr& exchange) {

@@ -85,22 +85,20 @@ Result<store::ImportHistoryCommand> read_import_command(const Exchange& exchange
   return command;
 }
 
-// Adds the warnings of a save, or fails as the save would.
-Result<void> try_definition(const Services& services, model::Job job,
-                            std::vector<std::string>* warnings) {
+// Reviews the job as a save would, or fails as the save would. On a worker thread.
+Result<model::JobReview> try_definition(const Services& services, model::Job job) {
   DK_TRY(services.jobs.validate(job));
   if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
     return invalid("the job is larger than 256 KiB");
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
-  for (std::string& warning : find_warnings(services, job)) warnings->push_back(std::move(warning));
-  return {};
+  return services.jobs.review(job);
 }
 
 std::string verdict_json(const Services& services, const model::Job& job,
-                         std::vector<std::string> warnings) {
-  const auto valid = try_definition(services, job, &warnings);
-  const auto obstacle = valid ? find_run_obstacle(services, job) : std::nullopt;
+                         const Result<model::JobReview>& valid, std::vector<std::string> warnings) {
+  if (valid) std::ranges::move(find_warnings(services, job, *valid), std::back_inserter(warnings));
+  const auto obstacle = valid ? find_run_obstacle(services, job, *valid) : std::nullopt;
   if (obstacle && std::ranges::count(warnings, *obstacle) == 0) warnings.push_back(*obstacle);
   const bool runs = valid && !obstacle;
   std::string body = valid ? "{\"valid\":true" : "{\"valid\":false";
@@ -117,17 +115,13 @@ void validate_job(const Services& services, const ExchangePtr& exchange) {
   std::vector<std::string> warnings;
   auto parsed = model::parse_job(exchange->request().body, false, &warnings);
   if (!parsed) return exchange->error(parsed.error());
-  const auto job = std::make_shared<model::Job>(std::move(*parsed));
-  // The warnings reveal which secrets exist, so the caller must be allowed to save
-  // the job.
-  after_check(
-      services, exchange, state::needs_store(exchange->grant(), *job),
-      [exchange, job](const store::Reader& reader) {
-        return state::authorize_save(reader, exchange->grant(), *job);
-      },
-      [&services, exchange, job, warnings] {
-        exchange->json(200, verdict_json(services, *job, warnings));
-      });
+  // The warnings reveal which secrets exist, so the caller must be allowed to save the job.
+  const auto allowed = state::authorize_save(services.store.reader(), exchange->grant(), *parsed);
+  if (!allowed) return exchange->error(allowed.error());
+  const auto review = try_definition(services, *parsed);
+  services.loop.post([&services, exchange, job = std::move(*parsed), review, warnings] {
+    exchange->json(200, verdict_json(services, job, review, warnings));
+  });
 }
 
 void import_history(const Services& services, const ExchangePtr& exchange) {
@@ -146,7 +140,7 @@ void import_history(const Services& services, const ExchangePtr& exchange) {
 
 void add_migration_routes(Router& router, const Services& services) {
   router.add(net::Method::Post, "/v1/validate", auth::on_some_jobs(auth::Capability::Write),
-             loop_handler(services, validate_job), {.audit_kind = auth::AuditKind::Read});
+             worker_handler(services, validate_job), {.audit_kind = auth::AuditKind::Read});
   router.add(net::Method::Post, "/v1/jobs/:job/import", auth::on_job(auth::Capability::Write),
              worker_handler(services, import_history), {.body_limit_bytes = kImportBodyLimitBytes});
 }

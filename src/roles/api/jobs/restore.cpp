@@ -1,14 +1,15 @@
 // POST /v1/restore: jobs from a file (spec rest-api 8).
 //
 // A tree of jobs is one write, which is stored completely or not at all. A tree that is too large
-// for that is split into several, parents first. Writes of different trees overlap.
+// for that is split into several, parents first. Writes of different trees overlap. Jobs are
+// parsed and reviewed on worker threads.
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "core/state/access/job_access.h"
-#include "domain/model/rows.h"
 #include "lib/base/log.h"
 #include "roles/api/jobs/restore_file.h"
 #include "roles/api/jobs/restore_report.h"
@@ -42,11 +43,16 @@ class Restore : public std::enable_shared_from_this<Restore> {
   }
 
  private:
+  struct Stored {
+    model::Job job;
+    std::vector<std::string> warnings;
+    model::JobReview review;
+  };
   struct Write {
     std::size_t first = 0;  // Its jobs, as indexes of the file.
     std::size_t end = 0;
     std::size_t size_bytes = 0;
-    std::optional<Result<void>> result{};
+    std::optional<Result<std::vector<Stored>>> result{};
   };
 
   void advance() {
@@ -68,43 +74,86 @@ class Restore : public std::enable_shared_from_this<Restore> {
 
   void send_next() {
     Write& write = writes_.emplace_back(Write{next_});
-    std::vector<model::Job> jobs;
-    for (const std::size_t end = file_.tree_end(next_); next_ < end && jobs.size() < kJobsPerWrite;
-         ++next_) {
-      if (file_.is_oversized(next_)) break;
-      model::Job job = file_.job(next_);
-      const std::size_t size = model::to_definition(job).ByteSizeLong() + job.status.size();
-      if (!jobs.empty() && write.size_bytes + size > state::RestoreJobs::kLimitBytes) break;
-      write.size_bytes += size;
-      jobs.push_back(std::move(job));
+    for (const std::size_t end = std::min(file_.tree_end(next_), next_ + kJobsPerWrite);
+         next_ < end && !file_.is_oversized(next_); ++next_) {
+      const std::size_t size_bytes = write.size_bytes + file_.stored_bytes(next_);
+      if (next_ > write.first && size_bytes > state::RestoreJobs::kLimitBytes) break;
+      write.size_bytes = size_bytes;
     }
-    if (jobs.empty()) ++next_;  // An oversized job fails in a write of its own.
+    const bool is_oversized = next_ == write.first;
+    if (is_oversized) ++next_;  // It fails in a write of its own.
     write.end = next_;
     bytes_in_progress_ += write.size_bytes;
-    // The result may come at once. Posting it keeps this from recursing, and the loop responsive.
-    auto done = [self = shared_from_this(), &write](const Result<void>& result) {
-      self->services_.loop.post([self, &write, result] {
-        write.result = result;
-        // Every further write would wait for a leader as well.
-        if (!result && result.error().code == ErrorCode::Unavailable)
-          self->unavailable_ = result.error();
-        self->advance();
-      });
-    };
-    if (jobs.empty()) return done(invalid("the job is larger than 256 KiB"));
-    if (unavailable_) return done(fail(*unavailable_));
+    if (is_oversized) return finish(write, invalid("the job is larger than 256 KiB"));
+    if (unavailable_) return finish(write, fail(*unavailable_));
     // Without authentication the history says only that the job was restored.
     const bool is_known = caller_->kind != auth::Principal::Kind::Anonymous;
     const state::WriteOptions options{{},
                                       continued(options_.repeatable, ++writes_sent_),
                                       is_known ? options_.by : "",
                                       options_.proof};
-    services_.control.submit(state::RestoreJobs{std::move(jobs), options}, std::move(done));
+    compute(
+        services_, true, [this, &write] { return read_jobs(write); },
+        [self = shared_from_this(), &write, options](std::vector<model::Job> jobs) {
+          self->services_.control.submit(
+              state::RestoreJobs{std::move(jobs), options},
+              [self, &write](const Result<void>& result) { self->on_written(write, result); });
+        });
   }
 
-  void report(const Write& write) {
+  // On a worker thread.
+  std::vector<model::Job> read_jobs(const Write& write) const {
+    std::vector<model::Job> jobs;
+    for (std::size_t i = write.first; i < write.end; ++i) jobs.push_back(file_.job(i));
+    return jobs;
+  }
+
+  void on_written(Write& write, const Result<void>& result) {
+    if (!result) {
+      // Every further write would wait for a leader as well.
+      if (result.error().code == ErrorCode::Unavailable) unavailable_ = result.error();
+      return finish(write, fail(result.error()));
+    }
+    compute(
+        services_, true, [this, &write] { return review_jobs(write); },
+        [self = shared_from_this(), &write](std::vector<Stored> stored) {
+          self->finish(write, std::move(stored));
+        });
+  }
+
+  // On a worker thread.
+  std::vector<Stored> review_jobs(const Write& write) const {
+    std::vector<Stored> all;
+    for (std::size_t i = write.first; i < write.end; ++i) {
+      Stored& one = all.emplace_back();
+      one.job = file_.job(i, &one.warnings);
+      if (i > 0 && file_.name(i - 1) == one.job.name)
+        one.warnings.emplace_back("it replaces an earlier job of the same name in the file");
+      state::JobRef ref;
+      state::JobSummary summary;
+      if (services_.index.find(one.job.name, &ref) && services_.index.find(ref.uid, &summary))
+        one.job.next = summary.next;
+      one.review = services_.jobs.review(one.job);
+    }
+    return all;
+  }
+
+  // The result may come at once. Posting it keeps advance() from recursing.
+  void finish(Write& write, Result<std::vector<Stored>> result) {
+    services_.loop.post([self = shared_from_this(), &write, result = std::move(result)]() mutable {
+      write.result = std::move(result);
+      self->advance();
+    });
+  }
+
+  void report(Write& write) {
     if (*write.result) {
-      for (std::size_t i = write.first; i < write.end; ++i) report_stored(i);
+      for (Stored& one : **write.result) {
+        for (std::string& found : find_warnings(services_, one.job, one.review))
+          one.warnings.push_back(std::move(found));
+        log_warnings(one.job.name, one.warnings);
+        report_.add_success(one.job.name, one.warnings);
+      }
       return;
     }
     std::string reason = write.result->error().message;
@@ -114,20 +163,6 @@ class Restore : public std::enable_shared_from_this<Restore> {
                {{"job", std::string(file_.name(write.first))}, {"error", reason}});
     for (std::size_t i = write.first; i < write.end; ++i)
       report_.add_failure(file_.name(i), reason);
-  }
-
-  void report_stored(std::size_t index) {
-    std::vector<std::string> warnings;
-    model::Job job = file_.job(index, &warnings);
-    if (index > 0 && file_.name(index - 1) == job.name)
-      warnings.emplace_back("it replaces an earlier job of the same name in the file");
-    state::JobRef ref;
-    state::JobSummary stored;
-    if (services_.index.find(job.name, &ref) && services_.index.find(ref.uid, &stored))
-      job.next = stored.next;
-    for (std::string& found : find_warnings(services_, job)) warnings.push_back(std::move(found));
-    log_warnings(job.name, warnings);
-    report_.add_success(job.name, warnings);
   }
 
   const Services& services_;

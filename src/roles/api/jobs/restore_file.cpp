@@ -61,9 +61,9 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
                               const Checks& checks) {
   const auto job = model::read_job(value, true);
   auto valid = job ? checks.validate(*job) : fail(job.error());
-  if (job ? valid && model::to_definition(*job).ByteSizeLong() > model::kJobLimitBytes
-          : job.error().code == ErrorCode::TooLarge) {
-    offsets_and_sizes_.emplace_back(0, 0);
+  const std::size_t size_bytes = valid ? model::to_definition(*job).ByteSizeLong() : 0;
+  if (job ? size_bytes > model::kJobLimitBytes : job.error().code == ErrorCode::TooLarge) {
+    entries_.emplace_back();
     order_.add(name_of_oversized_job(value), {});
     return {};
   }
@@ -75,7 +75,10 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
     return invalid(
         fmt::format("job {}: {} ({})", name, valid.error().message, position.to_string()));
   }
-  offsets_and_sizes_.emplace_back(value.offset_in(source_.json()), value.raw().size());
+  using Number = model::JobOrder::Number;
+  entries_.push_back({static_cast<Number>(value.offset_in(source_.json())),
+                      static_cast<Number>(value.raw().size()),
+                      static_cast<Number>(size_bytes + job->status.size())});
   order_.add(job->name, job->all_parents());
   return {};
 }
@@ -97,9 +100,8 @@ Result<void> RestoreFile::check_parents(const Checks& checks) const {
 }
 
 model::Job RestoreFile::job(std::size_t index, std::vector<std::string>* warnings) const {
-  const auto [offset, size_bytes] = offsets_and_sizes_[arrangement_.jobs[index]];
-  auto job =
-      model::read_job(codec::JsonValue(source_.json().substr(offset, size_bytes)), true, warnings);
+  const auto text = source_.json().substr(entry(index).offset, entry(index).text_bytes);
+  auto job = model::read_job(codec::JsonValue(text), true, warnings);
   DK_ASSERT(job.has_value());  // add() has read it before.
   return std::move(*job);
 }

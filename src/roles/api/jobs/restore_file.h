@@ -35,9 +35,10 @@ class RestoreFile {
   std::size_t size() const { return arrangement_.jobs.size(); }
   std::string_view name(std::size_t index) const { return order_.name(arrangement_.jobs[index]); }
   // Such a job cannot be stored, and job() must not be called for it.
-  bool is_oversized(std::size_t index) const {
-    return offsets_and_sizes_[arrangement_.jobs[index]].second == 0;
-  }
+  bool is_oversized(std::size_t index) const { return entry(index).text_bytes == 0; }
+  // As it is encoded in the log.
+  std::size_t stored_bytes(std::size_t index) const { return entry(index).stored_bytes; }
+  // It can take long.
   model::Job job(std::size_t index, std::vector<std::string>* warnings = nullptr) const;
   // The index after the last job that is connected to this one through parents.
   std::size_t tree_end(std::size_t index) const;
@@ -45,12 +46,19 @@ class RestoreFile {
   const model::JobFile& source() const { return source_; }
 
  private:
+  struct Entry {
+    model::JobOrder::Number offset = 0;
+    model::JobOrder::Number text_bytes = 0;
+    model::JobOrder::Number stored_bytes = 0;
+  };
+  const Entry& entry(std::size_t index) const { return entries_[arrangement_.jobs[index]]; }
+
   explicit RestoreFile(model::JobFile source) : source_(std::move(source)) {}
   Result<void> add(const codec::JsonValue& value, TextPosition position, const Checks& checks);
   Result<void> check_parents(const Checks& checks) const;
 
   model::JobFile source_;
-  std::vector<std::pair<model::JobOrder::Number, model::JobOrder::Number>> offsets_and_sizes_;
+  std::vector<Entry> entries_;  // In the order of the file.
   model::JobOrder order_;
   model::JobOrder::Arrangement arrangement_;
 };
