@@ -47,8 +47,8 @@ class BlockingCall {
   virtual milliseconds remaining() const = 0;
   // Waits for that time, or until the run is abandoned.
   virtual void wait_for(milliseconds time) = 0;
-  // A literal that completes "timed out while ...".
-  virtual void set_stage(const char* stage) = 0;
+  // Completes "timed out while ...".
+  virtual void set_stage(std::string_view stage) = 0;
   // Shuts the socket down when the run is abandoned, which wakes a call that has no time limit.
   virtual void watch_socket(int fd) = 0;
   // Appends to the run's output.

@@ -89,10 +89,18 @@ void SharedCall::abandon(RunResult result) {
 
 void SharedCall::time_out() {
   RunResult result;
-  result.error =
-      name_ + ": timed out after " + format_duration(work_.timeout) + " while " + stage_.load();
+  {
+    const std::lock_guard lock(mutex_);
+    result.error =
+        name_ + ": timed out after " + format_duration(work_.timeout) + " while " + stage_;
+  }
   result.timed_out = true;
   abandon(std::move(result));
+}
+
+void SharedCall::set_stage(std::string_view stage) {
+  const std::lock_guard lock(mutex_);
+  stage_ = stage;
 }
 
 milliseconds SharedCall::remaining() const {

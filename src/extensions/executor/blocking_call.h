@@ -35,7 +35,7 @@ class SharedCall final : public BlockingCall {
   const std::atomic<bool>& abandoned_flag() const override { return has_ended_; }
   milliseconds remaining() const override;
   void wait_for(milliseconds time) override;
-  void set_stage(const char* stage) override { stage_ = stage; }
+  void set_stage(std::string_view stage) override;
   void watch_socket(int fd) override;
   void write(std::string_view output) override;
 
@@ -52,7 +52,6 @@ class SharedCall final : public BlockingCall {
   const BlockingWork work_;
   const std::function<void(RunResult)> report_;
   const std::chrono::steady_clock::time_point deadline_;
-  std::atomic<const char*> stage_{"waiting for earlier runs to the same server"};
 
   // Only for the run's thread.
   std::vector<std::string> mask_patterns_;
@@ -63,6 +62,7 @@ class SharedCall final : public BlockingCall {
   std::mutex mutex_;  // Guards changes to what follows. It is never held during I/O.
   std::atomic<bool> has_ended_{false};
   std::condition_variable abandoned_;
+  std::string stage_ = "waiting for earlier runs to the same server";
   bool is_using_file_ = false;
   std::optional<RunResult> postponed_;  // Of a run that was abandoned while it used the file.
   UniqueFd socket_;                     // A duplicate, so the library may close its own any time.

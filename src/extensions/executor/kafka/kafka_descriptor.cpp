@@ -121,6 +121,8 @@ Result<BlockingWork> plan_kafka(const RunContext& context) {
   if (!message) return fail(message.error());
   for (const auto& [name, value] : *properties)
     work.destination.append(name).append("=").append(value).push_back('\0');
+  // Versions 2.4 to 2.8 use freed memory when a topic that they know is deleted and created again.
+  work.keeps_connection = kafka_library_version() < 0x020400 || kafka_library_version() >= 0x020a00;
   work.connect = [own = std::move(*properties)](BlockingCall&) { return open_kafka_producer(own); };
   work.perform = [own = std::move(*message)](BlockingCall& call, BlockingConnection& producer) {
     return produce_to_kafka(call, producer, own);
@@ -140,6 +142,7 @@ Result<Config> kafka_properties(const Config& config) {
       {"retries", "5"},
       {"request.timeout.ms", "10000"},
       {"socket.timeout.ms", "30000"},
+      {"socket.connection.setup.timeout.ms", "10000"},
       {"message.timeout.ms", "0"},  // The run's timeout applies.
       {"message.max.bytes", "1048576"},
       {"linger.ms", "0"},
@@ -150,6 +153,8 @@ Result<Config> kafka_properties(const Config& config) {
       {"partitioner", read_flag(config, "nullKey") ? "fnv1a_random" : "fnv1a"},
       {"sticky.partitioning.linger.ms", "0"},
   };
+  // Before 2.10.1, sending the client's metrics to a broker can read out of bounds.
+  if (kafka_library_version() >= 0x020500) properties["enable.metrics.push"] = "false";
   std::string& servers = properties["bootstrap.servers"];
   for (const std::string& broker : *brokers)
     servers.append(servers.empty() ? "" : ",").append(broker);

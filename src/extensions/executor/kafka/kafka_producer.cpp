@@ -10,12 +10,20 @@
 #include <tuple>
 #include <utility>
 
+#include "extensions/executor/config_text.h"
+
 namespace dkron::executor {
 namespace {
 
 constexpr int kKafkaPollMs = 50;  // How often a waiting thread checks whether its run has ended.
 // The time for the brokers to come back, or for another address of their names to be tried.
 constexpr milliseconds kKafkaReconnectLimit{3000};
+// How long before the run's timeout a message that is still queued is withdrawn.
+constexpr milliseconds kKafkaWithdrawalMargin{1000};
+constexpr int kKafkaNamedBrokerLimit = 8;
+
+using KafkaMetadata =
+    std::unique_ptr<const rd_kafka_metadata_t, decltype(&rd_kafka_metadata_destroy)>;
 
 class KafkaProducer final : public BlockingConnection {
  public:
@@ -35,6 +43,7 @@ class KafkaProducer final : public BlockingConnection {
         return invalid(fmt::format("kafka: {}", error.data()));
       }
     }
+    mechanism_ = find_value(properties, "sasl.mechanisms");
     rd_kafka_conf_set_opaque(conf.get(), this);
     rd_kafka_conf_set_log_cb(conf.get(), nullptr);
     rd_kafka_conf_set_error_cb(conf.get(), on_error);
@@ -50,15 +59,7 @@ class KafkaProducer final : public BlockingConnection {
     return !are_brokers_down_ && fatal_error_.empty();
   }
 
-  bool responds(milliseconds limit) override {
-    const rd_kafka_metadata_t* metadata = nullptr;
-    if (rd_kafka_metadata(handle_, 0, nullptr, &metadata, static_cast<int>(limit.count())) !=
-        RD_KAFKA_RESP_ERR_NO_ERROR) {
-      return false;
-    }
-    rd_kafka_metadata_destroy(metadata);
-    return true;
-  }
+  bool responds(milliseconds limit) override { return fetch_metadata(limit) != nullptr; }
 
   Result<void> produce(BlockingCall& call, const KafkaMessage& message) {
     delivery_.reset();
@@ -70,6 +71,7 @@ class KafkaProducer final : public BlockingConnection {
       drop_message();
       return failure(reported.error());
     }
+    if (delivery_->error == RD_KAFKA_RESP_ERR__PURGE_QUEUE) return time_out(call);
     if (delivery_->error != RD_KAFKA_RESP_ERR_NO_ERROR)
       return failure({ErrorCode::Unavailable, describe(delivery_->error)});
     call.write(
@@ -104,19 +106,34 @@ class KafkaProducer final : public BlockingConnection {
       add(RD_KAFKA_VTYPE_KEY).mem = {const_cast<char*>(message.key->data()), message.key->size()};
     if (message.partition)
       add(RD_KAFKA_VTYPE_PARTITION).i32 = static_cast<std::int32_t>(*message.partition);
+    // Before 2.12, the library frees single headers (VTYPE_HEADER) twice if it refuses the message.
+    std::unique_ptr<rd_kafka_headers_t, decltype(&rd_kafka_headers_destroy)> headers(
+        rd_kafka_headers_new(message.headers.size()), rd_kafka_headers_destroy);
     for (const BrokerField& header : message.headers) {
-      add(RD_KAFKA_VTYPE_HEADER).header = {header.name.c_str(), header.text.data(),
-                                           static_cast<ssize_t>(header.text.size())};
+      rd_kafka_header_add(headers.get(), header.name.c_str(), -1, header.text.data(),
+                          static_cast<ssize_t>(header.text.size()));
     }
+    add(RD_KAFKA_VTYPE_HEADERS).headers = headers.get();
     rd_kafka_error_t* error = rd_kafka_produceva(handle_, parts.data(), parts.size());
-    if (error == nullptr) return {};
+    if (error == nullptr) {
+      std::ignore = headers.release();  // The message owns them.
+      return {};
+    }
     const rd_kafka_resp_err_t code = rd_kafka_error_code(error);
     rd_kafka_error_destroy(error);
     return invalid(describe(code));
   }
 
-  Result<void> wait_for_delivery(const BlockingCall& call) {
+  Result<void> wait_for_delivery(BlockingCall& call) {
+    const milliseconds margin = std::min(kKafkaWithdrawalMargin, call.remaining() / 4);
     while (!delivery_) {
+      if (!last_error_.empty()) {
+        call.set_stage(fmt::format(
+            "waiting for the confirmation ({}); the message may have been published", last_error_));
+      }
+      // Only the report about a withdrawn message proves that it was never sent.
+      if (call.remaining() <= margin)
+        rd_kafka_purge(handle_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
       if (call.is_abandoned()) return fail(ErrorCode::Canceled, "the run has ended");
       if (!fatal_error_.empty()) return fail(ErrorCode::Unavailable, "kafka: " + fatal_error_);
       const bool is_unreachable = std::exchange(are_brokers_down_, false) &&
@@ -129,6 +146,36 @@ class KafkaProducer final : public BlockingConnection {
       }
     }
     return {};
+  }
+
+  // Lets the timeout end a run whose message was withdrawn, and says what the message waited for.
+  Result<void> time_out(BlockingCall& call) {
+    if (!delivery_->may_be_stored) {
+      const std::string stage = "connecting" +
+                                (last_error_.empty() ? "" : " (" + last_error_ + ")") +
+                                "; the message was not sent";
+      call.set_stage(stage);
+      call.set_stage(stage + describe_brokers(call.remaining() / 2));
+    }
+    call.wait_for(call.remaining());
+    return failure({ErrorCode::Timeout, "kafka: timed out"});
+  }
+
+  std::string describe_brokers(milliseconds limit) {
+    const KafkaMetadata metadata = fetch_metadata(limit);
+    if (metadata == nullptr) return "";
+    std::string text = "; check that this node can reach the advertised addresses:";
+    for (int i = 0; i < std::min(metadata->broker_cnt, kKafkaNamedBrokerLimit); ++i)
+      text += fmt::format(" {}:{}", metadata->brokers[i].host, metadata->brokers[i].port);
+    return text;
+  }
+
+  // Null if no broker responds.
+  KafkaMetadata fetch_metadata(milliseconds limit) {
+    const rd_kafka_metadata_t* metadata = nullptr;
+    const rd_kafka_resp_err_t error =
+        rd_kafka_metadata(handle_, 0, nullptr, &metadata, static_cast<int>(limit.count()));
+    return {error == RD_KAFKA_RESP_ERR_NO_ERROR ? metadata : nullptr, rd_kafka_metadata_destroy};
   }
 
   void drop_message() {
@@ -158,7 +205,9 @@ class KafkaProducer final : public BlockingConnection {
     auto& self = *static_cast<KafkaProducer*>(opaque);
     if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
       self.are_brokers_down_ = true;
-    } else if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION || error == RD_KAFKA_RESP_ERR__FATAL) {
+    } else if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION) {
+      self.fatal_error_ = explain_kafka_login(reason, self.mechanism_, kafka_library_version());
+    } else if (error == RD_KAFKA_RESP_ERR__FATAL) {
       self.fatal_error_ = reason;
     } else {
       self.last_error_ = reason;
@@ -172,6 +221,7 @@ class KafkaProducer final : public BlockingConnection {
   }
 
   rd_kafka_t* handle_ = nullptr;
+  std::string mechanism_;
   std::optional<Delivery> delivery_;
   bool are_brokers_down_ = false;
   std::string last_error_;
@@ -179,6 +229,21 @@ class KafkaProducer final : public BlockingConnection {
 };
 
 }  // namespace
+
+int kafka_library_version() {
+  return rd_kafka_version() >> 8;
+}
+
+std::string explain_kafka_login(std::string_view reason, std::string_view mechanism,
+                                int library_version) {
+  const bool may_be_nonce = library_version < 0x020601 && mechanism.starts_with("SCRAM") &&
+                            reason.find("SASL authentication error") != std::string_view::npos;
+  if (!may_be_nonce) return std::string(reason);
+  return fmt::format(
+      "{}; the password may be correct: this node has librdkafka {}.{}.{}, whose SCRAM nonce Kafka "
+      "4 refuses. Use dkron's image, .tar.gz or .rpm, or install librdkafka 2.6.1 or later",
+      reason, library_version >> 16, library_version >> 8 & 0xff, library_version & 0xff);
+}
 
 ConnectResult open_kafka_producer(const Config& properties) {
   auto producer = std::make_unique<KafkaProducer>();

@@ -19,7 +19,7 @@ class KafkaTest : public testing::Test {
     rd_kafka_conf_t* conf = rd_kafka_conf_new();
     rd_kafka_conf_set_log_cb(conf, nullptr);
     client_ = rd_kafka_new(RD_KAFKA_CONSUMER, conf, nullptr, 0);
-    cluster_ = rd_kafka_mock_cluster_new(client_, 1);
+    cluster_ = rd_kafka_mock_cluster_new(client_, broker_count_);
     rd_kafka_mock_topic_create(cluster_, "jobs", 7, 1);
   }
   void TearDown() override {
@@ -51,6 +51,7 @@ class KafkaTest : public testing::Test {
     rd_kafka_topic_destroy(topic);
   }
 
+  int broker_count_ = 1;
   net::Loop loop_;
   std::unique_ptr<Executor> executor_ = kafka_descriptor(loop_).make();
   rd_kafka_t* client_ = nullptr;
@@ -92,6 +93,80 @@ TEST_F(KafkaTest, fails_when_the_broker_refuses) {
   EXPECT_THAT(run({{"partition", "7"}}).error, testing::HasSubstr("does not exist on this broker"));
   EXPECT_THAT(run({{"message", std::string(2'000'000, 'x')}}).error,
               testing::HasSubstr("too large"));
+}
+
+// The library refuses a message at once only if an earlier run has taught it the topic.
+TEST_F(KafkaTest, a_message_that_the_library_refuses_does_not_corrupt_the_heap) {
+  const std::string headers = R"({"a": "1", "b": "2"})";
+  for (int round = 0; round < 3; ++round) {
+    EXPECT_EQ(run({{"headers", headers}, {"idempotent", "false"}}).error, "");
+    EXPECT_THAT(run({{"headers", headers}, {"idempotent", "false"}, {"partition", "7"}}).error,
+                testing::HasSubstr("does not exist on this broker"));
+  }
+}
+
+TEST_F(KafkaTest, fails_when_the_topic_is_missing) {
+  rd_kafka_mock_topic_set_error(cluster_, "gone", RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART);
+  EXPECT_THAT(run({{"topic", "gone"}}).error, testing::EndsWith("does not exist on this broker"));
+}
+
+TEST_F(KafkaTest, fails_when_the_producer_cannot_be_made) {
+  EXPECT_THAT(run({{"tlsEnable", "true"}, {"tlsCAFile", "/missing/ca.pem"}}).error,
+              testing::StartsWith("kafka: ssl.ca.location"));
+}
+
+// Its time is almost over as soon as the stage mentions `awaited`.
+class ExpiringCall final : public BlockingCall {
+ public:
+  explicit ExpiringCall(std::string awaited) : awaited_(std::move(awaited)) {}
+  const std::atomic<bool>& abandoned_flag() const override { return is_abandoned_; }
+  milliseconds remaining() const override { return milliseconds(is_expiring_ ? 1000 : 60'000); }
+  void wait_for(milliseconds) override { is_abandoned_ = true; }
+  void set_stage(std::string_view text) override {
+    stage = text;
+    if (stage.find(awaited_) != std::string::npos) is_expiring_ = true;
+  }
+  void watch_socket(int) override {}
+  void write(std::string_view) override {}
+
+  std::string stage;
+
+ private:
+  const std::string awaited_;
+  std::atomic<bool> is_abandoned_{false};
+  bool is_expiring_ = false;
+};
+
+class KafkaPairTest : public KafkaTest {
+ protected:
+  KafkaPairTest() { broker_count_ = 2; }
+
+  // Leaves the first broker to bootstrap from. It advertises the second as the partition's leader.
+  std::pair<std::string, std::string> hide_the_leader() {
+    const std::string both = rd_kafka_mock_cluster_bootstraps(cluster_);
+    rd_kafka_mock_partition_set_leader(cluster_, "jobs", 0, 2);
+    rd_kafka_mock_broker_set_down(cluster_, 2);
+    return {both.substr(0, both.find(',')), both.substr(both.find(',') + 1)};
+  }
+};
+
+TEST_F(KafkaPairTest, an_unreachable_advertised_address_is_named_and_nothing_was_published) {
+  const auto [first, leader] = hide_the_leader();
+  const auto producer = open_kafka_producer(kafka_properties({{"brokerAddress", first}}).value());
+  ExpiringCall call(leader);
+  EXPECT_FALSE(produce_to_kafka(call, *producer.value(), {"jobs", 0, "", "hello", {}}));
+  EXPECT_THAT(call.stage, testing::AllOf(testing::HasSubstr(leader),
+                                         testing::HasSubstr("the message was not sent"),
+                                         testing::Not(testing::HasSubstr("may have been"))));
+}
+
+TEST(KafkaLogin, an_old_library_is_named_as_a_cause_of_a_refused_scram_login) {
+  const std::string refusal = "b:9092/1: SASL authentication error: invalid credentials";
+  EXPECT_THAT(explain_kafka_login(refusal, "SCRAM-SHA-512", 0x020600),
+              testing::HasSubstr("librdkafka 2.6.0, whose SCRAM nonce Kafka 4 refuses"));
+  EXPECT_EQ(explain_kafka_login(refusal, "SCRAM-SHA-512", 0x020601), refusal);
+  EXPECT_EQ(explain_kafka_login(refusal, "PLAIN", 0x020002), refusal);
+  EXPECT_EQ(explain_kafka_login("handshake failed", "SCRAM-SHA-256", 0x020002), "handshake failed");
 }
 
 TEST_F(KafkaTest, fails_when_the_broker_is_absent) {
