@@ -23,9 +23,19 @@ class Bundle(unittest.TestCase):
         for name in ("sh", "env", "sleep"):
             (root / "bin" / name).symlink_to("busybox")
         (root / "bin/dkron").symlink_to(f"{PREFIX}/bin/dkron")
-        subprocess.run([ROOT / "packaging/bundle", BINARY, prefix], check=True)
+        subprocess.run([ROOT / "packaging/bundle", BINARY, prefix], check=True,
+                       env={**os.environ, "DKRON_LIBRDKAFKA": "system"})  # Compiling a newer one takes a minute.
         (prefix / "bin/dkron-executor-forgotten").touch(0o644)
         return root
+
+    def test_a_librdkafka_that_kafka_4_refuses_is_not_shipped(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="dkron-kafka-")))
+        subprocess.run(["cc", "-shared", "-xc", "-o", directory / "librdkafka.so.1", "-"], check=True, text=True,
+                       input="int rd_kafka_version(void) { return 0x020600ff; }")
+        result = subprocess.run([ROOT / "packaging/bundle", BINARY, directory / "bundle"], capture_output=True,
+                                text=True, env={**os.environ, "DKRON_LIBRDKAFKA": directory})
+        self.assertIn("librdkafka is older than 2.6.1", result.stderr)
+        self.assertEqual((result.returncode, (directory / "bundle").exists()), (1, False))
 
     def test_it_runs_jobs_without_anything_from_the_host(self):
         self.assertEqual(os.geteuid(), 0, "chroot needs root")
