@@ -138,9 +138,9 @@ class Nats(BrokerTest):
     def defaults(self):
         return {"url": f"nats://u:p%40ss@{self.ip}", "subject": "jobs", "message": "hello"}
 
-    def start_nats(self, *arguments):
+    def start_nats(self, *arguments, settings=""):
         config = self.directory / "nats.conf"
-        config.write_text(NATS_CONFIG.format(ip=self.ip, directory=self.directory))
+        config.write_text(NATS_CONFIG.format(ip=self.ip, directory=self.directory) + settings)
         program = shutil.which("nats-server") or "/usr/sbin/nats-server"
         return self.start_program([program, "-c", config, *arguments], (self.ip, self.port))
 
@@ -185,12 +185,25 @@ class Nats(BrokerTest):
         self.fails({}, "error connecting to NATS")
         self.succeeds({"tlsInsecureSkipVerify": "true"}, "Result")
 
+    def test_tls_is_used_and_verified_if_the_server_only_offers_it(self):
+        optional = 'allow_non_tls: true\ntls {cert_file: "server-broker.pem", key_file: "server-broker-key.pem"}'
+        self.addCleanup(self.stop_nats, self.start_nats(settings=optional))
+        self.succeeds({}, "Result")
+        for _ in range(2):
+            self.succeeds({"tlsCAFile": self.authority, "message": "x" * 100_000}, "Result")
+        self.fails({"url": f"tls://u:p%40ss@{self.ip}"}, "SSL handshake error")
+
     def test_a_certificate_for_another_address_is_refused(self):
         run_dkron("tls", "cert", "create", "--server", "--node-name=other",
                   f"--dir={self.directory}").check_returncode()
-        self.addCleanup(self.stop_nats, self.start_nats(
-            "--tls", "--tlscert=server-other.pem", "--tlskey=server-other-key.pem"))
-        self.fails({"tlsCAFile": self.authority}, "mismatch")
+        tls = 'tls {cert_file: "server-other.pem", key_file: "server-other-key.pem"}\n'
+        for settings in (tls, tls + "allow_non_tls: true"):
+            with self.subTest(settings):
+                group = self.start_nats(settings=settings)
+                try:
+                    self.fails({"tlsCAFile": self.authority}, "mismatch")
+                finally:
+                    self.stop_nats(group)
 
     def test_a_server_that_restarts_is_slow_is_killed_and_is_absent(self):
         group = self.start_nats()

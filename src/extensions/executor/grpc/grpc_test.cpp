@@ -1,11 +1,16 @@
-// The settings and the schema. Calls are tested in test_grpc_executor.py.
+// The settings, the schema and failed calls. Other calls are tested in test_grpc_executor.py.
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/text_format.h>
+#include <grpcpp/generic/async_generic_service.h>
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
 #include <array>
+#include <fstream>
 
+#include "extensions/executor/blocking_test_support.h"
 #include "extensions/executor/brokers.h"
 #include "extensions/executor/grpc/grpc_plan.h"
 #include "extensions/executor/grpc/grpc_schema.h"
@@ -177,6 +182,62 @@ TEST(GrpcSchema, the_number_and_size_of_files_are_limited) {
       make_wire_field(1, make_wire_field(99, std::string(kGrpcSchemaLimitBytes, 'x')));
   EXPECT_EQ(GrpcSchema::make({})->add_files(large).error().code, ErrorCode::TooLarge);
   EXPECT_FALSE(GrpcSchema::make({})->add_files("syntax = 'proto3';"));
+}
+
+// The method Hang never responds, Empty responds with no message, and all others are refused.
+class FailingGrpcService final : public grpc::CallbackGenericService {
+  struct Reactor final : grpc::ServerGenericBidiReactor {
+    void OnCancel() override {
+      if (hangs) Finish(grpc::Status::CANCELLED);
+    }
+    void OnDone() override { delete this; }
+    bool hangs = false;
+  };
+
+  grpc::ServerGenericBidiReactor* CreateReactor(
+      grpc::GenericCallbackServerContext* context) override {
+    auto* reactor = new Reactor;
+    reactor->hangs = context->method() == "/S/Hang";
+    if (context->method() == "/S/Empty") {
+      reactor->Finish(grpc::Status::OK);
+    } else if (!reactor->hangs) {
+      reactor->Finish({grpc::StatusCode::PERMISSION_DENIED, "not you"});
+    }
+    return reactor;
+  }
+};
+
+TEST(GrpcRun, refusals_silence_and_broken_connections_fail_the_run) {
+  FailingGrpcService service;
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  const auto server = builder.RegisterCallbackGenericService(&service).BuildAndStart();
+  const testing_support::TemporaryDirectory directory;
+  const std::string protoset = directory.path() / "set";
+  std::ofstream(protoset) << descriptor_set(R"(file { name: "a.proto" message_type { name: "N" }
+      service { name: "S" method { name: "Deny" input_type: ".N" output_type: ".N" }
+                          method { name: "Empty" input_type: ".N" output_type: ".N" }
+                          method { name: "Hang" input_type: ".N" output_type: ".N" } } })");
+  net::Loop loop;
+  const auto executor = grpc_descriptor(loop).make();
+  const auto run = [&](const std::string& url, Config config = {}) {
+    config.insert({{"url", url}, {"protoset", protoset}});
+    return TestRun(loop, *executor, std::move(config)).wait();
+  };
+  const std::string prefix = "127.0.0.1:" + std::to_string(port) + "/S/";
+  EXPECT_THAT(run(prefix + "Deny").error, testing::EndsWith("expected OK: not you"));
+  EXPECT_THAT(run(prefix + "Deny", {{"protoset", ""}}).error, testing::HasSubstr("not you"));
+  EXPECT_THAT(run(prefix + "Deny", {{"body", R"({"x": 1})"}}).error,
+              testing::HasSubstr("not a valid N"));
+  EXPECT_THAT(run(prefix + "Other").error, testing::HasSubstr("Other"));
+  EXPECT_EQ(run(prefix + "Empty").error, "server returned 0 messages, expected 1");
+  EXPECT_TRUE(run(prefix + "Hang", {{"timeout", "200ms"}}).timed_out);
+  EXPECT_FALSE(run("grpcs://" + prefix + "Deny").success);
+  const ScriptedPeer other_protocol({ScriptedPeer::Step{"", "HTTP/1.1 400 Bad Request\r\n\r\n"}});
+  EXPECT_FALSE(run(other_protocol.address() + "/S/Deny").success);
+  const net::test::ReservedPort absent;
+  EXPECT_THAT(run(absent.address() + "/S/Deny").error, testing::HasSubstr("refused"));
 }
 
 }  // namespace

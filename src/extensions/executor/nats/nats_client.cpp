@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <mutex>
 
+#include "extensions/executor/nats/nats_relay.h"
+
 namespace dkron::executor {
 namespace {
 
@@ -68,6 +70,8 @@ natsStatus set_nats_tls(natsOptions* options, const NatsServers& servers, const 
 
 class NatsConnection final : public BlockingConnection {
  public:
+  explicit NatsConnection(std::unique_ptr<NatsRelay> relay = nullptr) : relay_(std::move(relay)) {}
+
   natsStatus open(const NatsServers& servers, const BrokerUrl& url, milliseconds time_left) {
     natsOptions* options = nullptr;
     natsStatus status = natsOptions_Create(&options);
@@ -79,9 +83,12 @@ class NatsConnection final : public BlockingConnection {
     natsOptions_SetTimeout(options, std::min(kNatsConnectLimit, time_left).count());
     natsOptions_SetWriteDeadline(options, kWriteLimit.count());
     natsOptions_SetErrorHandler(options, on_error, nullptr);
-    status = natsOptions_SetURL(options, ("nats://" + url.address()).c_str());
+    status = natsOptions_SetURL(options,
+                                ("nats://" + (relay_ ? relay_->address() : url.address())).c_str());
     if (status == NATS_OK) status = set_nats_credentials(options, servers, url);
     if (status == NATS_OK) status = set_nats_tls(options, servers, url);
+    if (status == NATS_OK && relay_)
+      status = natsOptions_SetExpectedHostname(options, url.host.c_str());
     natsConnection* connection = nullptr;
     if (status == NATS_OK) status = natsConnection_Connect(&connection, options);
     connection_.reset(connection);
@@ -191,6 +198,7 @@ class NatsConnection final : public BlockingConnection {
     natsConnection_Close(connection);
   }
 
+  std::unique_ptr<NatsRelay> relay_;  // Usually null.
   std::unique_ptr<natsConnection, NatsDeleter<natsConnection_Destroy>> connection_;
   std::unique_ptr<jsCtx, NatsDeleter<jsCtx_Destroy>> streams_;
 };
@@ -205,7 +213,13 @@ ConnectResult connect_to_nats(BlockingCall& call, const NatsServers& servers) {
   for (const BrokerUrl& url : servers.urls) {
     if (call.is_abandoned()) break;
     auto connection = std::make_unique<NatsConnection>();
-    const natsStatus status = connection->open(servers, url, call.remaining());
+    natsStatus status = connection->open(servers, url, call.remaining());
+    if (status == NATS_SECURE_CONNECTION_WANTED) {
+      if (auto relay = NatsRelay::open(url, std::min(kNatsConnectLimit, call.remaining()))) {
+        connection = std::make_unique<NatsConnection>(std::move(relay));
+        status = connection->open(servers, url, call.remaining());
+      }
+    }
     if (status == NATS_OK) return connection;
     causes.append(causes.empty() ? "" : "; ").append(url.address()).append(": ");
     causes.append(describe_nats_status(status));
