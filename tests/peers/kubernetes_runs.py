@@ -18,6 +18,11 @@ JOBS = "/apis/batch/v1/namespaces/default/jobs"
 MERGE = "application/merge-patch+json"
 
 
+def statuses(**states):
+    return [{"name": name, "image": "app", "imageID": "", "ready": False, "restartCount": 0, "state": state}
+            for name, state in states.items()]
+
+
 class LogHandler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(200)
@@ -82,6 +87,5 @@ class KubernetesTest(ExecutorTest):
 
     def set_status(self, pod, phase, state=None, **status):
         if state:
-            status["containerStatuses"] = [{"name": "job", "image": "app", "imageID": "", "ready": False,
-                                            "restartCount": 0, "state": state}]
+            status["containerStatuses"] = statuses(job=state)
         self.api("PATCH", f"{PODS}/{pod['metadata']['name']}/status", {"status": {"phase": phase, **status}}, MERGE)

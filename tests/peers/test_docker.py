@@ -8,7 +8,7 @@ import cases
 import container_engines
 from cluster import ClusterTest
 from container_engines import LOGIN
-from harness import eventually, take_address
+from harness import DEADLINE_S, eventually, take_address
 from runs import ExecutorTest
 
 WAIT = "until [ -e /shared/{} ]; do sleep 0.1; done"
@@ -88,6 +88,15 @@ class Containers:
         self.assertTrue(slow["timed_out"])
         self.wait_removed()
 
+    def test_a_container_that_is_stopped_from_outside_has_failed(self):
+        for action in self.visible_stops:
+            name = self.start_script(f'trap "exit 0" TERM; echo ready; {WAIT.format("never")}')
+            self.wait_output(name, "ready")
+            self.engine.request("POST", f"/containers/{self.engine.containers()[0]['Id']}/{action}")
+            self.assertEqual(self.finish(name, False)["output"],
+                             "docker: the container was stopped while it ran\nready\n")
+            self.wait_removed()
+
     def test_a_stop_is_remembered_after_a_restart(self):
         name = self.start_script(f'trap "echo stopping; {WAIT.format("end")}; exit 0" TERM; echo ready; '
                                  + WAIT.format("never"), {"kill_grace": "1h"})
@@ -137,10 +146,27 @@ class Containers:
 
 class Docker(Containers, ExecutorTest):
     engine_type = container_engines.Docker
+    visible_stops = ["stop?t=60", "kill?signal=TERM"]
+
+    def test_a_container_that_the_engine_stops_when_it_restarts_is_no_success(self):
+        def restart():
+            self.engine.process.terminate()
+            self.engine.process.wait(DEADLINE_S)
+            self.engine.start()
+
+        (self.engine.directory / "daemon.json").write_text('{"storage-driver": "vfs"}')  # Without live-restore.
+        restart()
+        name = self.start_script(f'trap "exit 0" TERM; echo ready; {WAIT.format("never")}')
+        self.wait_output(name, "ready")
+        self.node.kill()
+        restart()
+        self.node.start()
+        self.assertRegex(self.finish(name, False)["output"], "^docker: the engine has restarted")
 
 
 class Podman(Containers, ExecutorTest):
     engine_type = container_engines.Podman
+    visible_stops = ["kill?signal=TERM"]  # Podman 4.3 often keeps no record of a stop.
 
 
 class Placement(ClusterTest):

@@ -4,7 +4,13 @@ import json
 
 import cases
 from harness import eventually
-from kubernetes_runs import JOBS, KubernetesTest
+from kubernetes_runs import JOBS, KubernetesTest, statuses
+
+RUNNING = {"running": {}}
+
+
+def exited(code):
+    return {"terminated": {"exitCode": code}}
 
 
 class Kubernetes(KubernetesTest):
@@ -47,6 +53,36 @@ class Kubernetes(KubernetesTest):
         self.assertEqual(self.finish(unschedulable, False)["output"],
                          "kubernetes: the pod did not start within 5s: Unschedulable: no memory\n")
 
+    def start_pod(self, config=None, **spec):
+        name = self.start_run({"template": json.dumps({"spec": {"nodeName": "worker", **spec}}), **(config or {})})
+        return name, self.pod_of(name)
+
+    def check_every_container_counts(self):
+        self.logs.lines = ["line\n"]
+        name, pod = self.start_pod(initContainers=[{"name": "dump", "image": "app"}],
+                                   containers=[{"name": "job"}, {"name": "other", "image": "app"}])
+        self.set_status(pod, "Running", initContainerStatuses=statuses(dump=exited(0)),
+                        containerStatuses=statuses(job=exited(0), other=RUNNING))
+        eventually(lambda: any("/other?" in path for path in list(self.logs.streams)), "the second is followed")
+        self.set_status(pod, "Failed", containerStatuses=statuses(job=exited(0), other=exited(4)))
+        self.assertEqual(self.finish(name, False)["output"],
+                         "exit status 4: the container other exited with status 4\n"
+                         + "".join(f"==> {container} <==\nline\n" for container in ("dump", "job", "other")))
+
+    def check_interrupted_and_rejected_pods_fail(self):
+        self.api("POST", "/api/v1/namespaces", {"metadata": {
+            "name": "strict", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+        eventually(lambda: self.api("GET", "/api/v1/namespaces/strict/serviceaccounts")["items"], "it has an account")
+        insecure, unknown = self.start_run({"namespace": "strict"}), self.start_run({"serviceAccount": "nobody"})
+        for state, reason, text in ((exited(0), "TerminationByKubelet", "^kubernetes: TerminationByKubelet"),
+                                    (RUNNING, "DeletionByPodGC", "^kubernetes: the pod's machine disappeared")):
+            name, pod = self.start_pod()
+            self.set_status(pod, "Failed", state,
+                            conditions=[{"type": "DisruptionTarget", "status": "True", "reason": reason}])
+            self.assertRegex(self.finish(name, False)["output"], text)
+        self.assertRegex(self.finish(insecure, False)["output"], "the pod was rejected: .*violates PodSecurity")
+        self.assertRegex(self.finish(unknown, False)["output"], 'the pod was rejected: .*"nobody" not found')
+
     # One case, because the control plane is expensive to start.
     def test_runs_are_jobs(self):
         self.check_failures_name_their_reason()
@@ -54,6 +90,8 @@ class Kubernetes(KubernetesTest):
         self.assertIn("status 401", self.output({}, False))
         self.write_kubeconfig(self.cluster.token)
         self.check_a_job_survives_restarts_of_the_node_and_the_api_server()
+        self.check_every_container_counts()
+        self.check_interrupted_and_rejected_pods_fail()
         eventually(lambda: not self.api("GET", JOBS)["items"], "no Job is left")
 
 

@@ -9,6 +9,7 @@
 //    stays unreachable, the run is lost: it is never reported as finished while it may be running.
 // 3. The work is removed only after the node has recorded the result.
 // 4. When the node shuts down, the work is left running.
+// 5. Work that was stopped from outside has failed, whatever its exit code.
 //
 // Threads may outlive the executor, so RemoteWork must own what it uses.
 #pragma once
@@ -26,8 +27,11 @@
 #include "extensions/executor/config_text.h"
 #include "extensions/executor/executor.h"
 #include "lib/base/task_loop.h"
+#include "lib/cloud/throttling.h"
 
 namespace dkron::executor {
+
+inline constexpr Duration kThrottlingLimit = hours(1);
 
 // The run, as its thread sees it.
 class RemoteCall {
@@ -37,6 +41,9 @@ class RemoteCall {
   virtual const std::atomic<bool>& interrupted() const = 0;
   // Returns false, at once, if it is interrupted.
   virtual bool pause(Duration time) = 0;
+  // Pauses before a request that was throttled with this error is repeated. Returns false if it is
+  // interrupted, or if no timeout applies and the waits would exceed kThrottlingLimit.
+  virtual bool wait_out(cloud::Backoff& backoff, const Error& error) = 0;
 
   // The output is written from its beginning, so after a restart it replaces the earlier copy.
   // `secrets` are masked in it.
@@ -52,6 +59,9 @@ struct RemoteExit {
   std::string reason{};                // What the service says about a failure.
   std::optional<Instant> at{};
   bool was_stopped = false;  // By RemoteWork::stop(), possibly before a restart.
+  // No exit code makes it a success: it was stopped from outside, or another part of it failed.
+  bool has_failed = false;
+  bool is_lost = false;  // It ran, but how it ended is unknown.
 };
 
 class RemoteWork {
@@ -61,7 +71,7 @@ class RemoteWork {
   // succeeds, and follow() finds out.
   virtual Result<std::string> launch(RemoteCall& call) = 0;
   // Copies output and waits. It is called until it returns the exit. NotFound means that the work
-  // no longer exists; other errors are retried.
+  // no longer exists; other errors are retried, and RateLimited is waited out.
   virtual Result<std::optional<RemoteExit>> follow(RemoteCall& call) = 0;
   // Does nothing if the work has ended. Errors are treated as those of follow().
   virtual Result<void> stop(RemoteCall& call) = 0;

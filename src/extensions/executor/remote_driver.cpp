@@ -41,7 +41,8 @@ RemoteDriver::RemoteDriver(const RemoteKind& kind, const RunContext& context, Re
       spool_path_(context.spool_path),
       spare_path_(context.spare_path),
       plan_(std::move(plan)),
-      events_(std::move(events)) {}
+      events_(std::move(events)),
+      has_timeout_(plan_.rules.timeout > Duration(0)) {}
 
 void RemoteDriver::run() {
   RunResult result = launch_and_follow();
@@ -54,6 +55,7 @@ void RemoteDriver::run() {
     if (!requests_.is_recorded) return;
     interrupted_ = false;
   }
+  has_timeout_ = false;
   clean_up();
 }
 
@@ -75,12 +77,14 @@ RunResult RemoteDriver::launch_and_follow() {
   const std::optional<Ending> ending = take_requests().ending;
   if (!ending) return {false, name_ + ": " + token.error().message, {}};
   RunResult result{false, ending->error + " before the " + noun_ + " started", {}};
+  if (!throttling_.empty()) result.error += "; it was throttled: " + throttling_;
   result.timed_out = ending->is_timeout;
   return result;
 }
 
 RunResult RemoteDriver::follow() {
   FailureSeries failures;
+  cloud::Backoff throttling;
   last_error_ = "the " + noun_ + " did not stop in time";
   for (;;) {
     const Requests requests = take_requests();
@@ -88,6 +92,7 @@ RunResult RemoteDriver::follow() {
     const auto exit = step(requests);
     if (exit && *exit) return result_of(**exit, requests.ending);
     if (exit) failures.reset();
+    if (exit) throttling = cloud::Backoff();
     if (exit || interrupted_) continue;
     if (exit.error().code == ErrorCode::NotFound) {
       return {false,
@@ -98,6 +103,11 @@ RunResult RemoteDriver::follow() {
               true};
     }
     last_error_ = exit.error().message;
+    if (exit.error().code == ErrorCode::RateLimited) {
+      failures.reset();
+      if (wait_out(throttling, exit.error()) || interrupted_) continue;
+      return lost(requests.ending);
+    }
     if (failures.add()) {
       log::warning(name_ + ": Cannot follow a run; retrying",
                    {{"job_name", job_name_}, {"error", last_error_}});
@@ -121,7 +131,7 @@ Result<std::optional<RemoteExit>> RemoteDriver::step(const Requests& requests) {
 RunResult RemoteDriver::result_of(const RemoteExit& exit,
                                   const std::optional<Ending>& ending) const {
   RunResult result;
-  result.exit_code = exit.code;
+  if (!exit.has_failed || exit.code != 0) result.exit_code = exit.code;
   // Otherwise the node's own clock is exact, and the service's may differ from it.
   if (!events_.started) result.finished_at = exit.at;
   if (ending && (exit.was_stopped || !exit.code)) {
@@ -129,13 +139,14 @@ RunResult RemoteDriver::result_of(const RemoteExit& exit,
     result.timed_out = ending->is_timeout;
   } else if (exit.was_stopped) {
     result.error = "canceled: the node stopped the " + noun_ + " before it restarted";
-  } else if (!exit.code) {
+  } else if (!result.exit_code) {
     result.error = name_ + ": " + exit.reason;
-  } else if (plan_.rules.success_codes.contains(*exit.code)) {
+    result.lost = exit.is_lost;
+  } else if (!exit.has_failed && plan_.rules.success_codes.contains(*result.exit_code)) {
     result.success = true;
   } else {
-    result.error =
-        fmt::format("exit status {}{}{}", *exit.code, exit.reason.empty() ? "" : ": ", exit.reason);
+    result.error = fmt::format("exit status {}{}{}", *result.exit_code,
+                               exit.reason.empty() ? "" : ": ", exit.reason);
   }
   return result;
 }
@@ -199,6 +210,12 @@ RemoteDriver::Requests RemoteDriver::take_requests() {
 bool RemoteDriver::pause(Duration time) {
   std::unique_lock lock(mutex_);
   return !has_changed_.wait_for(lock, time, [this] { return interrupted_.load(); });
+}
+
+bool RemoteDriver::wait_out(cloud::Backoff& backoff, const Error& error) {
+  throttling_ = error.message;
+  const Duration wait = backoff.next();
+  return (has_timeout_ || backoff.total() <= kThrottlingLimit) && pause(wait);
 }
 
 void RemoteDriver::begin_output(const std::vector<std::string>& secrets) {

@@ -38,6 +38,7 @@ class RemoteDriver final : public RemoteCall {
 
   const std::atomic<bool>& interrupted() const override { return interrupted_; }
   bool pause(Duration time) override;
+  bool wait_out(cloud::Backoff& backoff, const Error& error) override;
   void begin_output(const std::vector<std::string>& secrets) override;
   void write(std::string_view output) override;
   void end_output() override;
@@ -73,6 +74,8 @@ class RemoteDriver final : public RemoteCall {
   std::optional<process::OutputFile> output_;
   std::string warning_;
   std::string last_error_;
+  std::string throttling_;  // The last error that was waited out.
+  bool has_timeout_;        // One that would interrupt a wait.
   bool is_stop_accepted_ = false;
 
   std::mutex mutex_;  // Guards changes to what follows. It is never held during I/O.

@@ -13,6 +13,8 @@ struct FakeService {
   std::atomic<int> launches{0};
   std::atomic<int> stops{0};
   std::atomic<int> removals{0};
+  std::atomic<int> throttled_follows{0};
+  std::atomic<bool> throttles_launch{false};
   std::atomic<bool> is_reachable{true};
   std::atomic<bool> is_running{true};
   std::counting_semaphore<> is_followed{0};
@@ -24,12 +26,19 @@ class FakeRemoteWork final : public RemoteWork {
   explicit FakeRemoteWork(std::shared_ptr<FakeService> service) : service_(std::move(service)) {}
   ~FakeRemoteWork() override { service_->is_forgotten.release(); }
 
-  Result<std::string> launch(RemoteCall&) override {
+  Result<std::string> launch(RemoteCall& call) override {
+    if (service_->throttles_launch) {
+      cloud::Backoff backoff;
+      backoff.obey({{"Retry-After", "7200"}});
+      const Error error{ErrorCode::RateLimited, "slow down"};
+      if (!call.wait_out(backoff, error)) return fail(error);
+    }
     ++service_->launches;
     return "token";
   }
   Result<std::optional<RemoteExit>> follow(RemoteCall& call) override {
     if (!service_->is_reachable) return fail(ErrorCode::Unavailable, "no route");
+    if (service_->throttled_follows-- > 0) return fail(ErrorCode::RateLimited, "slow down");
     call.begin_output({"password"});
     if (service_->is_running) {
       call.write("a longer first copy");
@@ -128,6 +137,22 @@ TEST_F(RemoteTest, a_service_that_stays_unreachable_makes_the_run_lost) {
   const RunResult result = TestRun(loop_, *executor_, {}).wait();
   EXPECT_TRUE(result.lost);
   EXPECT_EQ(result.error, "fake: no route; the task may still be running");
+}
+
+TEST_F(RemoteTest, a_service_that_throttles_is_not_unreachable) {
+  make(Duration(0), hours(1), milliseconds(1));
+  service_->throttled_follows = 2;
+  service_->is_running = false;
+  EXPECT_TRUE(TestRun(loop_, *executor_, {}).wait().success);
+}
+
+TEST_F(RemoteTest, throttling_is_waited_out_until_the_timeout_or_else_for_an_hour) {
+  service_->throttles_launch = true;
+  make(milliseconds(1));
+  EXPECT_EQ(TestRun(loop_, *executor_, {}).wait().error,
+            "fake: timed out after 1ms before the task started; it was throttled: slow down");
+  make(Duration(0));
+  EXPECT_EQ(TestRun(loop_, *executor_, {}).wait().error, "fake: slow down");
 }
 
 TEST_F(RemoteTest, the_timeout_includes_the_time_before_a_restart) {

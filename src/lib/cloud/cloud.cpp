@@ -94,7 +94,23 @@ std::string CloudSession::show_answer(const CloudRequest& request, std::string b
 }
 
 Result<std::string> CloudSession::fetch(const CloudRequest& request) const {
-  Duration left = query_.time_left();
+  for (Backoff backoff;;) {
+    auto body = fetch_once(request, &backoff);
+    if (body || body.error().code != ErrorCode::RateLimited || !wait_out(&backoff, body.error()))
+      return body;
+  }
+}
+
+bool CloudSession::wait_out(Backoff* backoff, const Error& error) const {
+  if (!query_.wait_out) return false;
+  const Duration since = system_clock().steady();
+  const bool may_repeat = query_.wait_out(*backoff, error);
+  deadline_extension_ += system_clock().steady() - since;
+  return may_repeat;
+}
+
+Result<std::string> CloudSession::fetch_once(const CloudRequest& request, Backoff* backoff) const {
+  Duration left = query_.deadline + deadline_extension_ - system_clock().steady();
   if (left <= Duration(0)) return failed(ErrorCode::Timeout, request.what + ": i/o timeout");
   if (request.is_metadata) left = std::min<Duration>(left, kMetadataTimeout);
   net::FetchOptions options;
@@ -114,8 +130,11 @@ Result<std::string> CloudSession::fetch(const CloudRequest& request) const {
                                            std::to_string(kAnswerLimit) + " bytes");
   }
   if (answer->status != 200) {
-    return failed(ErrorCode::Unavailable, request.what + ": " + std::to_string(answer->status) +
-                                              " " + show_answer(request, std::move(answer->body)));
+    const std::string text = show_answer(request, std::move(answer->body));
+    backoff->obey(answer->headers);
+    return failed(
+        is_throttling(answer->status, text) ? ErrorCode::RateLimited : ErrorCode::Unavailable,
+        request.what + ": " + std::to_string(answer->status) + " " + text);
   }
   return std::move(answer->body);
 }

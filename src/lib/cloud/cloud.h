@@ -51,7 +51,8 @@ class CloudSession {
                       std::initializer_list<const char*> variables = {}) const;
 
   // The body of an answer with status 200. Unavailable for another status, with what the service
-  // says of it (`403 AuthorizationFailed: ...`); TooLarge; Timeout.
+  // says of it (`403 AuthorizationFailed: ...`); TooLarge; Timeout. Throttling is
+  // RateLimited, unless Query::wait_out outlasts it.
   Result<std::string> fetch(const CloudRequest& request) const;
 
   void add_secret(std::string text);
@@ -59,6 +60,8 @@ class CloudSession {
   tl::unexpected<Error> failed(ErrorCode code, const std::string& text) const;
 
  private:
+  Result<std::string> fetch_once(const CloudRequest& request, Backoff* backoff) const;
+  bool wait_out(Backoff* backoff, const Error& error) const;
   std::string without_secrets(std::string text) const;
   std::string show_answer(const CloudRequest& request, std::string body) const;
 
@@ -66,6 +69,7 @@ class CloudSession {
   const Query& query_;
   Environment environment_;
   std::vector<std::string> secrets_;
+  mutable Duration deadline_extension_{0};  // The time spent in Query::wait_out.
 };
 
 // The error, and what to do about it.

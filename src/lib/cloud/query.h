@@ -9,14 +9,20 @@
 #include "lib/base/clock.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
+#include "lib/cloud/throttling.h"
 
 namespace dkron::cloud {
 
 using Parameters = std::map<std::string, std::string, std::less<>>;
 
+// Waits before a throttled request is repeated, or returns false to give up.
+using WaitOut = std::function<bool(Backoff&, const Error&)>;
+
 struct Query {
   Parameters parameters;
   Duration deadline{0};
+  // Its time does not count towards the deadline. If it is not set, throttling fails the task.
+  WaitOut wait_out{};
 
   // Not below zero.
   Duration time_left() const {

@@ -7,6 +7,8 @@
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/docker/docker_image.h"
 #include "extensions/executor/docker/docker_log.h"
+#include "extensions/executor/docker/docker_stop.h"
+#include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
@@ -23,6 +25,7 @@ struct ContainerState {
   std::string id;
   std::optional<RemoteExit> exit;  // Not set while it runs.
   std::vector<std::string> secrets;
+  StoppedContainer stopped;
 };
 
 std::optional<RemoteExit> read_container_exit(const boost::json::object& container) {
@@ -82,7 +85,7 @@ class DockerContainer final : public RemoteWork {
   }
 
   Result<std::optional<RemoteExit>> follow(RemoteCall& call) override {
-    const auto state = inspect(call);
+    auto state = inspect(call);
     if (!state) return fail(state.error());
     if (!state->exit) {
       // A live stream can miss the last lines, so the output is read again after the exit.
@@ -93,11 +96,13 @@ class DockerContainer final : public RemoteWork {
       return std::nullopt;
     }
     if (!state->exit->code) return state->exit;
+    // Before the output, because the engine soon forgets its events.
+    if (!state->exit->was_stopped)
+      DK_TRY(note_outside_stop(engine_, call, state->stopped, &*state->exit));
     const auto copied = copy_output(call, *state);
     if (copied) {
       call.end_output();
-    } else if (copied.error().code == ErrorCode::Unavailable ||
-               copied.error().code == ErrorCode::OutcomeUnknown) {
+    } else if (is_temporary_engine_error(copied.error())) {
       return fail(copied.error());
     } else {
       call.warn(copied.error().message);
@@ -189,7 +194,8 @@ class DockerContainer final : public RemoteWork {
       return fail(ErrorCode::NotFound, "another container has the name " + identity_.name);
     const std::string id(codec::find_text(&*container, "Id"));
     id_ = net::encode_segment(id);
-    ContainerState state{id, read_container_exit(*container), read_container_secrets(config)};
+    ContainerState state{id, read_container_exit(*container), read_container_secrets(config),
+                         read_stopped_container(*container)};
     if (state.exit) {
       state.exit->was_stopped =
           has_sent_stop_ || codec::find_text(&*container, "Name").ends_with(stopping_name());

@@ -16,6 +16,7 @@ constexpr std::size_t kDockerMessageLimitBytes = 1024;
 
 ErrorCode code_of_engine_status(int status) {
   if (status == 404) return ErrorCode::NotFound;
+  if (status == 429) return ErrorCode::RateLimited;
   if (status == 409) return ErrorCode::Conflict;
   return status == 401 || status == 403 ? ErrorCode::Forbidden : ErrorCode::Internal;
 }
@@ -74,6 +75,7 @@ Result<std::string> DockerEngine::send(const RemoteCall& call, const DockerReque
     }
     const std::string_view version = net::find_header(pong->headers, "Api-Version");
     version_ = "/v" + net::encode_segment(version.empty() ? "1.41" : version);
+    is_podman_ = !net::find_header(pong->headers, "Libpod-Api-Version").empty();
   }
   auto response = fetch(call, request);
   if (!response) return fail(std::move(response.error()));
@@ -83,7 +85,7 @@ Result<std::string> DockerEngine::send(const RemoteCall& call, const DockerReque
 Result<net::FetchResult> DockerEngine::fetch(const RemoteCall& call,
                                              const DockerRequest& request) const {
   net::FetchOptions options = connection_;
-  options.url += version_ + request.path;
+  options.url += (request.is_podman_api ? "/v4.0.0" : version_) + request.path;
   options.method = request.method;
   options.headers = request.headers;
   options.headers.emplace_back("Content-Type", "application/json");
@@ -102,6 +104,11 @@ Result<net::FetchResult> DockerEngine::fetch(const RemoteCall& call,
   if (response->status / 100 == 2 || response->status == 304) return response;
   return fail(code_of_engine_status(response->status),
               request.what + ": " + explain_engine_error(*response));
+}
+
+bool is_temporary_engine_error(const Error& error) {
+  return error.code == ErrorCode::Unavailable || error.code == ErrorCode::OutcomeUnknown ||
+         error.code == ErrorCode::RateLimited;
 }
 
 }  // namespace dkron::executor

@@ -102,12 +102,15 @@ TEST(Docker, a_log_that_is_read_again_adds_only_new_output) {
 TEST(Docker, a_stored_login_goes_only_to_its_registry) {
   const char* config = R"({"auths": {"https://index.docker.io/v1/": {"auth": "YTox"},
                                      "example.com:5000": {"auth": "Yjoy"}, "helper.test": {}}})";
-  EXPECT_EQ(find_registry_login(config, "alpine:3.1"), "a:1");
-  EXPECT_EQ(find_registry_login(config, "team/app"), "a:1");
-  EXPECT_EQ(find_registry_login(config, "example.com:5000/app"), "b:2");
-  EXPECT_EQ(find_registry_login(config, "example.com/app"), "");
-  EXPECT_EQ(find_registry_login(config, "helper.test/app"), "");
-  EXPECT_EQ(find_registry_login("[", "app"), "");
+  const auto login = [config](const char* image) {
+    return boost::json::serialize(find_registry_login(config, image));
+  };
+  EXPECT_EQ(login("alpine:3.1"), R"({"username":"a","password":"1"})");
+  EXPECT_EQ(login("team/app"), R"({"username":"a","password":"1"})");
+  EXPECT_EQ(login("example.com:5000/app"), R"({"username":"b","password":"2"})");
+  EXPECT_EQ(login("example.com/app"), "{}");
+  EXPECT_EQ(login("helper.test/app"), "{}");
+  EXPECT_TRUE(find_registry_login("[", "app").empty());
 }
 
 TEST(Docker, an_unsupported_engine_address_is_an_error) {

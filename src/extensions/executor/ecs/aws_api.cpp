@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <functional>
 
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
@@ -21,8 +22,7 @@ namespace {
 constexpr Duration kAwsIdentityLifetime = seconds(240);
 constexpr Duration kAwsLookupLimit = seconds(15);
 constexpr Duration kAwsRequestLimit = seconds(30);
-constexpr Duration kAwsFirstBackoff = milliseconds(200);
-constexpr int kAwsTries = 5;
+constexpr int kAwsTries = 6;
 constexpr std::size_t kAwsMessageLimitBytes = 1024;
 
 struct AwsService {
@@ -37,9 +37,11 @@ AwsService describe_aws_service(AwsCall::Service service) {
   return {"ecs", "AmazonEC2ContainerServiceV20141113.", "AWS_ENDPOINT_URL_ECS"};
 }
 
-Result<AwsIdentities::Identity> look_up_aws_identity(const AwsIdentities::Key& key) {
+Result<AwsIdentities::Identity> look_up_aws_identity(RemoteCall& call,
+                                                     const AwsIdentities::Key& key) {
   const cloud::Query query{.parameters = {{"region", key.region}},
-                           .deadline = system_clock().steady() + kAwsLookupLimit};
+                           .deadline = system_clock().steady() + kAwsLookupLimit,
+                           .wait_out = std::bind_front(&RemoteCall::wait_out, &call)};
   cloud::CloudSession session("cannot log in to AWS", query, cloud::process_environment);
   DK_ASSIGN(const auto region, cloud::find_aws_region(&session));
   auto credentials = cloud::find_aws_credentials(&session, region);
@@ -88,10 +90,10 @@ Error read_aws_refusal(const net::FetchResult& response) {
   const auto is_about = [type](std::string_view word) {
     return type.find(word) != std::string_view::npos;
   };
-  if (response.status >= 500) {
+  if (cloud::is_throttling(response.status, error.message)) {
+    error.code = ErrorCode::RateLimited;
+  } else if (response.status >= 500) {
     error.code = ErrorCode::OutcomeUnknown;
-  } else if (response.status == 429 || is_about("Throttling")) {
-    error.code = ErrorCode::Unavailable;
   } else if (response.status == 403 || is_about("AccessDenied") || is_about("Signature") ||
              is_about("UnrecognizedClient") || is_about("ExpiredToken")) {
     error.code = ErrorCode::Forbidden;
@@ -103,14 +105,14 @@ Error read_aws_refusal(const net::FetchResult& response) {
 
 }  // namespace
 
-Result<AwsIdentities::Identity> AwsIdentities::get(const Key& key) {
+Result<AwsIdentities::Identity> AwsIdentities::get(RemoteCall& call, const Key& key) {
   {
     const std::lock_guard lock(mutex_);
     const Duration now = system_clock().steady();
     std::erase_if(cache_, [now](const auto& entry) { return entry.second.second <= now; });
     if (const auto found = cache_.find(key); found != cache_.end()) return found->second.first;
   }
-  auto identity = look_up_aws_identity(key);
+  auto identity = look_up_aws_identity(call, key);
   if (!identity) return fail(ErrorCode::Unauthenticated, std::move(identity.error().message));
   const std::lock_guard lock(mutex_);
   cache_[key] = {*identity, system_clock().steady() + kAwsIdentityLifetime};
@@ -122,8 +124,9 @@ void AwsIdentities::forget(const Key& key) {
   cache_.erase(key);
 }
 
-Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& aws) {
-  DK_ASSIGN(const auto identity, identities_->get(key_));
+Result<boost::json::object> AwsApi::send(RemoteCall& call, const AwsCall& aws,
+                                         cloud::Backoff* backoff) {
+  DK_ASSIGN(const auto identity, identities_->get(call, key_));
   DK_ASSIGN(auto options, sign_aws_call(aws, identity));
   bool was_sent = false;
   options.on_connected = [&was_sent] { was_sent = true; };
@@ -139,6 +142,7 @@ Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& 
                 aws.action + " failed: the response is not a JSON object");
   }
   const Error error = read_aws_refusal(*response);
+  if (backoff != nullptr) backoff->obey(response->headers);
   if (error.code == ErrorCode::Forbidden) identities_->forget(key_);
   // An error about the signature quotes the request, including the session token.
   const std::string text = process::mask_text(
@@ -148,20 +152,23 @@ Result<boost::json::object> AwsApi::send(const RemoteCall& call, const AwsCall& 
 
 Result<boost::json::object> AwsApi::send_with_retries(RemoteCall& call, const AwsCall& aws) {
   bool may_have_had_effect = false;
-  Duration backoff = kAwsFirstBackoff;
-  for (int tries = 1;; ++tries, backoff *= 2) {
-    auto response = send(call, aws);
+  cloud::Backoff backoff;
+  for (int failures = 0;;) {
+    auto response = send(call, aws, &backoff);
     if (response) return response;
-    if (response.error().code == ErrorCode::OutcomeUnknown) may_have_had_effect = true;
-    if (is_temporary_aws_error(response.error()) && tries < kAwsTries && call.pause(backoff))
+    const Error& error = response.error();
+    if (error.code == ErrorCode::OutcomeUnknown) may_have_had_effect = true;
+    if (error.code == ErrorCode::RateLimited
+            ? call.wait_out(backoff, error)
+            : is_temporary_aws_error(error) && ++failures < kAwsTries && call.pause(backoff.next()))
       continue;
     if (may_have_had_effect) response.error().code = ErrorCode::OutcomeUnknown;
     return response;
   }
 }
 
-Result<std::string> AwsApi::region() {
-  return identities_->get(key_).map([](const auto& identity) { return identity.region; });
+Result<std::string> AwsApi::region(RemoteCall& call) {
+  return identities_->get(call, key_).map([](const auto& identity) { return identity.region; });
 }
 
 bool is_temporary_aws_error(const Error& error) {

@@ -28,7 +28,7 @@ class AwsIdentities {
     friend auto operator<=>(const Key&, const Key&) = default;
   };
 
-  Result<Identity> get(const Key& key);
+  Result<Identity> get(RemoteCall& call, const Key& key);
   void forget(const Key& key);
 
  private:
@@ -50,13 +50,15 @@ class AwsApi {
   AwsApi(std::shared_ptr<AwsIdentities> identities, AwsIdentities::Key key)
       : identities_(std::move(identities)), key_(std::move(key)) {}
 
-  // Throttling and an unreachable service are Unavailable. A request that may have had an effect
-  // is OutcomeUnknown. Refused credentials are Forbidden, and a missing log stream is NotFound.
-  Result<boost::json::object> send(const RemoteCall& call, const AwsCall& aws);
-  // Repeats the request a few times after a temporary error.
+  // Throttling is RateLimited, and an unreachable service is Unavailable. A request that may have
+  // had an effect is OutcomeUnknown. Refused credentials are Forbidden, and a missing log stream is
+  // NotFound. `backoff`, if given, learns how long the service asks to wait.
+  Result<boost::json::object> send(RemoteCall& call, const AwsCall& aws,
+                                   cloud::Backoff* backoff = nullptr);
+  // Waits out throttling, and repeats the request a few times after another temporary error.
   Result<boost::json::object> send_with_retries(RemoteCall& call, const AwsCall& aws);
 
-  Result<std::string> region();
+  Result<std::string> region(RemoteCall& call);
 
  private:
   std::shared_ptr<AwsIdentities> identities_;

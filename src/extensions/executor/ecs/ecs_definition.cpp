@@ -9,15 +9,24 @@
 namespace dkron::executor {
 namespace {
 
-const boost::json::object* first_essential_container(const boost::json::object* definition) {
+std::vector<const boost::json::object*> essential_containers(
+    const boost::json::object* definition) {
+  std::vector<const boost::json::object*> found;
   const boost::json::array* containers = codec::find_array(definition, "containerDefinitions");
-  if (containers == nullptr) return nullptr;
+  if (containers == nullptr) return found;
   for (const boost::json::value& entry : *containers) {
     const boost::json::object* container = entry.if_object();
-    // A log router is essential too, but does not do the task's work.
-    if (container == nullptr || container->contains("firelensConfiguration")) continue;
+    if (container == nullptr) continue;
     const boost::json::value* essential = container->if_contains("essential");
-    if (essential == nullptr || *essential != false) return container;
+    if (essential == nullptr || *essential != false) found.push_back(container);
+  }
+  return found;
+}
+
+const boost::json::object* first_essential_container(const boost::json::object* definition) {
+  for (const boost::json::object* container : essential_containers(definition)) {
+    // A log router is essential too, but does not do the task's work.
+    if (!container->contains("firelensConfiguration")) return container;
   }
   return nullptr;
 }
@@ -43,6 +52,9 @@ Result<WatchedContainer> find_watched_container(const boost::json::object* defin
                            std::string(codec::find_text(options, "awslogs-group")),
                            std::string(codec::find_text(options, "awslogs-region")),
                            std::string(codec::find_text(options, "awslogs-stream-prefix"))};
+  for (const boost::json::object* other : essential_containers(definition)) {
+    if (other != container) watched.depends_on.emplace_back(codec::find_text(other, "name"));
+  }
   if (cloud::is_aws_region(watched.log_region)) return watched;
   return invalid("the task definition has an invalid awslogs-region");
 }

@@ -3,6 +3,7 @@
 
 #include <boost/json/object.hpp>
 #include <string>
+#include <vector>
 
 #include "extensions/executor/ecs/ecs_plan.h"
 
@@ -14,6 +15,8 @@ struct WatchedContainer {
   std::string log_group;  // Empty if it does not use the awslogs driver.
   std::string log_region;
   std::string log_prefix;
+  // The other essential containers. When one of them exits, ECS stops this one.
+  std::vector<std::string> depends_on{};
 };
 
 Result<WatchedContainer> find_watched_container(const boost::json::object* definition,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "lib/base/clock.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
@@ -22,8 +23,12 @@ Result<bool> EcsLog::copy(AwsApi& api, RemoteCall& call) {
     request["logStreamNames"].emplace_array().emplace_back(stream_);
     if (!next_page_.empty()) request["nextToken"] = next_page_;
     const auto page =
-        api.send(call, {AwsCall::Service::Logs, "FilterLogEvents", std::move(request), region_});
+        api.send(call, {AwsCall::Service::Logs, "FilterLogEvents", std::move(request), region_},
+                 &throttling_);
+    if (!page && page.error().code == ErrorCode::RateLimited)
+      allowed_at_ = system_clock().steady() + throttling_.next();
     if (!page) return fail(page.error());
+    throttling_ = cloud::Backoff();
     if (const boost::json::array* events = codec::find_array(&*page, "events")) {
       for (const boost::json::value& event : *events) write_event(event.if_object(), call);
     }
@@ -33,6 +38,10 @@ Result<bool> EcsLog::copy(AwsApi& api, RemoteCall& call) {
     if (next_page_.empty()) return true;
   }
   return false;
+}
+
+Duration EcsLog::time_until_allowed() const {
+  return std::max(allowed_at_ - system_clock().steady(), Duration(0));
 }
 
 void EcsLog::forget_old_events() {

@@ -19,6 +19,8 @@ class EcsLog {
 
   // Writes the events that are new. Returns false if there are more than one call reads.
   Result<bool> copy(AwsApi& api, RemoteCall& call);
+  // After throttling, how long until copy() should be called again.
+  Duration time_until_allowed() const;
 
  private:
   void forget_old_events();
@@ -27,6 +29,8 @@ class EcsLog {
   std::string region_;
   std::string group_;
   std::string stream_;
+  cloud::Backoff throttling_;
+  Duration allowed_at_{0};
   // The next page of the current query, which must be repeated with the same start time.
   std::string next_page_;
   std::int64_t query_start_ms_ = 0;

@@ -9,6 +9,7 @@
 
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/ecs/ecs_definition.h"
+#include "extensions/executor/ecs/ecs_exit.h"
 #include "extensions/executor/ecs/ecs_log.h"
 #include "lib/base/clock.h"
 #include "lib/base/try.h"
@@ -24,8 +25,8 @@ constexpr Duration kTaskVisibilityLimit = seconds(60);
 // The last events can reach CloudWatch Logs after the task has stopped.
 constexpr Duration kLastEventsDelay = seconds(2);
 constexpr Duration kLastEventsLimit = seconds(600);
+constexpr Duration kLastEventsLimitWhenEnding = seconds(30);
 constexpr int kLastEventsFailureLimit = 30;
-constexpr const char* kStopReason = "Stopped by dkron";
 
 const boost::json::value* first_item(const boost::json::object& parent, const char* key) {
   const boost::json::array* list = codec::find_array(&parent, key);
@@ -35,31 +36,6 @@ const boost::json::value* first_item(const boost::json::object& parent, const ch
 const boost::json::object* first_object(const boost::json::object& parent, const char* key) {
   const boost::json::value* item = first_item(parent, key);
   return item == nullptr ? nullptr : item->if_object();
-}
-
-std::string join_reasons(std::string_view first, std::string_view second) {
-  return fmt::format("{}{}{}", first, first.empty() || second.empty() ? "" : ": ", second);
-}
-
-bool has_task_stopped(const boost::json::object& task) {
-  const std::string_view status = codec::find_text(&task, "lastStatus");
-  return status == "STOPPED" || status == "DELETED";
-}
-
-RemoteExit read_task_exit(const boost::json::object& task, const std::string& container_name) {
-  const boost::json::object* container =
-      codec::find_item(&task, "containers", "name", container_name);
-  RemoteExit exit{.was_stopped = codec::find_text(&task, "stoppedReason") == kStopReason};
-  if (const auto code = codec::find_number(container, "exitCode"))
-    exit.code = static_cast<std::int32_t>(std::clamp(*code, -2e9, 2e9));
-  if (const auto at = codec::find_number(&task, "stoppedAt"))
-    exit.at = Instant::from_unix_nanos(static_cast<std::int64_t>(std::clamp(*at, 0.0, 9e9) * 1e9));
-  const bool is_usual =
-      exit.code && codec::find_text(&task, "stopCode") == "EssentialContainerExited";
-  exit.reason = join_reasons(is_usual ? "" : codec::find_text(&task, "stoppedReason"),
-                             codec::find_text(container, "reason"));
-  if (!exit.code) exit.reason = join_reasons("the task stopped without an exit code", exit.reason);
-  return exit;
 }
 
 std::vector<std::string> read_task_secrets(const boost::json::object& task,
@@ -110,20 +86,23 @@ class EcsTask final : public RemoteWork {
       DK_TRY(load_definition(call, arn));
     }
     open_log(call, task);
+    if (!first_to_stop_) first_to_stop_ = find_first_to_stop(task, watched_);
     if (!has_task_stopped(task)) {
       // Errors are reported when the task has stopped, if they last until then.
-      const bool has_more = log_ && !log_->copy(api_, call).value_or(true);
+      const bool has_more = log_ && log_->time_until_allowed() == Duration(0) &&
+                            !log_->copy(api_, call).value_or(true);
       if (!has_more) call.pause(poll_interval_);
       poll_interval_ = std::min(poll_interval_ * 3 / 2, kLongestTaskPoll);
       return std::nullopt;
     }
-    RemoteExit exit = read_task_exit(task, watched_.name);
+    RemoteExit exit = read_task_exit(task, watched_, first_to_stop_);
     if (exit.code || task.contains("startedAt")) finish_output(call);
     if (call.interrupted()) return std::nullopt;
     return exit;
   }
 
   Result<void> stop(RemoteCall& call) override {
+    is_ending_ = true;
     DK_ASSIGN(const auto task, describe(call));
     // A task that is already stopping keeps its own result.
     if (!may_be_running_ || codec::find_text(&task, "desiredStatus") == "STOPPED") return {};
@@ -150,13 +129,13 @@ class EcsTask final : public RemoteWork {
 
   Result<void> send_stop(RemoteCall& call) {
     return send(call, "StopTask",
-                {{"cluster", target_.cluster}, {"task", arn_}, {"reason", kStopReason}})
+                {{"cluster", target_.cluster}, {"task", arn_}, {"reason", kEcsStopReason}})
         .map([](const auto&) {});
   }
 
   Result<void> register_definition(RemoteCall& call, boost::json::object definition) {
     if (!target_.log_group.empty()) {
-      DK_ASSIGN(const auto region, api_.region());
+      DK_ASSIGN(const auto region, api_.region(call));
       add_log_configuration(target_.log_group, region, &definition);
     }
     return take_definition(send(call, "RegisterTaskDefinition", std::move(definition)));
@@ -202,8 +181,7 @@ class EcsTask final : public RemoteWork {
     DK_TRY(arn_.empty() ? search_for_arn(call) : Result<void>());
     boost::json::object request{{"cluster", target_.cluster}};
     request["tasks"].emplace_array().emplace_back(arn_);
-    DK_ASSIGN(const auto response,
-              api_.send(call, {AwsCall::Service::Ecs, "DescribeTasks", request}));
+    DK_ASSIGN(const auto response, send(call, "DescribeTasks", std::move(request)));
     const boost::json::object* task = first_object(response, "tasks");
     if (task == nullptr) return missing();
     may_be_running_ = !has_task_stopped(*task);
@@ -226,14 +204,21 @@ class EcsTask final : public RemoteWork {
 
   void finish_output(RemoteCall& call) {
     if (!log_) return call.warn("there is no output, because the container does not use awslogs");
-    const Duration deadline = system_clock().steady() + kLastEventsLimit;
+    // The exit code is known, so waiting for the output must not make the run lost.
+    const Duration deadline =
+        system_clock().steady() + (is_ending_ ? kLastEventsLimitWhenEnding : kLastEventsLimit);
     Result<bool> is_complete = false;
-    for (int tries = 0; tries < kLastEventsFailureLimit && call.pause(kLastEventsDelay); ++tries) {
-      do {
-        is_complete = log_->copy(api_, call);
-      } while (!is_complete.value_or(true) && system_clock().steady() < deadline);
-      if (is_complete || !is_temporary_aws_error(is_complete.error())) break;
-      if (system_clock().steady() >= deadline) break;
+    Duration wait = kLastEventsDelay;
+    for (int failures = 0; failures < kLastEventsFailureLimit && call.pause(wait);) {
+      is_complete = log_->copy(api_, call);
+      wait = log_->time_until_allowed();
+      if (is_complete.value_or(false)) break;
+      if (!is_complete && is_complete.error().code != ErrorCode::RateLimited) {
+        if (!is_temporary_aws_error(is_complete.error())) break;
+        ++failures;
+        wait = kLastEventsDelay;
+      }
+      if (system_clock().steady() + wait >= deadline) break;
     }
     if (call.interrupted()) return;
     if (is_complete.value_or(false)) return call.end_output();
@@ -250,7 +235,9 @@ class EcsTask final : public RemoteWork {
   std::optional<EcsLog> log_;
   const Duration created_at_ = system_clock().steady();
   Duration poll_interval_ = kFirstTaskPoll;
+  std::optional<std::string> first_to_stop_;
   bool may_be_running_;
+  bool is_ending_ = false;  // By a timeout or cancellation.
 };
 
 }  // namespace

@@ -1,4 +1,6 @@
 // The failures that moto cannot produce. The rest is tested in tests/peers/test_ecs.py.
+#include <gmock/gmock.h>
+
 #include <boost/json.hpp>
 #include <deque>
 
@@ -71,9 +73,18 @@ class EcsTest : public cloud::test::CloudTest {
     respond("DescribeTasks", R"({"tasks": [], "failures": [{"reason": "MISSING"}]})");
     respond("DescribeTasks", R"({"tasks": [{"lastStatus": "STOPPED", )" + fields + "}]}");
   }
-  RunResult run() {
+  void throttle(const std::string& action, const std::string& type, const std::string& message) {
+    respond(action, R"({"__type": ")" + type + R"(", "message": ")" + message + "\"}", 400);
+  }
+  void define(const std::string& containers) {
+    script_->clear();
+    respond("DescribeTaskDefinition",
+            R"({"taskDefinition": {"containerDefinitions": [)" + containers + "]}}");
+  }
+  RunResult run(Config config = {}) {
+    config.emplace("taskdefName", "app");
     const auto executor = ecs_descriptor(loop_).make();
-    TestRun attempt(loop_, *executor, {{"taskdefName", "app"}});
+    TestRun attempt(loop_, *executor, std::move(config));
     RunResult result = attempt.wait();
     output_ = attempt.output();
     return result;
@@ -93,6 +104,57 @@ TEST_F(EcsTest, the_watched_container_decides_the_result) {
   EXPECT_EQ(result.error, "exit status 137: OutOfMemoryError");
   EXPECT_EQ(result.trailer,
             "Warning: there is no output, because the container does not use awslogs");
+}
+
+TEST_F(EcsTest, a_task_that_is_stopped_from_outside_has_failed_whatever_its_exit_code) {
+  for (const std::string code : {"UserInitiated", "SpotInterruption", "TerminationNotice", ""}) {
+    define(R"({"name": "app"})");
+    let_task_stop(R"("stopCode": ")" + code + R"(", "stoppedReason": "why",
+                     "containers": [{"name": "app", "exitCode": 0}])");
+    const RunResult result = run();
+    EXPECT_EQ(result.error, "ecs: the task was stopped while it ran: why") << code;
+    EXPECT_EQ(result.exit_code, std::nullopt);
+  }
+  define(R"({"name": "app"})");
+  let_task_stop(R"("stopCode": "UserInitiated", "containers": [{"name": "app", "exitCode": 143}])");
+  EXPECT_EQ(run({{"success_codes", "0,143"}}).error,
+            "exit status 143: the task was stopped while it ran: UserInitiated");
+}
+
+TEST_F(EcsTest, a_task_that_another_essential_container_ends_has_failed) {
+  const auto error_after = [this](const std::string& first_to_stop, const std::string& db_code) {
+    define(R"({"name": "app"}, {"name": "db"})");
+    if (!first_to_stop.empty()) {
+      respond("DescribeTasks", R"({"tasks": [{"lastStatus": "RUNNING", "containers": [{"name": ")" +
+                                   first_to_stop + R"(", "lastStatus": "STOPPED"},
+          {"name": "app", "lastStatus": "RUNNING"}, {"name": "db", "lastStatus": "RUNNING"}]}]})");
+    }
+    let_task_stop(R"("stopCode": "EssentialContainerExited", "containers": [
+        {"name": "app", "exitCode": 0}, {"name": "db", "exitCode": )" +
+                  db_code + "}]");
+    return run().error;
+  };
+  EXPECT_EQ(error_after("", "143"), "");
+  EXPECT_EQ(error_after("", "1"), "ecs: the essential container db exited with status 1");
+  EXPECT_EQ(error_after("db", "0"), "ecs: the essential container db exited with status 0");
+  EXPECT_EQ(error_after("app", "1"), "");
+}
+
+// There are more refusals than tries for any other error.
+TEST_F(EcsTest, throttling_is_waited_out_in_all_its_forms) {
+  throttle("RunTask", "InvalidParameterException", "subnet: Rate exceeded (ErrorCode: Throttling)");
+  throttle("RunTask", "ClientException", "Too many concurrent attempts to create a new revision");
+  for (int i = 0; i < 4; ++i) throttle("RunTask", "ThrottlingException", "Rate exceeded");
+  throttle("DescribeTasks", "ThrottlingException", "Rate exceeded");
+  let_task_stop(R"("containers": [{"name": "app", "exitCode": 0}])");
+  EXPECT_EQ(run().error, "");
+}
+
+TEST_F(EcsTest, refused_credentials_and_garbage_fail_the_run) {
+  respond("RunTask", R"({"__type": "AccessDeniedException", "Message": "no"})", 400);
+  EXPECT_EQ(run().error, "ecs: RunTask failed: AccessDeniedException: no");
+  define("5");
+  EXPECT_EQ(run().error, "ecs: the task definition has no essential container");
 }
 
 TEST_F(EcsTest, a_task_without_an_exit_code_fails_with_the_reason) {

@@ -21,7 +21,7 @@ ErrorCode code_of_kube_status(int status, std::string_view reason) {
     case 404: return ErrorCode::NotFound;
     // Concurrent requests can also conflict over a resource quota.
     case 409: return reason == "AlreadyExists" ? ErrorCode::Conflict : ErrorCode::Overloaded;
-    case 429: return ErrorCode::Overloaded;
+    case 429: return ErrorCode::RateLimited;
     default: return status >= 500 ? ErrorCode::OutcomeUnknown : ErrorCode::InvalidArgument;
   }
 }
@@ -29,7 +29,7 @@ ErrorCode code_of_kube_status(int status, std::string_view reason) {
 }  // namespace
 
 Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& request,
-                                 const std::atomic<bool>& canceled) {
+                                 const std::atomic<bool>& canceled, cloud::Backoff* backoff) {
   auto access = load_kube_access(target.context);
   if (!access) return fail(access.error());
   net::FetchOptions& options = access->options;
@@ -70,12 +70,17 @@ Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& re
     if (request.wants_unfinished_line && !line.empty()) request.on_line(line);
     return std::move(response->body);
   }
+  backoff->obey(response->headers);
   const auto status = codec::parse_object(response->body);
   const std::string_view message = codec::find_text(status ? &*status : nullptr, "message");
   const std::string_view reason = codec::find_text(status ? &*status : nullptr, "reason");
   return fail(code_of_kube_status(response->status, reason),
               fmt::format("{}: status {}{}{}", request.what, response->status,
                           message.empty() ? "" : ": ", message.substr(0, kKubeMessageLimitBytes)));
+}
+
+bool is_temporary_kube_error(const Error& error) {
+  return error.code == ErrorCode::Overloaded || error.code == ErrorCode::OutcomeUnknown;
 }
 
 }  // namespace dkron::executor

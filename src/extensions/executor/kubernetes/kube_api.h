@@ -8,6 +8,7 @@
 
 #include "lib/base/error.h"
 #include "lib/base/time.h"
+#include "lib/cloud/throttling.h"
 
 namespace dkron::executor {
 
@@ -31,10 +32,13 @@ struct KubeRequest {
   bool wants_unfinished_line = false;  // The last one, if the response is complete.
 };
 
-// Status 404 is NotFound, 403 is Forbidden, and an object that exists is a Conflict. A refusal that
-// may pass, such as 429, is Overloaded. A request that may have had an effect is OutcomeUnknown,
-// and one that was not sent is Unavailable.
+// Status 404 is NotFound, 403 is Forbidden, 429 is RateLimited, and an object that exists is a
+// Conflict. Another refusal that may pass is Overloaded. A request that may have had an effect is
+// OutcomeUnknown, and one that was not sent is Unavailable. `backoff` learns how long the server
+// asks to wait.
 Result<std::string> send_to_kube(const KubeTarget& target, const KubeRequest& request,
-                                 const std::atomic<bool>& canceled);
+                                 const std::atomic<bool>& canceled, cloud::Backoff* backoff);
+
+bool is_temporary_kube_error(const Error& error);
 
 }  // namespace dkron::executor

@@ -32,12 +32,14 @@ std::vector<Setting> kube_settings() {
        "serviceAccountName service_account"},
       {"template", "Pod template", MultilineText, Rare,
        "A pod template as JSON, with spec and optionally metadata. The other settings apply to its "
-       "first container, which also provides the result.",
+       "first container. Every container must succeed.",
        "", false, "podTemplate pod_template"},
       {"context", "Context", Text, Rare,
        "A context of the node's kubeconfig, instead of its current one."},
       {"start_timeout", "Time limit for starting", Duration, Rare,
-       "How long the pod may wait to be scheduled and started. 0 means no limit.", "5m"},
+       "How long the pod may wait for a container to start while none is working. 0 means no "
+       "limit.",
+       "5m"},
       {"kill_grace", "Grace period", Duration, Rare, "The pod's termination grace period.", "10s"},
   };
 }

@@ -1,5 +1,6 @@
 // The failures that a real API server cannot be made to produce. The rest is tested in
 // tests/peers/test_kubernetes.py.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include <boost/json.hpp>
@@ -14,39 +15,11 @@
 #include "extensions/executor/container_settings.h"
 #include "extensions/executor/containers.h"
 #include "extensions/executor/kubernetes/kube_access.h"
-#include "extensions/executor/kubernetes/pod_state.h"
+#include "lib/base/clock.h"
 #include "lib/cloud/cloud_test_support.h"
 
 namespace dkron::executor {
 namespace {
-
-PodState pod_from_json(const std::string& text) {
-  const boost::json::value pod = boost::json::parse(text);
-  return read_pod_state(pod.if_object());
-}
-
-TEST(KubePod, a_pod_that_is_evicted_while_it_runs_has_not_succeeded) {
-  const auto exit_at = [](const std::string& time) {
-    return pod_from_json(R"({"metadata": {"annotations": {"dkron.io/container": "job"},
-        "deletionTimestamp": "2026-01-01T00:00:30Z", "deletionGracePeriodSeconds": 10},
-        "status": {"conditions": [{"type": "DisruptionTarget", "reason": "Preemption"}],
-        "containerStatuses": [{"name": "job", "state": {"terminated": {"exitCode": 0,
-        "finishedAt": ")" +
-                         time + R"("}}}]}})")
-        .exit.value_or(RemoteExit{});
-  };
-  EXPECT_EQ(exit_at("2026-01-01T00:00:19Z").code, 0);
-  EXPECT_EQ(exit_at("2026-01-01T00:00:20Z").code, std::nullopt);
-  EXPECT_EQ(exit_at("2026-01-01T00:00:20Z").reason, "the pod was deleted while it ran: Preemption");
-}
-
-TEST(KubePod, a_failed_init_container_is_named) {
-  const PodState pod = pod_from_json(R"({"status": {"phase": "Failed", "initContainerStatuses": [
-      {"name": "a", "state": {"terminated": {"exitCode": 0}}},
-      {"name": "b", "state": {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}}]}})");
-  EXPECT_EQ(pod.exit.value_or(RemoteExit{}).reason,
-            "the init container b exited with status 137: OOMKilled");
-}
 
 TEST(KubeSettings, a_wrong_setting_is_named) {
   net::Loop loop;
@@ -70,6 +43,8 @@ TEST(KubeSettings, a_wrong_setting_is_named) {
 
 class KubeTest : public cloud::test::CloudTest {
  protected:
+  static constexpr const char* kLogRoute = "GET /api/v1/namespaces/ns/pods/pod/log";
+
   KubeTest() {
     ::setenv("KUBECONFIG", kubeconfig_.c_str(), 1);
     write_kubeconfig("token: a");
@@ -83,6 +58,7 @@ class KubeTest : public cloud::test::CloudTest {
     };
     on("GET /api/v1/namespaces/ns/pods", follow_script);
     on("POST /apis/batch/v1/namespaces/ns/jobs", follow_script);
+    on(kLogRoute, log_of_container);
   }
 
   void write_kubeconfig(const std::string& user, const std::string& name_space = "ns") {
@@ -99,25 +75,187 @@ class KubeTest : public cloud::test::CloudTest {
   void list_pods(const std::string& items) {
     respond("GET", R"({"metadata": {"resourceVersion": "1"}, "items": [)" + items + "]}");
   }
-  static std::string evicted_pod() {
+  static net::Response log_of_container(const net::Request& request) {
+    return says(200, "2026-01-01T00:00:00Z from " + request.find_query("container")->value + "\n");
+  }
+  static std::string id() {
     RunContext context;
     context.job_name = "job";
     context.node_name = "node";
     context.group = 7;
-    return R"({"metadata": {"name": "pod", "labels": {"dkron.io/attempt-id": ")" +
-           attempt_id(context) + R"("}}, "status": {"phase": "Failed", "reason": "Evicted"}})";
+    return attempt_id(context);
+  }
+  // Each argument is a list of JSON fields. The main container is "a".
+  static std::string pod(const std::string& status,
+                         const std::string& spec = R"("containers": [{"name": "a"}])",
+                         const std::string& metadata = R"("uid": "1")") {
+    return R"({"metadata": {"name": "pod", "resourceVersion": "2", "labels": {"dkron.io/attempt-id": ")" +
+           id() + R"("}, "annotations": {"dkron.io/container": "a"}, )" + metadata +
+           R"(}, "spec": {)" + spec + R"(}, "status": {)" + status + "}}";
+  }
+  static std::string evicted_pod() { return pod(R"("phase": "Failed", "reason": "Evicted")"); }
+  static std::string running(const std::string& name) {
+    return R"({"name": ")" + name + R"(", "state": {"running": {}}})";
+  }
+  static std::string ended(const std::string& name, int code, const std::string& reason = "Error") {
+    return fmt::format(R"({{"name": "{}", "state": {{"terminated": {{"exitCode": {}, )"
+                       R"("reason": "{}", "finishedAt": "2026-01-01T00:00:20Z"}}}}}})",
+                       name, code, reason);
+  }
+  static std::string phase(const std::string& name, const std::string& containers,
+                           const std::string& init_containers = "") {
+    return R"("phase": ")" + name + R"(", "containerStatuses": [)" + containers +
+           R"(], "initContainerStatuses": [)" + init_containers + "]";
+  }
+  static std::string disruption(const std::string& reason) {
+    return R"(, "conditions": [{"type": "DisruptionTarget", "status": "True", "reason": ")" +
+           reason + R"("}])";
+  }
+  // The watch reports `next` once logs have been requested this often.
+  void change_after_reads(int reads, const std::string& next,
+                          const std::string& type = "MODIFIED") {
+    const std::string event = R"({"type": ")" + type + R"(", "object": )" + next + "}\n";
+    on(kLogRoute, [reads, event, script = script_](const net::Request& request) mutable {
+      if (--reads == 0) (*script)["WATCH"].emplace_back(200, event);
+      return log_of_container(request);
+    });
+  }
+  RunResult run(Config config = {}) {
+    config.emplace("image", "app");
+    const auto executor = kubernetes_descriptor(loop_).make();
+    TestRun attempt(loop_, *executor, std::move(config));
+    RunResult result = attempt.wait();
+    output_ = attempt.output();
+    return result;
   }
   std::string error_of_run(const std::string& start_timeout = "1m") {
-    const auto executor = kubernetes_descriptor(loop_).make();
-    TestRun attempt(loop_, *executor, {{"image", "app"}, {"start_timeout", start_timeout}});
-    return attempt.wait().error;
+    return run({{"start_timeout", start_timeout}}).error;
+  }
+  RunResult run_with(const std::string& only_pod, Config config = {}) {
+    on("GET /api/v1/namespaces/ns/pods", [only_pod](const net::Request& request) {
+      if (request.find_query("watch") != nullptr) return says(200, "");
+      return says(200, R"({"metadata": {"resourceVersion": "1"}, "items": [)" + only_pod + "]}");
+    });
+    return run(std::move(config));
+  }
+  void refuse_pod(const std::string& message) {
+    on("GET /api/v1/namespaces/ns/events", R"({"items": [{"message": ")" + message + R"("}]})");
   }
 
   using Script = std::map<std::string, std::deque<std::pair<int, std::string>>>;
   std::shared_ptr<Script> script_ = std::make_shared<Script>();
   const Path kubeconfig_ = directory_.path() / "kubeconfig";
   net::Loop loop_;
+  std::string output_;
 };
+
+TEST_F(KubeTest, a_pod_that_the_kubelet_stops_has_failed_whatever_its_exit_code) {
+  const std::string stopped = disruption("TerminationByKubelet");
+  EXPECT_EQ(run_with(pod(phase("Failed", ended("a", 0)) + stopped)).error,
+            "kubernetes: TerminationByKubelet");
+  EXPECT_EQ(output_, "from a\n");
+  EXPECT_FALSE(run_with(pod(phase("Succeeded", ended("a", 0)) + stopped)).success);
+  EXPECT_EQ(run_with(pod(phase("Failed", ended("a", 0)))).error, "kubernetes: the pod failed");
+  const Config lenient = {{"success_codes", "0,143"}};
+  EXPECT_TRUE(run_with(pod(phase("Failed", ended("a", 143))), lenient).success);
+  EXPECT_EQ(
+      run_with(pod(phase("Failed", ended("a", 143)) + R"(, "reason": "Evicted")"), lenient).error,
+      "exit status 143: Evicted");
+}
+
+TEST_F(KubeTest, a_pod_that_is_deleted_before_its_end_has_failed) {
+  const auto deleted_at = [](const std::string& second) {
+    return pod(phase("Succeeded", ended("a", 0)) + disruption("Preemption"),
+               R"("containers": [{"name": "a"}])",
+               R"("deletionGracePeriodSeconds": 10, "deletionTimestamp": "2026-01-01T00:00:)" +
+                   second + "Z\"");
+  };
+  EXPECT_TRUE(run_with(deleted_at("31")).success);
+  EXPECT_EQ(run_with(deleted_at("30")).error,
+            "kubernetes: the pod was deleted while it ran: Preemption");
+  // The kubelet's clock is slow, but the Job controller knows better.
+  on("GET /apis/batch/v1/namespaces/ns/jobs/dkron-job-" + id(),
+     R"({"status": {"conditions": [{"type": "Failed", "status": "True", "message": "limit"}]}})");
+  EXPECT_EQ(run_with(deleted_at("31")).error,
+            "kubernetes: the pod was deleted, and the Job failed: limit");
+}
+
+TEST_F(KubeTest, a_pod_whose_machine_disappears_is_lost) {
+  const RunResult result =
+      run_with(pod(phase("Failed", running("a")) + disruption("DeletionByPodGC")));
+  EXPECT_EQ(result.error,
+            "kubernetes: the pod's machine disappeared while it ran, so its exit status is "
+            "unknown: DeletionByPodGC");
+  EXPECT_TRUE(result.lost);
+}
+
+TEST_F(KubeTest, a_pod_that_is_deleted_by_force_is_lost_and_keeps_its_output) {
+  list_pods(pod(phase("Running", running("a"))));
+  change_after_reads(1, pod(phase("Running", running("a"))), "DELETED");
+  EXPECT_TRUE(run().lost);
+  EXPECT_EQ(output_, "from a\n");
+}
+
+TEST_F(KubeTest, every_container_runs_to_its_end_and_counts) {
+  const std::string spec = R"("containers": [{"name": "a"}, {"name": "b"}])";
+  list_pods(pod(phase("Running", ended("a", 0) + "," + running("b")), spec));
+  change_after_reads(2, pod(phase("Failed", ended("a", 0) + "," + ended("b", 4)), spec));
+  const RunResult result = run({{"success_codes", "0,4"}});
+  EXPECT_EQ(result.error, "exit status 4: the container b exited with status 4");
+  EXPECT_EQ(output_, "==> a <==\nfrom a\n==> b <==\nfrom b\n");
+}
+
+TEST_F(KubeTest, a_working_init_container_outlasts_the_start_timeout) {
+  const std::string spec = R"("containers": [{"name": "a"}], "initContainers": [{"name": "dump"}])";
+  list_pods(pod(phase("Pending", "", running("dump")), spec));
+  change_after_reads(2, pod(phase("Succeeded", ended("a", 0), ended("dump", 0)), spec));
+  EXPECT_EQ(error_of_run("1ms"), "");
+  EXPECT_EQ(output_, "==> dump <==\nfrom dump\n==> a <==\nfrom a\n");
+}
+
+TEST_F(KubeTest, a_sidecar_is_neither_work_nor_part_of_the_result) {
+  const std::string spec = R"("containers": [{"name": "a"}], )"
+                           R"("initContainers": [{"name": "proxy", "restartPolicy": "Always"}])";
+  EXPECT_TRUE(run_with(pod(phase("Succeeded", ended("a", 0), ended("proxy", 137)), spec)).success);
+  EXPECT_EQ(
+      run_with(pod(phase("Pending", "", running("proxy")), spec), {{"start_timeout", "1ms"}}).error,
+      "kubernetes: the pod did not start within 1ms");
+  EXPECT_EQ(output_, "==> proxy <==\nfrom proxy\n");
+}
+
+TEST_F(KubeTest, a_failed_init_container_is_named_and_its_output_kept) {
+  const std::string spec = R"("containers": [{"name": "a"}], "initContainers": [{"name": "b"}])";
+  EXPECT_EQ(run_with(pod(phase("Failed", "", ended("b", 137, "OOMKilled")), spec)).error,
+            "kubernetes: the init container b exited with status 137: OOMKilled");
+  EXPECT_EQ(output_, "==> b <==\nfrom b\n");
+}
+
+TEST_F(KubeTest, a_rejected_pod_is_reported_at_once_but_a_full_quota_is_waited_for) {
+  list_pods("");
+  refuse_pod("pods is forbidden: violates PodSecurity");
+  EXPECT_EQ(error_of_run("1h"),
+            "kubernetes: the pod was rejected: pods is forbidden: violates PodSecurity");
+  refuse_pod("pods is forbidden: exceeded quota");
+  EXPECT_EQ(error_of_run("1ms"),
+            "kubernetes: no pod was created within 1ms: pods is forbidden: exceeded quota");
+  on("GET /api/v1/namespaces/ns/events", "", 403);
+  EXPECT_THAT(error_of_run("1ms"), testing::EndsWith("cannot list the Job's events: status 403"));
+}
+
+TEST_F(KubeTest, throttling_is_waited_out_for_as_long_as_the_server_asks) {
+  on("POST /apis/batch/v1/namespaces/ns/jobs", [tries = 0](const net::Request&) mutable {
+    net::Response response = says(++tries == 1 ? 429 : 201, "{}");
+    response.headers.emplace_back("Retry-After", "1");
+    return response;
+  });
+  on(kLogRoute, [tries = 0](const net::Request& request) mutable {
+    return ++tries == 1 ? says(429, "") : log_of_container(request);
+  });
+  const Duration since = system_clock().steady();
+  EXPECT_EQ(run_with(pod(phase("Succeeded", ended("a", 0))), {{"start_timeout", "1ms"}}).error, "");
+  EXPECT_GE(system_clock().steady() - since, seconds(1));
+  EXPECT_EQ(output_, "from a\n");
+}
 
 TEST_F(KubeTest, an_expired_or_throttled_watch_leads_to_a_new_list) {
   list_pods("");

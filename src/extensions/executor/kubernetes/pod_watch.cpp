@@ -11,8 +11,6 @@ namespace dkron::executor {
 namespace {
 
 constexpr int kPodPageLimit = 200;
-constexpr Duration kFirstWatchBackoff = milliseconds(100);
-constexpr Duration kLongestWatchBackoff = seconds(5);
 
 std::string_view kube_metadata(const boost::json::object* object, std::string_view key) {
   return codec::find_text(codec::find_object(object, "metadata"), key);
@@ -26,19 +24,20 @@ void PodWatch::run() {
     target_.context = access->context;
     if (target_.name_space.empty()) target_.name_space = access->default_namespace;
   }
-  for (Duration backoff = kFirstWatchBackoff;;) {
+  for (;;) {
     const bool must_list = resource_version_.empty();
     const Result<void> outcome = must_list ? list() : watch();
     std::unique_lock lock(mutex_);
     health_ = outcome;
     if (!outcome) {
       resource_version_.clear();
-      if (outcome.error().code != ErrorCode::Forbidden)
+      if (outcome.error().code != ErrorCode::Forbidden &&
+          outcome.error().code != ErrorCode::RateLimited)
         health_.error().code = ErrorCode::Unavailable;
     }
-    backoff = outcome ? kFirstWatchBackoff : std::min(2 * backoff, kLongestWatchBackoff);
+    if (outcome && !must_list) backoff_ = cloud::Backoff(kLongestWatchBackoff);
     if (!outcome || !must_list)
-      has_stopped_.wait_for(lock, backoff, [this] { return is_stopped_.load(); });
+      has_stopped_.wait_for(lock, backoff_.next(), [this] { return is_stopped_.load(); });
     if (subscribers_.empty()) is_stopped_ = true;
     if (is_stopped_) return;
   }
@@ -90,8 +89,8 @@ Result<void> PodWatch::list() {
   for (int pages = 0; pages < kPodPageLimit; ++pages) {
     const std::string path =
         pods_path().append("&limit=250&continue=").append(net::encode_query(next));
-    const auto body =
-        send_to_kube(target(), {"cannot list pods", "GET", "/api/v1", path}, is_stopped_);
+    const auto body = send_to_kube(target(), {"cannot list pods", "GET", "/api/v1", path},
+                                   is_stopped_, &backoff_);
     if (!body) return fail(body.error());
     const auto page = codec::parse_object(*body);
     const boost::json::array* items = codec::find_array(page ? &*page : nullptr, "items");
@@ -138,7 +137,7 @@ Result<void> PodWatch::watch() {
     update(std::move(pod));
     return true;
   };
-  const auto ended = send_to_kube(target(), request, is_stopped_);
+  const auto ended = send_to_kube(target(), request, is_stopped_, &backoff_);
   return ended || resource_version_.empty() ? Result<void>() : fail(ended.error());
 }
 
@@ -147,6 +146,7 @@ void PodWatch::update(PodState pod) {
   const std::string id = pod.attempt_id;
   const auto known = pods_.find(id);
   if (known != pods_.end() && known->second.name != pod.name) return;  // Only the first pod counts.
+  if (known != pods_.end()) continue_pod_state(known->second, &pod);
   if (pod.is_deleted && !subscribers_.contains(id)) {
     pods_.erase(id);
   } else {

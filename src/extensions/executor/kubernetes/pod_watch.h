@@ -35,17 +35,21 @@ class PodWatch {
   KubeTarget target();
 
   // Nothing if the attempt has no pod. Fails while the knowledge may be stale: with Canceled before
-  // the first response, and otherwise with Forbidden or Unavailable.
+  // the first response, and otherwise with Forbidden, RateLimited or Unavailable.
   Result<std::optional<PodState>> find(const std::string& attempt_id);
 
  private:
+  static constexpr Duration kLongestWatchBackoff = seconds(5);
+
   Result<void> list();
   Result<void> watch();
   void update(PodState pod);
   std::string pods_path() const;
 
   const std::string node_id_;
-  std::string resource_version_;  // Only for run(). Empty when the pods must be listed.
+  // Only for run().
+  std::string resource_version_;  // Empty when the pods must be listed.
+  cloud::Backoff backoff_{kLongestWatchBackoff};
 
   std::atomic<bool> is_stopped_{false};
   std::mutex mutex_;

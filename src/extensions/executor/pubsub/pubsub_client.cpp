@@ -8,8 +8,8 @@
 
 #include "extensions/executor/broker_settings.h"
 #include "extensions/executor/pubsub/pubsub_endpoint.h"
-#include "lib/base/random.h"
 #include "lib/base/text/go_text.h"
+#include "lib/cloud/throttling.h"
 #include "lib/codec/json_fields.h"
 #include "lib/net/http/http_session.h"
 #include "lib/process/masker.h"
@@ -17,16 +17,15 @@
 namespace dkron::executor {
 namespace {
 
-constexpr milliseconds kPubSubFirstBackoff{100};
+constexpr milliseconds kPubSubShortestRequest{100};
 constexpr milliseconds kPubSubLongestBackoff{5'000};
 constexpr std::size_t kPubSubResponseLimitBytes = std::size_t{64} * 1024;
 constexpr std::size_t kPubSubShownBytes = 300;  // Of a response, in an error.
 
-// Waits for `backoff` and up to half as long again. False if no time is left for another request.
-bool wait_before_retry(BlockingCall& call, milliseconds backoff) {
-  const auto jitter = system_random().below(static_cast<std::uint64_t>(backoff.count()) / 2);
-  const milliseconds wait = backoff + milliseconds(static_cast<std::int64_t>(jitter));
-  if (call.remaining() < wait + kPubSubFirstBackoff) return false;
+// False if no time is left for another request.
+bool wait_before_retry(BlockingCall& call, cloud::Backoff& backoff) {
+  const auto wait = std::chrono::ceil<milliseconds>(backoff.next());
+  if (call.remaining() < wait + kPubSubShortestRequest) return false;
   call.wait_for(wait);
   return !call.is_abandoned();
 }
@@ -83,7 +82,10 @@ class PubSubClient final : public BlockingConnection {
   Result<void> renew_token(BlockingCall& call, const std::string& error_prefix) {
     enter(call, "getting an access token");
     auto access =
-        settings_.tokens->renew(settings_.credentials_file, error_prefix, call.remaining());
+        settings_.tokens->renew(settings_.credentials_file, error_prefix, call.remaining(),
+                                [&call](cloud::Backoff& backoff, const Error&) {
+                                  return wait_before_retry(call, backoff);
+                                });
     if (!access) return fail(access.error());
     access_ = std::move(*access);
     is_token_reused_ = false;
@@ -91,7 +93,7 @@ class PubSubClient final : public BlockingConnection {
   }
 
   Result<std::string> publish_with_retries(BlockingCall& call, const PubSubMessage& message) {
-    for (milliseconds backoff = kPubSubFirstBackoff;;) {
+    for (cloud::Backoff backoff(kPubSubLongestBackoff);;) {
       const auto response = post(call, message);
       if (!response) return fail(response.error());
       const int status = response->status;
@@ -104,9 +106,9 @@ class PubSubClient final : public BlockingConnection {
       }
       if (status >= 500) may_be_published_ = true;
       enter(call, "waiting to retry");
+      backoff.obey(response->headers);
       if ((status != 429 && status < 500) || !wait_before_retry(call, backoff))
         return fail(ErrorCode::Unavailable, describe_refusal(*response));
-      backoff = std::min(2 * backoff, kPubSubLongestBackoff);
     }
   }
 

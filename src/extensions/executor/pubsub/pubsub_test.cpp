@@ -1,9 +1,11 @@
-// The settings and the choice of the endpoint. Nothing here sends a request.
+// The settings, the choice of the endpoint, and failures. test_pubsub.py tests the credentials.
 #include <gmock/gmock.h>
 
+#include "extensions/executor/blocking_test_support.h"
 #include "extensions/executor/brokers.h"
 #include "extensions/executor/pubsub/pubsub_endpoint.h"
 #include "extensions/executor/pubsub/pubsub_message.h"
+#include "lib/cloud/cloud_test_support.h"
 #include "lib/net/loop.h"
 
 namespace dkron::executor {
@@ -134,6 +136,46 @@ TEST_F(PubSubTest, the_environment_of_the_node_can_name_another_endpoint) {
   EXPECT_EQ(endpoint("pubsub.googleapis.com", variables), "http://localhost:8085");
   variables["PUBSUB_EMULATOR_HOST"] = "localhost/v1";
   EXPECT_THAT(endpoint("", variables), testing::StartsWith("PUBSUB_EMULATOR_HOST: use"));
+}
+
+class PubSubRunTest : public cloud::test::CloudTest {
+ protected:
+  static constexpr const char* kRoute = "POST /v1/projects/p/topics/jobs:publish";
+
+  std::string error_of_run(const std::string& endpoint) {
+    const auto executor = pubsub_descriptor(loop_).make();
+    const Config config = {
+        {"project", "p"}, {"topic", "jobs"}, {"data", "aGk="}, {"endpoint", endpoint}};
+    return TestRun(loop_, *executor, config).wait().error;
+  }
+
+  net::Loop loop_;
+};
+
+TEST_F(PubSubRunTest, throttling_is_waited_out_for_as_long_as_the_server_asks) {
+  on(kRoute, [tries = 0](const net::Request&) mutable {
+    net::Response response = says(++tries == 2 ? 200 : 429, R"({"messageIds": ["1"]})");
+    response.headers.emplace_back("Retry-After", tries == 1 ? "1" : "3600");
+    return response;
+  });
+  const Duration since = system_clock().steady();
+  EXPECT_EQ(error_of_run(url_), "");
+  EXPECT_GE(system_clock().steady() - since, seconds(1));
+  // This wait is longer than the timeout.
+  EXPECT_THAT(error_of_run(url_), testing::HasSubstr(": 429 "));
+  EXPECT_EQ(requests().size(), 3U);
+}
+
+TEST_F(PubSubRunTest, refusals_garbage_and_broken_connections_fail_the_run) {
+  on(kRoute, R"({"error": {"status": "NOT_FOUND", "message": "no topic"}})", 404);
+  EXPECT_THAT(error_of_run(url_), testing::EndsWith("404 NOT_FOUND: no topic"));
+  on(kRoute, "[");
+  EXPECT_THAT(error_of_run(url_), testing::EndsWith("may have been published"));
+  const ScriptedPeer closing({ScriptedPeer::Step{"messages", ""}});
+  EXPECT_THAT(error_of_run("http://" + closing.address()),
+              testing::EndsWith("may have been published"));
+  const net::test::ReservedPort absent;
+  EXPECT_THAT(error_of_run("http://" + absent.address()), testing::EndsWith("connection refused"));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "extensions/executor/pubsub/pubsub_tokens.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace dkron::executor {
 namespace {
@@ -29,11 +30,12 @@ std::optional<cloud::GoogleAccess> PubSubTokens::find(const std::string& file) {
 
 Result<cloud::GoogleAccess> PubSubTokens::renew(const std::string& file,
                                                 const std::string& error_prefix,
-                                                Duration time_limit) {
+                                                Duration time_limit, cloud::WaitOut wait_out) {
   const Duration requested_at = system_clock().steady();
   cloud::Query query;
   query.parameters["credentials_file"] = file;
   query.deadline = requested_at + std::min(time_limit, kPubSubTokenRequestLimit);
+  query.wait_out = std::move(wait_out);
   cloud::CloudSession session(error_prefix, query, cloud::process_environment);
   auto access = cloud::find_google_access(&session, kPubSubNeeds);
   const std::lock_guard lock(mutex_);

@@ -19,7 +19,7 @@ class PubSubTokens {
   std::optional<cloud::GoogleAccess> find(const std::string& file);
   // Requests a new token, which replaces the cached one. Blocks.
   Result<cloud::GoogleAccess> renew(const std::string& file, const std::string& error_prefix,
-                                    Duration time_limit);
+                                    Duration time_limit, cloud::WaitOut wait_out);
 
  private:
   struct Entry {
