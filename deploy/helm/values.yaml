@@ -24,6 +24,11 @@ jobSecrets:
   enabled: true
   existingSecret: ""  # Key: key.
 
+# An image whose directory `path` holds executor and processor plugins. It needs /bin/sh and cp.
+plugins:
+  image: ""
+  path: /plugins
+
 server:
   replicas: 3  # 1, 3 or 5.
   antiAffinity: required  # required, preferred or none.
@@ -36,6 +41,9 @@ server:
   # Settings of dkron. They are stored in a ConfigMap, so pass credentials through env.
   config:
     executors-allow: [http]  # A shell job on a server could read the keys.
+  # The contents of dkron-processor-NAME.yml, by NAME. Write a credential as ${VARIABLE}, and set that in env.
+  processors: {}
+  processorSecret: ""  # Or a Secret whose keys are such files.
   drainSeconds: 30
   resources:
     requests: {cpu: 100m, memory: 256Mi}

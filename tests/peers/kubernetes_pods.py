@@ -106,7 +106,7 @@ class Pod(Server):
         def expand(text):
             return re.sub(r"\$\((\w+)\)", lambda match: variables.get(match[1], match[0]), text)
 
-        for entry in container["env"]:
+        for entry in container.get("env", []):
             source = entry.get("valueFrom", {})
             if "fieldRef" in source:
                 value = self.fields[source["fieldRef"]["fieldPath"]]
@@ -121,6 +121,8 @@ class Pod(Server):
             target = "." + mount["mountPath"]
             lines += [["mkdir", "-p", target], ["mount", "--bind", "-o", "ro" if mount.get("readOnly") else "rw",
                                                 str(self.volumes[mount["name"]]), target]]
+        if container["image"] in self.kubelet.images:
+            lines += [["cp", "-R", f"{self.kubelet.images[container['image']]}/.", "."]]
         user = self.spec["securityContext"]
         lines += [["mount", "-o", "remount,ro", "."],
                   ["exec", "chroot", f"--userspec={user['runAsUser']}:{user['runAsGroup']}",
@@ -153,7 +155,8 @@ class Pod(Server):
         if "downwardAPI" in source:
             return {item["path"]: self.fields[item["fieldRef"]["fieldPath"]] for item in source["downwardAPI"]["items"]}
         if "secret" in source:
-            data, items = self.kubelet.secret(source["secret"]["secretName"]), source["secret"].get("items")
+            secret = source["secret"]  # A projected volume calls its name `name`.
+            data, items = self.kubelet.secret(secret.get("secretName") or secret["name"]), secret.get("items")
         elif "configMap" in source:
             data = self.kubelet.get("configmaps/" + source["configMap"]["name"])["data"]
             items = source["configMap"].get("items")
@@ -170,6 +173,7 @@ class Kubelet:
         self.cluster = cluster
         self.namespace = namespace
         self.pods = {}  # By name.
+        self.images = {}  # By name, a directory with further files for the root.
         self.pending = set()  # Names of pods that are not started.
         cluster.request("POST", "/api/v1/nodes", {"metadata": {"name": NODE}})
 

@@ -32,6 +32,8 @@ class Values(unittest.TestCase):
                                ("server.replica=3", "'replica' not allowed"),
                                ("tls.enabled=false", "auth needs tls and gossipEncryption"),
                                ("agent.config.data-dir=/data", "agent.config cannot set data-dir"),
+                               ("server.processors.mail.ops.host=h", "'mail'"),
+                               ("plugins.image=own,agent.config.plugin-dir=/p", "agent.config cannot set plugin-dir"),
                                ("ingress.enabled=true", "ingress.host is empty"),
                                ("serviceMonitor.enabled=true", "serviceMonitor.tokenSecret is empty"),
                                ("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces is empty")):
@@ -49,12 +51,27 @@ class Release(ReleaseTest):
             "resourceAttributes": {"namespace": namespace, "verb": verb, "group": "batch" if kind == "jobs" else "",
                                    "resource": kind, "subresource": subresource}}})["status"]["allowed"]
 
+    def make_extensions(self):
+        """Returns the settings for a plugin and two processor files."""
+        plugin = self.cluster.directory / "image/plugins/dkron-executor-own"
+        plugin.parent.mkdir(parents=True)
+        plugin.touch(0o755)
+        self.kubelet.images["own"] = plugin.parent.parent
+        self.kubelet.call("POST", "secrets", {"metadata": {"name": "files"},
+                                              "stringData": {"dkron-processor-slack.yml": "ops: {bot_name: b}"}})
+        return "plugins.image=own", "server.processorSecret=files", "server.processors.email.ops.host=mail"
+
     def test_the_defaults_form_a_secured_cluster_that_an_upgrade_keeps(self):
-        self.deploy()
+        self.deploy(*self.make_extensions())
         self.wait_healthy()
         first = self.pods[SERVERS[0]]
-        self.assertIn("authentication on, TLS on, gossip encryption on", self.output(
-            first.execute("dkron", "agent", "--check-config", f"--advertise-addr={first.ip}")))
+        check = first.execute("dkron", "agent", "--check-config", f"--advertise-addr={first.ip}")
+        self.assertIn("authentication on, TLS on, gossip encryption on", self.output(check))
+        for mistake in ("from is missing", "webhook_url is missing"):  # So both processor files were read.
+            self.assertIn(mistake, check.stdout + check.stderr)
+        for pod in (first, *self.agents()):
+            self.output(pod.execute("dkron", "agent", "--check-config", f"--advertise-addr={pod.ip}",
+                                    f"--node-name={pod.name}", "--executors-allow=own"))  # An unknown executor is an error.
         anonymous = first.execute("env", "-u", "DKRON_USERNAME", "-u", "DKRON_PASSWORD", "dkron", "job", "list",
                                   f"--api-addr=https://{first.ip}:8080")
         self.assertIn("authentication required", anonymous.stderr)
@@ -71,6 +88,7 @@ class Release(ReleaseTest):
         self.assertEqual([self.kubelet.secret(name) for name in SECRETS], secrets)
         self.kubelet.until(lambda: self.may("agent", "create", "jobs", "default"), "the agents may create Jobs")
         self.assertTrue(self.may("agent", "get", "pods/log", "default"))
+        self.assertTrue(self.may("agent", "list", "events", "default"))
         self.assertFalse(self.may("agent", "list", "jobs", "default") or self.may("agent", "get", "pods", "default"))
         self.assertFalse(self.may("agent", "create", "jobs") or self.may("server", "create", "jobs", "default"))
         self.assertIn("would lose quorum", self.try_deploy("server.replicas=1").stderr)

@@ -20,6 +20,9 @@
     {{- $_ := set $config "secrets-key-file" "/run/dkron/job-secrets/key" -}}
   {{- end -}}
 {{- end -}}
+{{- if ($root.Values.plugins | default dict).image -}}
+  {{- $_ := set $config "plugin-dir" "/run/dkron/plugins" -}}
+{{- end -}}
 {{- $reserved := list "server" "node-name" "bind-addr" "advertise-addr" "rpc-port" "encrypt" "username" "password"
   "cert-file" "key-file" "trusted-ca-file" "disable-http-tls" "client-cert-auth" -}}
 {{- range $key, $value := $values.config -}}

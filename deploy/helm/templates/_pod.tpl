@@ -7,6 +7,8 @@
 {{- $values := get $all $role -}}
 {{- $name := include "dkron.name" $root -}}
 {{- $image := printf "%s:%s" $all.image.repository ($all.image.tag | default $root.Chart.AppVersion) -}}
+{{- /* With --reuse-values, a release of an earlier chart has no such section. */ -}}
+{{- $plugins := $all.plugins | default dict -}}
 metadata:
   labels:
     {{- merge (include "dkron.selector" . | fromYaml) $values.podLabels | toYaml | nindent 4 }}
@@ -14,6 +16,9 @@ metadata:
     {{- /* Only an empty server uses bootstrap-expect, so scaling need not restart a pod. */}}
     {{- $checksum := omit (include "dkron.config" . | fromJson) "bootstrap-expect" | toJson | sha256sum }}
     {{- $own := dict "checksum/config" $checksum "kubectl.kubernetes.io/default-container" "dkron" }}
+    {{- with $values.processors }}
+    {{- $_ := set $own "checksum/processors" (toJson . | sha256sum) }}
+    {{- end }}
     {{- merge $own $values.podAnnotations | toYaml | nindent 4 }}
 spec:
   serviceAccountName: {{ $name }}-{{ $role }}
@@ -36,8 +41,21 @@ spec:
   affinity:
     {{- include "dkron.antiAffinity" $root | nindent 4 }}
   {{- end }}
-  {{- if $all.tls.enabled }}
+  {{- if or $all.tls.enabled $plugins.image }}
   initContainers:
+  {{- end }}
+  {{- if $plugins.image }}
+    - name: plugins
+      image: {{ quote $plugins.image }}
+      imagePullPolicy: {{ $all.image.pullPolicy }}
+      command: [/bin/sh, -c, 'cp -fL "$0"/dkron-* /run/dkron/plugins']
+      args: [{{ $plugins.path | default "/plugins" | quote }}]
+      securityContext: {{ toJson $all.securityContext }}
+      resources: {{ toJson $values.resources }}
+      volumeMounts:
+        - {name: plugins, mountPath: /run/dkron/plugins}
+  {{- end }}
+  {{- if $all.tls.enabled }}
     # A certificate names its node, and an agent's name is not known in advance. Only this container sees the CA's key.
     - name: certificate
       image: {{ quote $image }}
@@ -104,6 +122,9 @@ spec:
         - {name: data, mountPath: /dkron.data}
         - {name: tmp, mountPath: /tmp}
         - {name: config, mountPath: /etc/dkron, readOnly: true}
+        {{- if $plugins.image }}
+        - {name: plugins, mountPath: /run/dkron/plugins, readOnly: true}
+        {{- end }}
         {{- if $all.tls.enabled }}
         - {name: ca, mountPath: /run/dkron/ca, readOnly: true}
         - {name: tls, mountPath: /run/dkron/tls, readOnly: true}
@@ -116,7 +137,19 @@ spec:
         {{- end }}
   volumes:
     - {name: tmp, emptyDir: {}}
+    {{- if $values.processorSecret }}
+    - name: config
+      projected:
+        defaultMode: 0440
+        sources:
+          - configMap: {name: {{ $name }}-{{ $role }}}
+          - secret: {name: {{ quote $values.processorSecret }}}
+    {{- else }}
     - {name: config, configMap: {name: {{ $name }}-{{ $role }}}}
+    {{- end }}
+    {{- if $plugins.image }}
+    - {name: plugins, emptyDir: {}}
+    {{- end }}
     {{- if not (or $isServer $all.agent.persistence.enabled) }}
     - {name: data, emptyDir: {}}
     {{- end }}

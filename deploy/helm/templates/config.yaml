@@ -7,4 +7,8 @@ metadata:
 data:
   dkron.json: |
     {{- include "dkron.config" (list $ $role) | nindent 4 }}
+  {{- range $processor, $entries := (get $.Values $role).processors }}
+  dkron-processor-{{ $processor }}.json: |
+    {{- toPrettyJson $entries | nindent 4 }}
+  {{- end }}
 {{- end }}
