@@ -69,9 +69,9 @@ class Release(ReleaseTest):
         self.assertIn("authentication on, TLS on, gossip encryption on", self.output(check))
         for mistake in ("from is missing", "webhook_url is missing"):  # So both processor files were read.
             self.assertIn(mistake, check.stdout + check.stderr)
-        for pod in (first, *self.agents()):
+        for pod in (first, *self.agents()):  # An unknown executor in executors-allow is an error.
             self.output(pod.execute("dkron", "agent", "--check-config", f"--advertise-addr={pod.ip}",
-                                    f"--node-name={pod.name}", "--executors-allow=own"))  # An unknown executor is an error.
+                                    f"--node-name={pod.name}", "--executors-allow=own"))
         anonymous = first.execute("env", "-u", "DKRON_USERNAME", "-u", "DKRON_PASSWORD", "dkron", "job", "list",
                                   f"--api-addr=https://{first.ip}:8080")
         self.assertIn("authentication required", anonymous.stderr)
