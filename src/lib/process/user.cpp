@@ -47,18 +47,12 @@ Result<gid_t> find_group(const std::string& name) {
   return found->gr_gid;
 }
 
-// What came from the environment of this program is replaced, what the job set is not.
+// A variable that the job sets stays.
 void set_variable(std::vector<std::string>* environment, const std::string& name,
                   const std::string& value) {
   const std::string begin = name + "=";
-  const auto entry = std::find_if(environment->begin(), environment->end(),
-                                  [&begin](const std::string& e) { return e.starts_with(begin); });
-  if (entry == environment->end()) {
+  if (std::ranges::none_of(*environment, [&begin](const auto& e) { return e.starts_with(begin); }))
     environment->push_back(begin + value);
-    return;
-  }
-  const char* ours = std::getenv(name.c_str());
-  if (ours != nullptr && *entry == begin + ours) *entry = begin + value;
 }
 
 std::vector<gid_t> groups_of(const User& user) {

@@ -277,6 +277,15 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   bool is_finished_ = false;
 };
 
+// With `su`, these describe that user, unless the job sets them.
+std::vector<std::string> without_user_variables(std::vector<std::string> entries) {
+  std::erase_if(entries, [](const std::string& entry) {
+    const std::string_view name = std::string_view(entry).substr(0, entry.find('='));
+    return name == "HOME" || name == "USER" || name == "LOGNAME" || name == "SHELL";
+  });
+  return entries;
+}
+
 class ShellRun final : public Run {
  public:
   explicit ShellRun(std::shared_ptr<ShellProcess> process) : process_(std::move(process)) {}
@@ -327,7 +336,8 @@ class ShellExecutor final : public Executor {
     process::Command command;
     command.mask_patterns = process::mask_patterns(secret_values);
     command.argv = std::move(plan->argv);
-    command.environment = make_environment(inherited_, plan->env, context);
+    command.environment = make_environment(
+        plan->user.empty() ? inherited_ : without_user_variables(inherited_), plan->env, context);
     command.working_directory = std::move(plan->working_directory);
     command.user = std::move(plan->user);
     command.input = std::move(plan->input);
