@@ -3,6 +3,7 @@
 import datetime
 import json
 import os
+import pwd
 import random
 import re
 import subprocess
@@ -103,10 +104,10 @@ class Convert(JobCommandTest):
             "[Service]\nExecStartPre=-false\nExecStart=printf [%%s] $A ${A} '>' %N\n")
         (directory / "unit.timer").write_text("[Timer]\nOnCalendar=Fri *-02-13\n")
         crontab = f"HOME={directory}\nB='1, 2'\n@reboot true\n@yearly cat; echo \"$B\" 5\\% $PWD%in%put\n"
-        converted = [self.job("convert", "--from=crontab", "-", stdin=crontab, status=1),
+        converted = [self.job("convert", "--from=crontab", "--timezone=UTC", "-", stdin=crontab, status=1),
                      self.job("convert", "--from=systemd", directory / "unit.timer"),
                      self.job("convert", "--from=kubernetes", "-", stdin={"kind": "List", "items": [CRON_JOB]})]
-        self.assertRegex(converted[0].stderr, r"\Aerror: -:3: not converted: @reboot .*\n\Z")
+        self.assertRegex(converted[0].stderr, r"\Awarning: -:4: % ends .*\nerror: -:3: not converted: @reboot .*\n\Z")
         file = "".join(result.stdout for result in converted)
         self.assertEqual(self.job("validate", "--strict", "-", stdin=file).stdout,
                          "3 jobs, 1 calendar: 0 errors, 0 warnings\n")
@@ -115,6 +116,21 @@ class Convert(JobCommandTest):
         for name, output in (("cat", f"in\nput\n1, 2 5% {directory}\n"), ("unit", "[x][y][x  y][>][unit]")):
             self.shared.run(name)
             self.assertEqual(self.shared.executions(name)[0]["output"], output)
+
+    def test_a_service_starts_and_stops_as_in_systemd(self):
+        unit = ("# /stop.timer\n[Timer]\nOnCalendar=yearly\n# /stop.service\n[Service]\nRuntimeMaxSec=2\n"
+                "WorkingDirectory=-/missing\nExecStart=sh -c \"trap 'echo bye; exit' TERM; pwd; sleep 60 & wait\"\n")
+        self.job("apply", "-", stdin=self.job("convert", "--from=systemd", "-", stdin=unit).stdout)
+        self.shared.run("stop")
+        self.assertRegex(self.shared.executions("stop")[0]["output"], r"(?m)^/\nbye$")
+
+    def test_su_keeps_the_shell_of_cron_even_if_the_node_has_the_same(self):
+        user = pwd.getpwuid(os.getuid()) if os.getuid() else pwd.getpwnam("nobody")
+        self.shared = self.server(environment={"SHELL": "/bin/sh"}).start()
+        line = f"@yearly {user.pw_name} echo $SHELL $HOME\n"
+        self.job("apply", "-", stdin=self.job("convert", "--from=crontab", "--system=true", "-", stdin=line).stdout)
+        self.shared.run("echo")
+        self.assertEqual(self.shared.executions("echo")[0]["output"], f"/bin/sh {user.pw_dir}\n")
 
 
 if __name__ == "__main__":

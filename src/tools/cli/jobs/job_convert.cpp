@@ -19,9 +19,11 @@ constexpr std::array kJobConvertOptions{
            "By default, the jobs run on any one node"},
     Option{"timezone", Type::String, "", "Time zone of the entries that name none"},
     Option{"system", Type::Bool, "",
-           "The crontabs have a user field. By default, that is assumed for /etc/crontab,\n"
-           "files in cron.d, and files whose entries seem to name root and other users"},
-    Option{"user", Type::String, "", "Run the jobs of user crontabs as this user"}};
+           "The crontabs have a user field. By default, that is assumed for /etc/crontab\n"
+           "and files in /etc/cron.d, and guessed for others"},
+    Option{"user", Type::String, "", "Run the jobs of user crontabs as this user"},
+    Option{"instance", Type::String, "",
+           "Convert template timers, such as a@.timer, for this instance. Can be repeated"}};
 
 Result<model::StringMap> read_node_tags(const std::vector<std::string>& pairs) {
   model::StringMap tags;
@@ -39,8 +41,15 @@ Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const s
     return usage_error("--from must be crontab, systemd or kubernetes");
   if (from != "crontab" && (flags.has("system") || flags.has("user")))
     return usage_error("--system and --user require --from crontab");
+  if (from != "systemd" && flags.has("instance"))
+    return usage_error("--instance requires --from systemd");
   jobfile::ConvertOptions options{.timezone = flags.get("timezone", kJobConvertOptions),
                                   .user = flags.get("user", kJobConvertOptions)};
+  if (flags.has("instance")) options.instances = list_values(flags, "instance");
+  for (const std::string& instance : options.instances) {
+    if (instance.empty() || instance.find_first_of("/ %") != instance.npos)
+      return usage_error("--instance must be what follows @ in a unit's name; see systemd-escape");
+  }
   if (const auto zone = TimeZone::load(options.timezone); !zone)
     return usage_error("--timezone: " + zone.error().message);
   if (flags.has("system"))

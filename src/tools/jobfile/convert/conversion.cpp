@@ -69,6 +69,11 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
     return;
   if (const auto valid = check_job(job, executors_); !valid)
     return add_error(source, valid.error().message);
+  if (times && job.timezone.empty() && files_without_zone_.insert(source.file).second) {
+    add_warning(source,
+                "no time zone is named, so the schedules use that of the cluster's leader, not "
+                "that of the original machine; to set one, use --timezone");
+  }
   for (const std::string& warning : find_job_warnings(job, executors_, now_))
     add_warning(source, warning);
   jobs_.push_back(std::move(entry));

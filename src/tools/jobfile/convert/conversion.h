@@ -38,6 +38,8 @@ struct ConvertOptions {
   // Crontabs only.
   std::optional<bool> has_user_field{};  // Not set: the file's path and content decide.
   std::string user{};                    // For crontabs without that field.
+  // systemd only: each template timer gives a job for each of these.
+  std::vector<std::string> instances{};
 };
 
 class Conversion {
@@ -78,6 +80,7 @@ class Conversion {
   std::map<std::string, codec::Node> calendars_;
   std::vector<FileEntry> jobs_;
   std::set<std::string> names_;
+  std::set<std::string> files_without_zone_;
   std::map<std::string, int> name_uses_;
   std::vector<std::string> errors_;
   std::vector<std::string> warnings_;

@@ -30,9 +30,9 @@ class Convert : public testing::Test {
     return all;
   }
   void convert_service(const std::string& settings) {
-    convert_systemd(
-        {{"-", "# /a.timer\n[Timer]\nOnCalendar=daily\n# /a.service\n[Service]\n" + settings}},
-        &conversion);
+    convert_systemd({{"-", "# /a.timer\n[Timer]\nOnCalendar=daily\n# /a.service\n[Service]\n" +
+                               settings + "User=app\n"}},
+                    &conversion);
   }
   // The command's output, followed by its exit code. `input` is a format for printf.
   std::string run(std::size_t index, const std::string& input = "") const {
@@ -49,7 +49,7 @@ class Convert : public testing::Test {
   }
 
   executor::Registry executors;
-  Conversion conversion{{}, executors, kTestNow};
+  Conversion conversion{{.timezone = "UTC"}, executors, kTestNow};
 };
 
 TEST_F(Convert, a_user_crontab_with_variables_and_input) {
@@ -69,7 +69,7 @@ tags:
 executor: shell
 executor_config:
   command: cd /srv && nice ./Back_up.sh +%F
-  env: '{"A":"x, y"}'
+  env: '{"A":"x, y","SHELL":"/bin/sh"}'
   payload: )" + encode_base64("one\ntwo\n") + R"(
   shell: "true"
 owner_email: ops@example.com
@@ -100,12 +100,130 @@ TEST_F(Convert, a_guess_about_the_user_field_is_reported) {
   convert_crontab({"path", "HOME=/\n@daily root x\n@daily /bin/y\n"}, &conversion);
   convert_crontab({"system", "HOME=/\n@daily root x\n@daily www-data /bin/y\n"}, &conversion);
   EXPECT_THAT(warnings(),
-              ElementsAre(HasSubstr("piped:2: assuming that the file has no user field"),
+              ElementsAre(HasSubstr("piped:2: assuming that the file has a user field"),
                           HasSubstr("mixed:2: assuming that the file has no"),
                           HasSubstr("path:2: assuming that the file has no"),
                           HasSubstr("\"root\" is a user; if that is wrong, use --system=false")));
-  EXPECT_EQ(setting(5, "command"), "docker ps");
-  EXPECT_EQ(setting(9, "su"), "www-data");
+  EXPECT_EQ(setting(4, "command"), "docker ps");
+  EXPECT_EQ(setting(7, "su"), "www-data");
+  EXPECT_THAT(
+      conversion.errors(),
+      ElementsAre(HasSubstr("mixed:2: not converted: \"root\" is a user"), HasSubstr("path:2")));
+}
+
+TEST_F(Convert, a_path_outside_etc_only_suggests_a_user_field) {
+  convert_crontab({"/app/etc/crontab", "HOME=/\n@hourly python3 /a.py\n@daily nice /b\n"},
+                  &conversion);
+  convert_crontab({"/app/cron.d/a", "HOME=/\n@daily app backup\n"}, &conversion);
+  convert_crontab({"/etc/crontab", "HOME=/\n@daily app backup\n@daily nice /b\n"}, &conversion);
+  EXPECT_EQ(setting(0, "su") + setting(1, "su") + setting(2, "su"), "app");
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("has no user field"), HasSubstr("has a user field"),
+                                      HasSubstr("/etc/crontab:3: \"nice\" is read as the user")));
+}
+
+TEST_F(Convert, a_sixth_time_field_is_named) {
+  for (const std::string field :
+       {"MON-FRI", "1-5", "*", "?", "*/2", "sun,sat", "6L", "2#1", "2027"}) {
+    convert_crontab({"tab", "0 30 9 * * " + field + " /a\n"}, &conversion);
+    EXPECT_THAT(conversion.errors().back(), HasSubstr('"' + field + "\" is a sixth time field"));
+  }
+  convert_crontab({"tab", "0 9 * * * 7z a\n0 9 * * * /1\n0 9 * * * monit -v\n"}, &conversion);
+  EXPECT_EQ(conversion.job_count(), 3U);
+}
+
+TEST_F(Convert, a_percent_sign_is_reported_and_never_leaves_a_broken_command) {
+  convert_crontab({"tab", R"tab(HOME=/
+@daily /bin/echo "90% full"
+@daily /bin/echo "$(echo "a%b")" `echo 5\%`
+@daily /bin/cat%in
+@daily /bin/echo "it's" '(' \( # don't
+@daily /bin/echo "open
+@daily /bin/echo a \
+@daily /bin/echo a &&
+)tab"},
+                  &conversion);
+  EXPECT_EQ(run(0) + run(1) + run(3), "90% full\n0a%b 5%\n0it's ( (\n0");
+  EXPECT_THAT(warnings(),
+              ElementsAre(HasSubstr("tab:2: in cron, % ends the command, here inside quotes"),
+                          HasSubstr("tab:3"), HasSubstr("tab:4: % ends the command")));
+  EXPECT_THAT(conversion.errors(),
+              ElementsAre(HasSubstr("tab:6"), HasSubstr("tab:7"), HasSubstr("tab:8")));
+}
+
+TEST_F(Convert, says_once_per_file_which_time_zone_applies) {
+  Conversion plain{{}, executors, kTestNow};
+  convert_crontab({"tab", "@daily /a\n@daily /b\n"}, &plain);
+  convert_crontab({"zoned", "CRON_TZ=UTC\n@daily /a\n"}, &plain);
+  EXPECT_THAT(plain.warnings(), Contains(HasSubstr("no time zone is named")).Times(1));
+}
+
+TEST_F(Convert, a_service_keeps_the_defaults_of_systemd) {
+  convert_service("WorkingDirectory=-/none\nExecStart=pwd\n");
+  convert_service("WorkingDirectory=-/usr\nType=oneshot\nTimeoutSec=7\nExecStart=pwd\n");
+  convert_service("KillMode=process\nTimeoutStopSec=infinity\nExecStart=pwd\n");
+  convert_systemd({{"-",
+                    "# /a.timer\n[Timer]\nOnCalendar=daily\nDeferReactivation=yes\n"
+                    "# /etc/systemd/user/a.service\n[Service]\nExecStart=pwd\n"}},
+                  &conversion);
+  EXPECT_EQ(run(0) + run(1), "/\n0/usr\n0");
+  EXPECT_EQ(setting(0, "cwd") + setting(2, "cwd"), "//");
+  EXPECT_EQ(setting(0, "kill_grace") + setting(1, "kill_grace") + setting(2, "kill_grace"),
+            "90s7s24h");
+  EXPECT_EQ(setting(0, "kill_children") + setting(2, "kill_children"), "true");
+  EXPECT_EQ(job(0).concurrency + " " + job(3).concurrency, "queue forbid");
+  EXPECT_THAT(setting(3, "command"), testing::StartsWith("cd ~ "));
+  EXPECT_THAT(warnings(), Contains(HasSubstr("without User=")).Times(1));
+}
+
+TEST_F(Convert, a_service_that_needs_systemd_is_an_error) {
+  for (const char* lines :
+       {"RootDirectory=/jail\nExecStart=a\n", "WorkingDirectory=src\nExecStart=a\n",
+        "StateDirectory=a\nExecStart=a ${STATE_DIRECTORY}\n"})
+    convert_service(lines);
+  EXPECT_EQ(conversion.job_count(), 0U);
+  EXPECT_EQ(conversion.errors().size(), 3U);
+}
+
+TEST_F(Convert, a_template_needs_an_instance) {
+  const std::vector<InputFile> files{
+      {"/none/feed@.timer", "[Timer]\nOnCalendar=daily\nUnit=feed@%i.service\n"},
+      {"/none/feed@.service", "[Unit]\nDescription=On %H\n[Service]\nExecStart=get %i %I\n"}};
+  convert_systemd(files, &conversion);
+  EXPECT_THAT(conversion.errors(), ElementsAre(HasSubstr("name it with --instance")));
+  EXPECT_EQ(conversion.job_count(), 0U);
+  Conversion named{{.instances = {"a-b", "c"}}, executors, kTestNow};
+  convert_systemd(files, &named);
+  EXPECT_THAT(named.errors(), ElementsAre());
+  EXPECT_THAT(write_job_file(named.entries(), false),
+              testing::AllOf(HasSubstr("get a-b a/b"), HasSubstr("name: feed-c"),
+                             testing::Not(HasSubstr("%"))));
+}
+
+std::string cron_job(const std::string& spec, const std::string& pod) {
+  return "kind: CronJob\nmetadata: {name: a}\nspec: {schedule: '@daily', " + spec +
+         "jobTemplate: {spec: {template: {spec: {" + pod + "}}}}}\n";
+}
+
+TEST_F(Convert, forbid_starts_a_blocked_time_late_and_all_containers_are_kept) {
+  const std::string pod =
+      "initContainers: [{name: i, image: x}], containers: [{name: a, image: x}, {name: b, image: "
+      "x}]";
+  convert_cron_jobs({"k", cron_job("concurrencyPolicy: Forbid, ", pod)}, &conversion);
+  convert_cron_jobs(
+      {"k", cron_job("concurrencyPolicy: Forbid, startingDeadlineSeconds: 60, ", pod)},
+      &conversion);
+  EXPECT_EQ(job(0).concurrency + " " + job(1).concurrency, "queue forbid");
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("Kubernetes starts it late")));
+  EXPECT_THAT(setting(0, "template"), testing::AllOf(HasSubstr("\"i\""), HasSubstr("\"b\"")));
+}
+
+TEST_F(Convert, a_pod_that_kubernetes_would_refuse_is_an_error) {
+  for (const std::string fields :
+       {"", "image: '{{ .Values.image }}'", "image: 'app:${TAG}'", "image: x, args: [5]",
+        "image: x, command: ls", "image: x, env: [{name: A, value: true}]"})
+    convert_cron_jobs({"k", cron_job("", "containers: [{name: a, " + fields + "}]")}, &conversion);
+  EXPECT_EQ(conversion.job_count(), 0U);
+  EXPECT_EQ(conversion.errors().size(), 6U);
 }
 
 TEST_F(Convert, a_carriage_return_ends_a_line_only_in_a_file_without_line_feeds) {

@@ -57,6 +57,8 @@ class CronJobReader {
   void read_policies(const codec::Node& spec);
   void read_job_spec(const codec::Node& spec);
   void read_pod(const codec::Node& pod);
+  void check_container(const codec::Node& container);
+  void check_filled_in(const codec::Node* map, std::string_view key);
   std::optional<int> number(const codec::Node* map, std::string_view key);
   void warn_about_others(const codec::Node* map, std::initializer_list<std::string_view> known);
   Source source_of(const codec::Node& node) const { return {file_, node.position.line}; }
@@ -86,16 +88,13 @@ void CronJobReader::convert(const codec::Node& manifest) {
   warn_about_others(find_field(job_template, "metadata"), {"name", "creationTimestamp"});
   read_job_spec(*job_spec);
   read_pod(*pod);
-  if (containers->children.size() > 1) {
-    conversion_->add_warning(source_of(*containers),
-                             "only the first container provides the job's result and output");
-  }
   job_.executor = "kubernetes";
   job_.executor_config = settings_;
   if (!has_failed_) conversion_->add_job(source_of(manifest), job_, std::nullopt);
 }
 
 void CronJobReader::read_metadata(const codec::Node* metadata) {
+  check_filled_in(metadata, "namespace");
   job_.name = field_text(metadata, "name");
   if (const std::string name = field_text(metadata, "namespace"); !name.empty())
     settings_["namespace"] = name;
@@ -141,6 +140,14 @@ void CronJobReader::read_policies(const codec::Node& spec) {
   }
   const auto deadline = number(&spec, "startingDeadlineSeconds");
   job_.missed_runs = {.window = deadline ? Duration(seconds(*deadline)) : kCatchUpWindow};
+  // When a run ends, Kubernetes starts the latest time that it blocked, unless that is too late.
+  if (job_.concurrency == "forbid" && !deadline) job_.concurrency = "queue";
+  if (job_.concurrency == "forbid") {
+    conversion_->add_warning(
+        source_of(*find_field(&spec, "concurrencyPolicy")),
+        "Forbid: a time that is due during a run is skipped, whereas Kubernetes starts it late "
+        "within startingDeadlineSeconds; to start it however late, set concurrency to queue");
+  }
   const auto successes = number(&spec, "successfulJobsHistoryLimit");
   const auto failures = number(&spec, "failedJobsHistoryLimit");
   if (successes || failures) {
@@ -175,6 +182,11 @@ void CronJobReader::read_pod(const codec::Node& pod) {
     conversion_->add_warning(source_of(*find_field(spec, "restartPolicy")),
                              "restartPolicy OnFailure: each retry gets a new pod");
   }
+  for (const std::string_view list : {"initContainers", "containers"}) {
+    if (const codec::Node* containers = find_field(spec, list)) {
+      for (const codec::Node& container : containers->children) check_container(container);
+    }
+  }
   // The executor sets these two itself.
   codec::Node kept = pod;
   std::erase_if(std::ranges::find(kept.children, "spec", &codec::Node::key)->children,
@@ -183,6 +195,35 @@ void CronJobReader::read_pod(const codec::Node& pod) {
                          field.key == "terminationGracePeriodSeconds";
                 });
   settings_["template"] = to_indented_json(kept);
+}
+
+// Finds what the API server would refuse at every run, as in a patch or an unrendered template.
+void CronJobReader::check_container(const codec::Node& container) {
+  for (const std::string_view key : {"name", "image"}) {
+    check_filled_in(&container, key);
+    if (field_text(&container, key).empty())
+      refuse(container, fmt::format("a container has no {}; convert the complete manifest", key));
+  }
+  for (const std::string_view key : {"command", "args", "env"}) {
+    const codec::Node* list = find_field(&container, key);
+    if (list == nullptr) continue;
+    if (list->kind != codec::ValueKind::List) refuse(*list, fmt::format("{} must be a list", key));
+    for (const codec::Node& item : list->children) {
+      const codec::Node* value = key == "env" ? find_field(&item, "value") : &item;
+      if (value != nullptr && value->kind != codec::ValueKind::String)
+        refuse(*value, fmt::format("{}: Kubernetes needs a string here; add quotes", key));
+    }
+  }
+}
+
+void CronJobReader::check_filled_in(const codec::Node* map, std::string_view key) {
+  const codec::Node* field = find_field(map, key);
+  if (field == nullptr ||
+      (field->children.empty() && field->text.find_first_of("{}$<> ") == std::string::npos))
+    return;
+  refuse(*field, fmt::format("{} is a placeholder; render the manifest first, for example with "
+                             "`helm template` or `envsubst`",
+                             key));
 }
 
 std::optional<int> CronJobReader::number(const codec::Node* map, std::string_view key) {

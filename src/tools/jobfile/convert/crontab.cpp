@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "domain/model/mail_addresses.h"
@@ -12,6 +14,7 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/convert/conversion.h"
+#include "tools/jobfile/convert/cron_command.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -44,93 +47,90 @@ bool is_assignment(std::string_view line) {
   return equals != line.npos && go::fields(line.substr(0, equals)).size() == 1;
 }
 
-// The first unescaped % ends the command. The rest is standard input, with % for a line break.
-std::pair<std::string, std::string> split_off_input(std::string_view text) {
-  std::pair<std::string, std::string> parts;
-  std::string* part = &parts.first;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 1 < text.size()) {
-      if (text[++i] != '%') *part += '\\';
-      *part += text[i];
-    } else if (text[i] != '%') {
-      *part += text[i];
-    } else if (std::exchange(part, &parts.second) == &parts.second) {
-      *part += '\n';
-    }
-  }
-  if (!parts.second.empty() && !parts.second.ends_with('\n')) parts.second += '\n';
-  return parts;
-}
-
-constexpr std::string_view kPreparations[] = {"cd",    "test", "[",      "command",
-                                              "sleep", ".",    "source", "export"};
-constexpr std::string_view kWrappers[] = {
-    "env",  "nice", "ionice", "nohup", "exec", "sudo", "timeout", "flock", "chronic", "if",
-    "then", "{",    "sh",     "bash",  "php",  "perl", "ruby",    "node",  "python3", "python"};
-
-// The program that does the work: "cd /srv && nice ./backup.sh" gives "backup".
-std::string name_from_command(std::string command) {
+// Whether the word is a time field of any dialect, such as "?", "MON-FRI", "5L" or "2027".
+bool is_time_field(std::string_view word) {
+  if (word.empty() || word.starts_with('/') || word.starts_with('#')) return false;
+  std::string values(word);
   std::ranges::replace_if(
-      command, [](char c) { return c == '&' || c == '|' || c == '('; }, ';');
-  for (const std::string_view part : split_at(command, ';')) {
-    for (const std::string_view word : go::fields(part)) {
-      std::string program = Path(word).stem().string();
-      if (std::ranges::count(kPreparations, program) > 0) break;
-      if (std::ranges::count(kWrappers, program) == 0 && word.find('=') == word.npos &&
-          word[0] != '-' && !go::is_digit(word[0]))
-        return program;
-    }
-  }
-  return "cron";
+      values, [](char c) { return c == ',' || c == '-' || c == '/' || c == '#'; }, ' ');
+  const auto is_value = [](std::string_view value) {
+    if (value.ends_with('L')) value.remove_suffix(1);
+    return value.empty() || value == "*" || value == "?" || read_number(value) ||
+           find_weekday(value) >= 0;
+  };
+  return !word.starts_with('-') && std::ranges::all_of(go::fields(values), is_value);
 }
 
-bool is_system_crontab_path(const Path& path) {
-  const Path directory = path.parent_path().filename();
-  return directory == "cron.d" || (directory == "etc" && path.filename() == "crontab");
+// Removes the time fields.
+Result<Times> take_times(std::string_view* line) {
+  const std::vector<std::string_view> fields = take_time_fields(line);
+  const std::string_view next = line->substr(0, line->find_first_of(" \t"));
+  if (fields.size() == 1 || !is_time_field(next)) return parse_cron_times(fields);
+  return invalid(fmt::format(
+      "{} is a sixth time field, but a crontab entry has five time fields, not six. Remove the "
+      "field for seconds or years, or write the job by hand",
+      go::quote(next)));
+}
+
+bool is_user_name(std::string_view word) {
+  return std::ranges::all_of(word, [](char c) {
+    return go::is_digit(c) || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') ||
+           std::string_view("_-.:@").find(c) != std::string_view::npos;
+  });
+}
+
+bool is_common_user(std::string_view word) {
+  return word == "root" || word == "www-data" || word == "nobody";
 }
 
 // Whether the word after the time fields can be a user, given the rest of its line.
 bool may_be_user(std::string_view word, std::string_view rest) {
-  const auto is_name_character = [](char c) {
-    return go::is_digit(c) || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || c == '_' ||
-           c == '-' || c == '.';
-  };
   if (rest.starts_with("-n ")) take_word(&rest);
-  return !rest.empty() && rest.find_first_of("-<>|&;") != 0 &&
-         std::ranges::all_of(word, is_name_character) &&
-         std::ranges::count(kPreparations, word) + std::ranges::count(kWrappers, word) == 0;
+  return !rest.empty() && rest.find_first_of("-<>|&;") != 0 && is_user_name(word) &&
+         !is_common_program(word);
 }
 
-// A file has a user field if each entry can have one, and the entries for root outnumber those that
-// read just as well without it, such as "docker ps". Warns unless no entry can have one.
+// Cron reads a user field in these files. One of the same name elsewhere may be a user's crontab.
+bool is_system_crontab(const Path& path) {
+  std::error_code error;
+  const Path full = std::filesystem::absolute(path, error).lexically_normal();
+  return full == "/etc/crontab" || full.parent_path() == "/etc/cron.d";
+}
+
+bool is_named_like_system_crontab(const Path& path) {
+  const Path directory = path.parent_path().filename();
+  return directory == "cron.d" || (directory == "etc" && path.filename() == "crontab");
+}
+
+// A file has a user field if each entry can have one, and either its name suggests it, or the
+// entries for common users outnumber those that read just as well without it, such as "docker ps".
+// Warns unless nothing suggests a user field.
 bool guess_user_field(const std::string& file, const std::vector<std::string_view>& lines,
                       Conversion* conversion) {
-  std::size_t for_root = 0;
+  const bool is_suggested = is_named_like_system_crontab(file);
+  std::size_t clear = 0;
   std::size_t unclear = 0;
   bool is_contradicted = false;
   Source first{file, 0};
   std::string_view first_word;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     std::string_view line = go::trim_space(lines[i]);
-    if (line.starts_with('#') || is_assignment(line) || !parse_cron_times(take_time_fields(&line)))
-      continue;
+    if (line.starts_with('#') || is_assignment(line) || !take_times(&line)) continue;
     const std::string_view word = take_word(&line);
-    if (!may_be_user(word, line)) {
-      is_contradicted = true;
-      continue;
-    }
-    if (word == "root") {
-      ++for_root;
-    } else if (!line.starts_with('/')) {
+    const bool is_possible = may_be_user(word, line);
+    is_contradicted = is_contradicted || !is_possible;
+    if (is_possible && is_common_user(word)) {
+      ++clear;
+    } else if (is_possible && !line.starts_with('/')) {
       ++unclear;
     }
-    if (first_word.empty()) {
+    if (first_word.empty() && (is_possible || is_suggested)) {
       first.line = i + 1;
       first_word = word;
     }
   }
   if (first_word.empty()) return false;
-  const bool has_field = !is_contradicted && for_root > unclear;
+  const bool has_field = !is_contradicted && (is_suggested || clear > unclear);
   conversion->add_warning(first, fmt::format("assuming that the file has {} user field, so {} is a "
                                              "{}; if that is wrong, use --system={}",
                                              has_field ? "a" : "no", go::quote(first_word),
@@ -157,13 +157,14 @@ class CrontabReader {
   void set_variable(const Source& source, const std::string& name, const std::string& value);
   void set_recipients(const Source& source, const std::string& value);
   void add_entry(const Source& source, std::string_view line);
+  Result<std::string> take_user(const Source& source, std::string_view* line);
   model::StringMap shell_settings(const std::string& command, const std::string& input,
                                   const std::string& user) const;
 
   bool has_user_field_;
   Conversion* conversion_;
   model::Job common_;  // What the variables so far mean for a job.
-  model::StringMap env_;
+  model::StringMap env_{{"SHELL", "/bin/sh"}};
   bool has_explained_home_ = false;
 };
 
@@ -213,45 +214,55 @@ void CrontabReader::set_recipients(const Source& source, const std::string& valu
 model::StringMap CrontabReader::shell_settings(const std::string& command, const std::string& input,
                                                const std::string& user) const {
   model::StringMap settings{{"shell", "true"}, {"command", command}};
-  if (const auto shell = env_.find("SHELL"); shell != env_.end() && shell->second != "/bin/sh")
-    settings["command"] = "exec " + shell_quote(shell->second) + " -c " + shell_quote(command);
+  if (const std::string& shell = env_.at("SHELL"); shell != "/bin/sh" && !shell.empty())
+    settings["command"] = "exec " + shell_quote(shell) + " -c " + shell_quote(command);
   if (!input.empty()) settings["payload"] = encode_base64(input);
   if (!user.empty()) settings["su"] = user;
-  if (!env_.empty()) settings["env"] = env_setting(env_);
+  settings["env"] = env_setting(env_);
   if (env_.contains("HOME")) settings["cwd"] = env_.at("HOME");
   return settings;
 }
 
-void CrontabReader::add_entry(const Source& source, std::string_view line) {
-  const auto times = parse_cron_times(take_time_fields(&line));
-  if (line.starts_with("* ") || line.starts_with("? "))
-    return conversion_->add_error(source, "a crontab entry has five time fields, not six");
-  if (!times) return conversion_->add_error(source, times.error().message);
-  const std::string user(has_user_field_ ? take_word(&line) : conversion_->options().user);
-  if (has_user_field_ && user.find_first_of("/=*") != user.npos) {
-    return conversion_->add_error(
-        source, go::quote(user) + " is not a user; for a user's crontab, use --system=false");
+Result<std::string> CrontabReader::take_user(const Source& source, std::string_view* line) {
+  std::string_view rest = *line;
+  const std::string_view word = take_word(&rest);
+  if (!has_user_field_) {
+    if (!is_common_user(word) || conversion_->options().has_user_field.has_value())
+      return conversion_->options().user;
+    return invalid(go::quote(word) + " is a user, not a program; use --system=true");
   }
+  if (!is_user_name(word))
+    return invalid(go::quote(word) + " is not a user; for a user's crontab, use --system=false");
+  if (!rest.empty() && !may_be_user(word, rest)) {
+    conversion_->add_warning(source, go::quote(word) +
+                                         " is read as the user, but looks like a program; for a "
+                                         "user's crontab, use --system=false");
+  }
+  *line = rest;
+  return std::string(word);
+}
+
+void CrontabReader::add_entry(const Source& source, std::string_view line) {
+  const auto times = take_times(&line);
+  if (!times) return conversion_->add_error(source, times.error().message);
+  const auto user = take_user(source, &line);
+  if (!user) return conversion_->add_error(source, user.error().message);
   // In cronie, -n restricts mail to failures.
   if (line.starts_with("-n ")) take_word(&line);
-  const auto [command, input] = split_off_input(line);
-  if (command.empty()) return conversion_->add_error(source, "the command is missing");
-  if (line.find("\\\\") != line.npos) {
-    conversion_->add_warning(source,
-                             "\\\\ is kept as two backslashes, but some versions of cron reduce it "
-                             "to one; check the command");
-  }
+  const auto command = read_cron_command(line);
+  if (!command) return conversion_->add_error(source, command.error().message);
+  for (const std::string& warning : command->warnings) conversion_->add_warning(source, warning);
   if (!env_.contains("HOME") && !std::exchange(has_explained_home_, true)) {
     conversion_->add_warning(
         source,
         fmt::format("cron starts commands in the user's home directory; set cwd if they "
                     "use relative paths{}",
-                    user.empty() ? ". They run as the node's user unless you add --user" : ""));
+                    user->empty() ? ". They run as the node's user unless you add --user" : ""));
   }
   model::Job job = common_;
-  job.name = name_from_command(command);
+  job.name = name_from_command(command->command);
   job.executor = "shell";
-  job.executor_config = shell_settings(command, input, user);
+  job.executor_config = shell_settings(command->command, command->input, *user);
   conversion_->add_job(source, std::move(job), *times);
 }
 
@@ -264,7 +275,7 @@ void convert_crontab(const InputFile& file, Conversion* conversion) {
   const std::optional<bool> given = conversion->options().has_user_field;
   CrontabReader reader(
       given ? *given
-            : is_system_crontab_path(file.name) || guess_user_field(file.name, lines, conversion),
+            : is_system_crontab(file.name) || guess_user_field(file.name, lines, conversion),
       conversion);
   for (std::size_t i = 0; i < lines.size() && !conversion->is_full(); ++i)
     reader.add_line({file.name, i + 1}, go::trim_space(lines[i]));

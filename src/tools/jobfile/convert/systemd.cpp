@@ -10,6 +10,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "tools/jobfile/convert/conversion.h"
 #include "tools/jobfile/convert/service_command.h"
 #include "tools/jobfile/convert/unit_loader.h"
@@ -20,6 +21,32 @@ namespace {
 // In the order in which they run. The first one only prepares the environment.
 constexpr std::array<std::string_view, 4> kCommandKeys = {"EnvironmentFile", "ExecStartPre",
                                                           "ExecStart", "ExecStartPost"};
+
+// The default of TimeoutStopSec=, and what stands for "infinity".
+constexpr const char* kDefaultStopTimeout = "90s";
+constexpr const char* kLongestStopTimeout = "24h";
+
+// systemd creates these directories and names them in a variable. A job gets neither.
+constexpr std::pair<std::string_view, std::string_view> kManagedDirectories[] = {
+    {"RuntimeDirectory", "RUNTIME_DIRECTORY"},
+    {"StateDirectory", "STATE_DIRECTORY"},
+    {"CacheDirectory", "CACHE_DIRECTORY"},
+    {"LogsDirectory", "LOGS_DIRECTORY"},
+    {"ConfigurationDirectory", "CONFIGURATION_DIRECTORY"},
+    {"LoadCredential", "CREDENTIALS_DIRECTORY"},
+    {"LoadCredentialEncrypted", "CREDENTIALS_DIRECTORY"}};
+
+Result<bool> read_unit_bool(const std::string& value) {
+  const std::string word = ascii_lower(value);
+  if (word == "yes" || word == "on" || word == "y") return true;
+  if (word == "no" || word == "off" || word == "n") return false;
+  if (const auto parsed = go::parse_bool(word)) return *parsed;
+  return invalid("expected true or false");
+}
+
+bool is_template(std::string_view unit) {
+  return unit.ends_with("@.timer") || unit.ends_with("@.service");
+}
 
 class TimerReader {
  public:
@@ -35,17 +62,22 @@ class TimerReader {
   Result<bool> read_service_setting(const UnitSetting& setting);
   Result<bool> read_success_codes(const std::string& value);
   Result<bool> read_environment(const std::string& value);
-  Result<bool> read_time_limit(const char* name, const std::string& value);
+  Result<bool> read_time_limit(const UnitSetting& setting);
+  Result<bool> read_directory(std::string_view value);
+  bool set_command(const std::vector<UnitSetting>& service);
   void add_trigger(const UnitSetting& trigger);
 
   std::string timer_;
   std::string service_;
   Conversion* conversion_;
   model::Job job_;
-  model::StringMap settings_{{"shell", "true"}};
+  model::StringMap settings_{
+      {"shell", "true"}, {"kill_grace", kDefaultStopTimeout}, {"kill_children", "true"}};
   ServiceSteps steps_;
   std::string group_;
+  std::string directory_;  // WorkingDirectory=.
   bool is_oneshot_ = false;
+  bool defers_reactivation_ = false;
   std::map<std::string, std::vector<UnitSetting>, std::less<>> commands_;
   std::vector<UnitSetting> triggers_;
 };
@@ -54,6 +86,11 @@ void TimerReader::convert(const std::vector<UnitSetting>& timer,
                           const std::vector<UnitSetting>& service) {
   for (const UnitSetting& setting : service) {
     if (setting.key == "Type") is_oneshot_ = setting.value == "oneshot";
+    const bool keeps_children =
+        (setting.key == "Type" && setting.value == "forking") ||
+        (setting.key == "KillMode" && (setting.value == "process" || setting.value == "none")) ||
+        (setting.key == "RemainAfterExit" && read_unit_bool(setting.value).value_or(false));
+    if (keeps_children) settings_.erase("kill_children");
   }
   for (const auto* unit : {&timer, &service}) {
     for (const UnitSetting& setting : *unit) {
@@ -72,13 +109,7 @@ void TimerReader::convert(const std::vector<UnitSetting>& timer,
         timer.front().source,
         timer_ + " has no OnCalendar=, OnUnitActiveSec= or OnUnitInactiveSec=");
   }
-  for (const std::string_view key : kCommandKeys) {
-    for (UnitSetting& step : commands_[std::string(key)])
-      steps_.settings.push_back(std::move(step));
-  }
-  const auto command = to_command_settings(steps_, conversion_);
-  if (!command) return;
-  settings_.insert(command->begin(), command->end());
+  if (!set_command(service)) return;
   if (!steps_.env.empty()) settings_["env"] = env_setting(steps_.env);
   if (!group_.empty())
     settings_["su"] =
@@ -87,10 +118,50 @@ void TimerReader::convert(const std::vector<UnitSetting>& timer,
   job_.name = Path(timer_).stem().string();
   job_.executor = "shell";
   job_.executor_config = settings_;
-  // systemd does not start a service that is still running.
-  job_.concurrency = "forbid";
-  if (triggers_.size() > 1) job_.concurrency_key = to_job_name(job_.name);
+  if (!settings_.contains("su")) {
+    conversion_->add_warning(
+        service.front().source,
+        "without User=, the job runs as the node's user; set su to keep the unit's user");
+  }
+  if (triggers_.size() > 1) {
+    job_.concurrency_key = to_job_name(job_.name);
+    conversion_->add_warning(triggers_[1].source,
+                             "each trigger becomes a job. If several are due together or during a "
+                             "run, each of them runs, whereas systemd starts the service once");
+  }
   for (const UnitSetting& trigger : triggers_) add_trigger(trigger);
+}
+
+// False after an error, which is recorded.
+bool TimerReader::set_command(const std::vector<UnitSetting>& service) {
+  for (const std::string_view key : kCommandKeys) {
+    for (UnitSetting& step : commands_[std::string(key)])
+      steps_.settings.push_back(std::move(step));
+  }
+  const auto command = to_command_settings(steps_, conversion_);
+  if (!command) return false;
+  settings_.insert(command->begin(), command->end());
+  for (const auto& [key, variable] : kManagedDirectories) {
+    const auto setting = std::ranges::find(service, key, &UnitSetting::key);
+    if (setting == service.end() || steps_.env.contains(std::string(variable)) ||
+        settings_["command"].find(variable) == std::string::npos)
+      continue;
+    conversion_->add_error(
+        setting->source,
+        fmt::format("the command uses ${}, which only systemd sets; create the directory, and set "
+                    "the variable with Environment=",
+                    variable));
+    return false;
+  }
+  if (directory_.empty()) directory_ = service.front().is_of_user ? "-~" : "/";
+  // `cwd` can be neither optional nor the home directory.
+  settings_["cwd"] = directory_.starts_with('/') ? directory_ : "/";
+  if (directory_.starts_with('/')) return true;
+  const bool is_optional = directory_.starts_with('-');
+  const std::string path = directory_.substr(is_optional ? 1 : 0);
+  settings_["command"].insert(0, fmt::format("cd {} {}; ", path == "~" ? path : shell_quote(path),
+                                             is_optional ? "2>/dev/null" : "|| exit"));
+  return true;
 }
 
 Result<bool> TimerReader::read_setting(const UnitSetting& setting) {
@@ -98,12 +169,15 @@ Result<bool> TimerReader::read_setting(const UnitSetting& setting) {
   if (setting.section == "Timer") return read_timer_setting(setting);
   if (setting.section == "Service") return read_service_setting(setting);
   if (setting.section == "Install") return true;  // It only says how to enable the unit.
+  if (setting.key != "Description" && setting.key != "Documentation") return false;
+  const auto text = expand_specifiers(setting.value, service_);
+  if (!text) return false;
   if (setting.key == "Description") {
-    job_.displayname = expand_specifiers(setting.value, service_).value_or(setting.value);
-  } else if (setting.key == "Documentation") {
-    job_.metadata = {{"documentation", setting.value}};
+    job_.displayname = *text;
+  } else {
+    job_.metadata = {{"documentation", *text}};
   }
-  return setting.key == "Description" || setting.key == "Documentation";
+  return true;
 }
 
 Result<bool> TimerReader::read_timer_setting(const UnitSetting& setting) {
@@ -113,13 +187,12 @@ Result<bool> TimerReader::read_timer_setting(const UnitSetting& setting) {
   } else if (key == "OnCalendar" || key == "OnUnitActiveSec" || key == "OnUnitInactiveSec") {
     triggers_.push_back(setting);
   } else if (key == "Persistent") {
-    const std::string word = ascii_lower(setting.value);
-    const auto is_on = word == "yes" || word == "on" || word == "no" || word == "off"
-                           ? Result<bool>(word == "yes" || word == "on")
-                           : go::parse_bool(word);
-    if (!is_on) return invalid("expected true or false");
+    DK_ASSIGN(const bool is_on, read_unit_bool(setting.value));
     job_.missed_runs.reset();
-    if (*is_on) job_.missed_runs = {.window = kCatchUpWindow};
+    if (is_on) job_.missed_runs = {.window = kCatchUpWindow};
+  } else if (key == "DeferReactivation") {
+    DK_ASSIGN(const bool is_on, read_unit_bool(setting.value));
+    defers_reactivation_ = is_on;
   } else if (key == "RandomizedDelaySec") {
     const auto delay = parse_time_span(setting.value);
     if (!delay) return fail(delay.error());
@@ -137,10 +210,11 @@ Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
   const std::string& key = setting.key;
   if (key == "Type")
     return setting.value == "oneshot" || setting.value == "simple" || setting.value == "exec";
-  // Only a oneshot service counts as starting for as long as its command runs.
-  if (is_oneshot_ ? key == "TimeoutStartSec" || key == "TimeoutSec" : key == "RuntimeMaxSec")
-    return read_time_limit("timeout", setting.value);
-  if (key == "TimeoutStopSec") return read_time_limit("kill_grace", setting.value);
+  if (key.starts_with("Timeout") || key == "RuntimeMaxSec") return read_time_limit(setting);
+  if (key == "KillSignal") return setting.value == "SIGTERM";
+  if (key == "KillMode") return setting.value == "control-group";
+  if ((key == "RootDirectory" || key == "RootImage") && !setting.value.empty())
+    return invalid("a job cannot run in another root directory; use the docker executor");
   if (key == "SuccessExitStatus") return read_success_codes(setting.value);
   const bool is_command = std::ranges::count(kCommandKeys, key) > 0;
   if (!is_command && key != "Environment" && key != "User" && key != "Group" &&
@@ -154,13 +228,16 @@ Result<bool> TimerReader::read_service_setting(const UnitSetting& setting) {
     return true;
   }
   if (key == "Environment") return read_environment(*value);
-  if (key == "WorkingDirectory") {
-    if (value->ends_with('~')) return invalid("write the path of the home directory");
-    settings_["cwd"] = value->substr(value->starts_with('-') ? 1 : 0);
-  } else {
-    (key == "User" ? settings_["su"] : group_) = *value;
-  }
+  if (key == "WorkingDirectory") return read_directory(*value);
+  (key == "User" ? settings_["su"] : group_) = *value;
   return true;
+}
+
+Result<bool> TimerReader::read_directory(std::string_view value) {
+  directory_ = value;
+  if (value.starts_with('-')) value.remove_prefix(1);
+  if (directory_.empty() || value == "~" || value.starts_with('/')) return true;
+  return invalid("expected an absolute path or ~");
 }
 
 Result<bool> TimerReader::read_success_codes(const std::string& value) {
@@ -186,15 +263,32 @@ Result<bool> TimerReader::read_environment(const std::string& value) {
   return true;
 }
 
-Result<bool> TimerReader::read_time_limit(const char* name, const std::string& value) {
-  const auto limit = value.empty() ? Duration(0) : parse_time_span(value);
-  if (!limit) return fail(limit.error());
-  settings_[name] = *limit == Duration(0) ? "" : short_duration(format_duration(*limit));
+Result<bool> TimerReader::read_time_limit(const UnitSetting& setting) {
+  const std::string& key = setting.key;
+  // Only a oneshot service counts as starting for as long as its command runs.
+  const bool limits_run =
+      is_oneshot_ ? key == "TimeoutStartSec" || key == "TimeoutSec" : key == "RuntimeMaxSec";
+  const bool limits_stop = key == "TimeoutStopSec" || key == "TimeoutSec";
+  if (!limits_run && !limits_stop) return false;
+  DK_ASSIGN(const Duration limit,
+            setting.value.empty() ? Duration(0) : parse_time_span(setting.value));
+  const std::string text = limit == Duration(0) ? "" : short_duration(format_duration(limit));
+  if (limits_run) settings_["timeout"] = text;
+  if (!limits_stop) return true;
+  settings_["kill_grace"] = setting.value.empty() ? kDefaultStopTimeout : text;
+  if (settings_["kill_grace"].empty()) {
+    settings_["kill_grace"] = kLongestStopTimeout;
+    conversion_->add_warning(setting.source, key + "=: SIGKILL follows SIGTERM after 24h");
+  }
   return true;
 }
 
 void TimerReader::add_trigger(const UnitSetting& trigger) {
   if (conversion_->is_full()) return;
+  // If a timer elapses while its service runs, systemd starts the service again when it ends.
+  const bool counts_from_end =
+      trigger.key == "OnCalendar" ? defers_reactivation_ : trigger.key == "OnUnitInactiveSec";
+  job_.concurrency = counts_from_end ? "forbid" : "queue";
   if (trigger.key == "OnCalendar") {
     const auto times = expand_specifiers(trigger.value, timer_).and_then(parse_on_calendar);
     if (times) return conversion_->add_job(trigger.source, job_, *times);
@@ -217,8 +311,14 @@ void convert_timer(const std::string& name, const Source& source, UnitLoader* lo
   const std::vector<UnitSetting> timer = loader->load(name, source.file);
   std::string service = Path(name).stem().string() + ".service";
   for (const UnitSetting& setting : timer) {
-    if (setting.section == "Timer" && setting.key == "Unit")
-      service = expand_specifiers(setting.value, name).value_or(setting.value);
+    if (setting.section != "Timer" || setting.key != "Unit") continue;
+    const auto unit = expand_specifiers(setting.value, name);
+    if (!unit) return conversion->add_error(setting.source, "Unit: " + unit.error().message);
+    service = *unit;
+  }
+  if (is_template(service)) {
+    static_cast<void>(loader->load(service, source.file));
+    return conversion->add_error(source, service + " is a template; name its instance in Unit=");
   }
   const bool is_name = service.ends_with(".service") && service.find('/') == service.npos;
   const auto settings = is_name ? loader->load(service, source.file) : Units::mapped_type();
@@ -230,6 +330,20 @@ void convert_timer(const std::string& name, const Source& source, UnitLoader* lo
   TimerReader(name, service, conversion).convert(timer, settings);
 }
 
+void convert_template(const std::string& name, const Source& source, UnitLoader* loader,
+                      Conversion* conversion) {
+  const std::string prefix = Path(name).stem().string();
+  for (const std::string& instance : conversion->options().instances) {
+    const std::string timer = fmt::format("{}{}.timer", prefix, instance);
+    if (!loader->is_used(timer)) convert_timer(timer, source, loader, conversion);
+  }
+  if (loader->is_used(name) || !conversion->options().instances.empty()) return;
+  for (const std::string& unit : {name, prefix + ".service"})
+    static_cast<void>(loader->load(unit, source.file));
+  conversion->add_error(
+      source, name + " is a template, which runs only as an instance; name it with --instance");
+}
+
 }  // namespace
 
 void convert_systemd(const std::vector<InputFile>& files, Conversion* conversion) {
@@ -237,10 +351,16 @@ void convert_systemd(const std::vector<InputFile>& files, Conversion* conversion
   const Units given = loader.units();
   for (const auto& [name, settings] : given) {
     if (conversion->is_full()) return;
-    if (name.ends_with(".timer")) convert_timer(name, settings.front().source, &loader, conversion);
+    if (name.ends_with(".timer") && !is_template(name))
+      convert_timer(name, settings.front().source, &loader, conversion);
   }
   for (const auto& [name, settings] : given) {
-    if (!loader.is_used(name))
+    if (conversion->is_full()) return;
+    if (name.ends_with("@.timer"))
+      convert_template(name, settings.front().source, &loader, conversion);
+  }
+  for (const auto& [name, settings] : given) {
+    if (!loader.is_used(name) && !name.ends_with(".timer"))
       conversion->add_error(settings.front().source, "none of the timers starts " + name);
   }
 }

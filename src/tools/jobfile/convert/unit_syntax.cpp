@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "domain/model/jobs/job.h"
@@ -23,6 +25,10 @@ constexpr double kTimeSpanLimitSeconds = 100 * 31'557'600.0;
 std::string unit_of_path(const Path& path) {
   const Path name = path.extension() == ".conf" ? path.parent_path().stem() : path.filename();
   return name.extension() == ".timer" || name.extension() == ".service" ? name.string() : "";
+}
+
+bool is_user_path(std::string_view path) {
+  return path.find("/systemd/user/") != path.npos;
 }
 
 bool is_unit_comment(std::string_view line) {
@@ -61,6 +67,19 @@ Result<std::string> take_escape(std::string_view* text) {
   text->remove_prefix(1);
   const std::size_t known = kLetters.find(letter);
   return known == kLetters.npos ? std::string{'\\', letter} : std::string(1, kMeanings[known]);
+}
+
+// As `systemd-escape --unescape`. Empty if an escape is invalid.
+std::string unescape_instance(std::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    const char c = text.front();
+    text.remove_prefix(1);
+    const auto part = c == '\\' ? take_escape(&text) : std::string(1, c == '-' ? '/' : c);
+    if (!part) return "";
+    out += *part;
+  }
+  return out;
 }
 
 bool is_variable_name(std::string_view name) {
@@ -137,13 +156,17 @@ void read_unit_file(const InputFile& file, Units* units, Conversion* conversion)
   const std::vector<std::string_view> lines = split_at(*text, '\n');
   std::string unit = unit_of_path(file.name);
   const bool is_listing = unit.empty();
+  std::error_code error;
+  bool is_of_user = is_user_path(std::filesystem::absolute(file.name, error).string());
   std::string section;
   bool has_settings = false;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const Source source{file.name, i + 1};
     const std::string line = join_continued(lines, &i);
-    if (is_listing && line.starts_with("# /") && !unit_of_path(line).empty())
+    if (is_listing && line.starts_with("# /") && !unit_of_path(line).empty()) {
       unit = unit_of_path(line);
+      is_of_user = is_user_path(line);
+    }
     if (line.empty() || is_unit_comment(line)) continue;
     if (unit.empty()) {
       return conversion->add_error(
@@ -159,7 +182,7 @@ void read_unit_file(const InputFile& file, Units* units, Conversion* conversion)
       const std::string_view view = line;
       (*units)[unit].push_back({source, section,
                                 std::string(go::trim_space(view.substr(0, equals))),
-                                std::string(go::trim_space(view.substr(equals + 1)))});
+                                std::string(go::trim_space(view.substr(equals + 1))), is_of_user});
     }
   }
   if (!has_settings && !file.name.ends_with(".conf"))
@@ -170,6 +193,7 @@ Result<std::string> expand_specifiers(std::string_view text, std::string_view un
   const std::string_view stem = unit.substr(0, unit.rfind('.'));
   const std::size_t at = std::min(stem.find('@'), stem.size());
   const std::string_view instance = stem.substr(std::min(at + 1, stem.size()));
+  const std::string unescaped = unescape_instance(instance);
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text[i] != '%' || i + 1 == text.size()) {
@@ -182,6 +206,7 @@ Result<std::string> expand_specifiers(std::string_view text, std::string_view un
                                    : letter == 'N' ? stem
                                    : letter == 'p' ? stem.substr(0, at)
                                    : letter == 'i' ? instance
+                                   : letter == 'I' ? std::string_view(unescaped)
                                                    : "";
     if (value.empty())
       return invalid(fmt::format("the specifier %{} is not known here; write its value", letter));

@@ -18,6 +18,7 @@ struct UnitSetting {
   std::string section;
   std::string key;
   std::string value;
+  bool is_of_user = false;  // The file's path is that of a unit for `systemctl --user`.
 };
 using Units = std::map<std::string, std::vector<UnitSetting>>;  // By name, such as "a.timer".
 
@@ -25,7 +26,7 @@ using Units = std::map<std::string, std::vector<UnitSetting>>;  // By name, such
 // In the output of `systemctl cat`, a comment with such a path starts each file.
 void read_unit_file(const InputFile& file, Units* units, Conversion* conversion);
 
-// Replaces %n, %N, %p, %i and %%. Other specifiers depend on the machine, and are errors.
+// Replaces %n, %N, %p, %i, %I and %%. Other specifiers depend on the machine, and are errors.
 Result<std::string> expand_specifiers(std::string_view text, std::string_view unit);
 // Removes quotes and resolves escapes.
 Result<std::vector<std::string>> split_unit_words(std::string_view text);
