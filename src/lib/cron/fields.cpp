@@ -261,6 +261,17 @@ Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDa
 
 void check_combination(const std::vector<std::string_view>& texts, const Field* fields,
                        Remarks* remarks) {
+  // AWS writes minute, hour, day, month, weekday and year, with ? in one of the two day fields.
+  if (texts[kHourField] == "?" || texts[kMonthField] == "?") {
+    const std::string_view first = texts[kSecondField];
+    const bool has_step = first.starts_with("0/") || first.starts_with("*/");
+    remarks->warnings.push_back(
+        "the schedule has the form of AWS, which starts with the minute, but here the first field "
+        "is the second" +
+        (has_step ? ", so the job runs every " + std::string(first.substr(2)) + " seconds" : "") +
+        "; put 0 in front, remove the year, and write weekdays as names");
+    return;
+  }
   if (fields[kSecondField].is_star && !fields[kMinuteField].is_star) {
     remarks->warnings.emplace_back(
         "the first field is the second, so * runs the job 60 times in each selected minute; "

@@ -1,6 +1,9 @@
 #include "domain/model/jobs/job_warnings.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
 
 #include "domain/model/mail_addresses.h"
 #include "domain/model/news.h"
@@ -30,10 +33,53 @@ void warn_about_zone(const std::string& name, Warnings* warnings) {
   }
 }
 
+struct Gap {
+  Duration length{0};  // It may be longer.
+  Instant end;
+};
+
+// A time of at least `wanted` without a scheduled time. A restore calls this for many jobs on the
+// main loop, so it samples: the next few times, and then the start of the following hours, days and
+// months. It can miss a gap, but never invents one.
+std::optional<Gap> find_gap(const cron::Schedule& schedule, Instant first, Duration wanted) {
+  static constexpr std::pair<std::int64_t, int> kStrideSecondsAndCounts[] = {
+      {0, 8}, {600, 6}, {3'600, 24}, {86'400, 31}, {28 * 86'400, 13}};
+  const Instant horizon = first + hours(2 * 24 * 366) + wanted;
+  const std::int64_t offset = schedule.zone().to_civil(first).utc_offset_seconds;
+  const bool is_even = schedule.kind() == ScheduleKind::Every;
+  Instant time = first;
+  for (const auto& [stride, count] : kStrideSecondsAndCounts) {
+    for (int i = 0; i < count && time < horizon; ++i) {
+      const std::int64_t skip =
+          stride == 0 ? 0 : stride - 1 - (time.unix_seconds() + offset) % stride;
+      const Instant from = time + seconds(skip);
+      time = schedule.next_after(from);
+      if (time.is_zero()) return std::nullopt;
+      if (time - from >= wanted) return Gap{time - from, time};
+      if (is_even) return std::nullopt;
+    }
+  }
+  return std::nullopt;
+}
+
+void warn_about_expectation(const Job& job, const cron::Schedule& schedule, Warnings* warnings) {
+  const bool repeats =
+      schedule.kind() == ScheduleKind::Fields || schedule.kind() == ScheduleKind::Every;
+  if (job.expect_success_within <= Duration(0) || job.next.is_zero() || !repeats) return;
+  const auto gap = find_gap(schedule, job.next, job.expect_success_within);
+  if (!gap) return;
+  warnings->push_back(
+      "expect_success_within is " + format_duration(job.expect_success_within) +
+      ", but the schedule has no run for at least " + format_duration(gap->length) + " before " +
+      format_rfc3339(gap->end, schedule.zone().to_civil(gap->end).utc_offset_seconds) +
+      ", so no_success will be sent in every such gap; make it longer than the gap");
+}
+
 void warn_about_times(const Job& job, const cron::Schedule& schedule, Instant now,
                       Warnings* warnings) {
   const ScheduleKind kind = schedule.kind();
   *warnings = schedule.warnings();
+  warn_about_expectation(job, schedule, warnings);
   if (kind == ScheduleKind::Fields) warn_about_zone(schedule.zone().name(), warnings);
   if (job.jitter > Duration(0) && kind != ScheduleKind::Fields)
     warnings->emplace_back("jitter is ignored; it applies only to cron expressions");

@@ -31,6 +31,13 @@ TEST(JobWarnings, NameFieldsThatAreIgnoredOrSurprising) {
       {R"("tags": {"db": "a:b:c"})", R"(the value is "a")"},
       {R"("tags": {"db": "a:0"})", "selects no node"},
       {R"("expires_at": "2026-01-15T10:30:00Z")", "expires before"},
+      {R"("schedule": "0/15 * * * ? *")", "runs every 15 seconds"},
+      {R"("schedule": "0 8 ? * 2 *")", "form of AWS"},
+      {R"("schedule": "0 */5 6-22 * * *", "expect_success_within": "15m")", "no_success"},
+      {R"("schedule": "* * * * * mon-fri", "expect_success_within": "1m")", "no_success"},
+      {R"("schedule": "0 * * * 1-10 *", "expect_success_within": "1h")", "no_success"},
+      {R"("schedule": "0 0 9 * * mon-fri", "expect_success_within": "26h")", "least 72h"},
+      {R"("schedule": "@every 2h", "expect_success_within": "1h")", "no_success"},
       {R"("notify_on": ["none", "failure"])", "remove it"}};
   for (const auto& [fields, warning] : cases)
     EXPECT_THAT(warnings_with(fields), ::testing::ElementsAre(::testing::HasSubstr(warning)));
@@ -39,6 +46,8 @@ TEST(JobWarnings, NameFieldsThatAreIgnoredOrSurprising) {
 TEST(JobWarnings, AreAbsentForAnOrdinaryJob) {
   for (const char* fields :
        {R"("timezone": "Europe/Berlin", "jitter": "5m", "tags": {"kind": "db:2", "a": "b"})",
+        R"("schedule": "0 0 12 * * ?", "expect_success_within": "26h")",
+        R"("schedule": "0 */5 6-22 ? * *", "expect_success_within": "8h")",
         R"("schedule": "@manually", "parent_job": "p", "on_parent": "always")"})
     EXPECT_THAT(warnings_with(fields), ::testing::IsEmpty()) << fields;
 }
