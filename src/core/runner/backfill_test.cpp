@@ -5,6 +5,7 @@
 #include "core/runner/leader_fixture.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/calendars/calendars.h"
 #include "core/state/check.h"
 #include "core/state/command_table.h"
 
@@ -168,6 +169,47 @@ TEST_F(BackfillTest, cancel_stops_its_own_runs_only) {
   EXPECT_EQ(backfill().canceled_by(), "ann");
   EXPECT_THAT(cancel(), HasSubstr("no backfill in progress"));
   EXPECT_EQ(start(request(-30, -10)), "");
+}
+
+TEST_F(BackfillTest, jitter_moves_no_time_into_or_out_of_the_range) {
+  define("allow");
+  model::Job hourly = job();
+  hourly.schedule = "0 0 * * * *";
+  hourly.next = {};
+  const auto times = [&](Instant from, Instant to) {
+    store::BackfillRequest wanted = request(0, 0);
+    model::set_time(wanted.mutable_from(), from);
+    model::set_time(wanted.mutable_to(), to);
+    return state::plan_backfill(bench_.store.reader(), hourly, wanted, TimeZone::utc(), at(kStart))
+        .value()
+        .times;
+  };
+  const Instant now = at(kStart);
+  const Instant eight = at(kStart - kStart % 3'600) - hours(48);
+  for (const Duration jitter : {Duration(minutes(20)), Duration(hours(24))}) {
+    hourly.jitter = jitter;
+    const Instant first = eight + model::parse_schedule(hourly, TimeZone::utc())->delay();
+    ASSERT_GT(first, eight);
+    EXPECT_THAT(times(eight, eight + hours(1)), ElementsAre(first, first + hours(1)));
+    EXPECT_THAT(times(eight + seconds(1), eight + minutes(59)), ElementsAre());
+    EXPECT_THAT(times(first, first), ElementsAre(first)) << "as the ledger shows it";
+    EXPECT_LE(times(eight, now).back(), now);
+  }
+}
+
+TEST_F(BackfillTest, a_calendar_that_has_dropped_its_past_refuses_an_older_range) {
+  define("allow");
+  const auto change = state::plan_change(
+      bench_.store.reader(), {"off", cron::Days(), state::kCalendarExtension, model::Recurrence()},
+      TimeZone::utc(), at(kStart));
+  ASSERT_EQ(bench_.apply(state::Kind::SetCalendar, change.value()).code, ErrorCode::Ok);
+  model::Job yearly = job();
+  yearly.schedule = "@yearly";
+  yearly.not_on = {"off"};
+  const auto plan = state::plan_backfill(bench_.store.reader(), yearly, request(-100'000'000, 0),
+                                         TimeZone::utc(), at(kStart));
+  ASSERT_FALSE(plan);
+  EXPECT_THAT(plan.error().message, HasSubstr("calendar off: it does not reach back"));
 }
 
 TEST_F(BackfillTest, missed_only_takes_recorded_misses_that_no_backfill_has_run) {

@@ -36,18 +36,6 @@ Step missed_range(const cron::Schedule& schedule, Instant first, Instant last, M
   return step;
 }
 
-Instant following(const cron::Schedule& schedule, Instant instant) {
-  switch (schedule.kind()) {
-    case cron::Schedule::Kind::Every: return instant + schedule.interval();
-    case cron::Schedule::Kind::Fields: return schedule.next_after(instant);
-    // Once means once: what runs within the grace period of @after is its only run.
-    case cron::Schedule::Kind::At:
-    case cron::Schedule::Kind::After:
-    case cron::Schedule::Kind::Manually: break;
-  }
-  return Instant();
-}
-
 Instant newest_due(const cron::Schedule& schedule, Instant first, Instant now) {
   if (schedule.kind() == cron::Schedule::Kind::Every) {
     return first + schedule.interval() * ((now - first) / schedule.interval());

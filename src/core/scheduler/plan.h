@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "domain/model/jobs/job.h"
+#include "lib/cron/following.h"
 #include "lib/cron/schedule.h"
 
 namespace dkron::scheduler {
@@ -55,8 +56,7 @@ std::vector<Step> plan(const PlanInput& input);
 // All instants from `first` up to and including `last` as one miss. Counting stops at kCountLimit.
 Step missed_range(const cron::Schedule& schedule, Instant first, Instant last, MissReason reason);
 
-// The activation behind `instant`: @every counts from it, so that the phase stays.
-Instant following(const cron::Schedule& schedule, Instant instant);
+using cron::following;
 
 // The newest activation in [first, now], where `first` is one.
 Instant newest_due(const cron::Schedule& schedule, Instant first, Instant now);

@@ -22,7 +22,7 @@ std::vector<state::CalendarChange> plan_extensions(const store::Reader& reader, 
         if (!recurrence || !model::needs_extension(*recurrence, now)) return;
         auto extended = model::extend_calendar(state::get_days(stored), *recurrence, now);
         if (!extended) return log_failed_extension(name, extended.error());
-        changes.push_back({name, std::move(extended->days), "automatic extension",
+        changes.push_back({name, std::move(extended->days), state::kCalendarExtension,
                            std::move(extended->recurrence), stored.revision()});
       });
   if (!visited) log_failed_extension("", visited.error());

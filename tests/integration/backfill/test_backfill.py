@@ -1,11 +1,12 @@
 """Backfills and the job options that watch results, on a real cluster and across a failover."""
 
+import contextlib
 import datetime
 import os
 
 import cases
 from cluster import ClusterTest
-from harness import eventually, run_dkron
+from harness import Server, eventually, run_dkron
 from receivers import open_web
 
 
@@ -48,6 +49,27 @@ class Backfill(ClusterTest):
         self.assertEqual([(row["scheduled_at"], row["outcome"], row["result"]) for row in leader.ledger("hourly")],
                          [(time, "backfilled", "success") for time in reversed(times)])
         self.assertEqual(leader.get(f"/v1/jobs/hourly/explain?at={times[3]}")["outcome"], "backfilled")
+
+    def test_dates_are_days_of_the_job_and_its_calendars_reach_back(self):
+        server = self.enterContext(contextlib.closing(Server(environment={"TZ": "Australia/Sydney"}))).start()
+        wait_for_version(server)
+        events = "BEGIN:VCALENDAR\nBEGIN:VEVENT\nDTSTART:20150102\nRRULE:FREQ=YEARLY\nEND:VEVENT\nEND:VCALENDAR\n"
+        server.call("PUT", "/v1/calendars/stock", {"dates": [], "recurrence": {"timezone": "UTC", "events": events}})
+
+        def times(first, last, **fields):
+            server.set_job("a", **fields)
+            result = run_dkron("job", "backfill", "a", "--from", first, "--to", last, "--dry-run",
+                               environment={"DKRON_API_ADDR": server.address, "TZ": "UTC"})
+            self.assertEqual(result.returncode, 0, result.stderr)
+            return result.stdout.splitlines()[:-1]
+        day, daily = ("2024-05-04", "2024-05-04"), {"schedule": "0 0 7 * * *", "timezone": "UTC"}
+        self.assertEqual(times(*day, schedule="TZ=America/Los_Angeles 0 0 20 * * *"), ["2024-05-05T03:00:00Z"])
+        self.assertEqual(times(*day, schedule="0 0 6 * * *"), ["2024-05-03T20:00:00Z"])
+        self.assertEqual(times("2020-01-01", "2021-12-31", **daily, only_on=["stock"]),
+                         ["2020-01-02T07:00:00Z", "2021-01-02T07:00:00Z"])
+        self.assertEqual(times("2020-01-02", "2020-01-03", **daily, not_on=["stock"]), ["2020-01-03T07:00:00Z"])
+        started = server.call("POST", "/v1/jobs/a/backfill", {"from": "2020-01-02", "to": "2020-01-03"})
+        self.assertEqual((started.status, started.json["total"]), (202, 1))
 
     def test_a_restore_and_a_cancel_end_it(self):
         server = self.cluster(servers=1).start().wait_leader()

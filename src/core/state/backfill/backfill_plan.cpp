@@ -6,11 +6,13 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/past_days.h"
 #include "core/state/jobs/job_versions.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "lib/cron/following.h"
 
 namespace dkron::state {
 namespace {
@@ -48,30 +50,63 @@ Instant first_time_from(Instant from, const model::Job& job, const cron::Schedul
   return from + (offset < Duration(0) ? offset + schedule.interval() : offset);
 }
 
-Instant time_after(Instant time, const cron::Schedule& schedule) {
-  if (schedule.kind() == cron::Schedule::Kind::Every) return time + schedule.interval();
-  return schedule.kind() == cron::Schedule::Kind::Fields ? schedule.next_after(time) : Instant();
+struct TimeRange {
+  Instant first;
+  Instant last;
+};
+
+// A range selects times as the schedule names them, so it moves with the jitter. Bounds that are
+// copied from the ledger include the jitter already.
+TimeRange delayed_range(const cron::Schedule& schedule, Instant from, Instant to) {
+  if (schedule.kind() != cron::Schedule::Kind::Fields) return {from, to};
+  const Duration delay = schedule.delay();
+  const auto is_scheduled = [&schedule](Instant time) {
+    return schedule.next_after(time - nanoseconds(1)) == time;
+  };
+  if (!is_scheduled(from) || is_scheduled(from + delay)) return {from + delay, to + delay};
+  return {from, is_scheduled(to) ? to : to + delay};
 }
 
 Result<std::vector<Instant>> list_times(const model::Job& job, const cron::Schedule& schedule,
                                         const store::BackfillRequest& request, Instant now) {
-  const Instant from = get_time(request.from());
-  if (from > now) return invalid("from is in the future; a backfill runs only past times");
+  const Instant to = get_time(request.to());
+  const TimeRange range = delayed_range(schedule, get_time(request.from()), to);
+  const Duration delay = range.last - to;
   std::vector<Instant> times;
-  for (Instant time = first_time_from(from, job, schedule);
-       !time.is_zero() && time <= get_time(request.to()); time = time_after(time, schedule)) {
-    if (time > now) {
-      return invalid("the range includes " + format_rfc3339(time) +
+  for (Instant time = first_time_from(range.first, job, schedule);
+       !time.is_zero() && time <= range.last; time = cron::following(schedule, time)) {
+    if (time - delay > now) {
+      return invalid("the range includes " + format_rfc3339(time - delay) +
                      ", which is in the future; a backfill runs only past times");
     }
     if (times.size() == kBackfillTimesLimit) {
       return invalid("the range has more than " + std::to_string(kBackfillTimesLimit) +
                      " scheduled times, which is the limit for one backfill; end it at " +
-                     format_rfc3339(times.back()) + " or earlier");
+                     format_rfc3339(times.back() - delay) + " or earlier");
     }
     times.push_back(time);
   }
   return times;
+}
+
+void leave_out_undecided(const model::Job& job, Instant now, BackfillPlan* plan) {
+  const auto first = std::ranges::find_if(plan->times, [&](Instant time) {
+    return time > now || (!job.next.is_zero() && time >= job.next);
+  });
+  if (first == plan->times.end()) return;
+  plan->warnings.push_back(
+      "left out " + times_text(static_cast<std::size_t>(plan->times.end() - first)) + " from " +
+      format_rfc3339(*first) + " on, which the scheduler may still run");
+  plan->times.erase(first, plan->times.end());
+}
+
+void warn_about_period(const model::Job& job, BackfillPlan* plan) {
+  const auto outside = std::ranges::count_if(plan->times, [&job](Instant time) {
+    return time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at);
+  });
+  if (outside == 0) return;
+  plan->warnings.push_back("the range includes " + times_text(static_cast<std::size_t>(outside)) +
+                           " before starts_at or after expires_at, which only a backfill runs");
 }
 
 // A queued time still gets its run, and the job itself excludes those outside its period.
@@ -137,21 +172,21 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now) {
   DK_TRY(check_backfill_request(job, request));
-  const auto schedule = model::parse_schedule(job, server_zone);
+  const Instant from = get_time(request.from());
+  if (from > now) return invalid("from is in the future; a backfill runs only past times");
+  model::Job in_the_past = job;
+  DK_TRY(read_past_days(reader, from, std::min(get_time(request.to()), now), &in_the_past));
+  const auto schedule = model::parse_schedule(in_the_past, server_zone);
   if (!schedule) return invalid(schedule.error().message);
   if (schedule->kind() == cron::Schedule::Kind::Manually)
     return invalid("job " + job.name + " has no scheduled times; use `dkron job run`");
   DK_ASSIGN(auto times, list_times(job, *schedule, request, now));
   BackfillPlan plan{std::move(times), {}};
-  const std::size_t undecided = std::erase_if(
-      plan.times, [&job](Instant time) { return !job.next.is_zero() && time >= job.next; });
-  if (undecided > 0) {
-    plan.warnings.push_back("left out " + times_text(undecided) + " from " +
-                            format_rfc3339(job.next) + " on, which the scheduler may still run");
-  }
+  leave_out_undecided(job, now, &plan);
   if (request.missed_only()) {
     DK_TRY(keep_missed_times(reader, job, &plan));
   }
+  warn_about_period(job, &plan);
   if (!job.dependent_jobs.empty())
     plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");
   if (request.parallel() > 1 && job.concurrency != "allow") {

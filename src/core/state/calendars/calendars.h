@@ -19,6 +19,8 @@ namespace dkron::state {
 
 // Each change of one moves the activations of its jobs in a single command.
 inline constexpr std::uint32_t kCalendarJobsLimit = 10'000;
+// The `by` of the leader's own change, which drops the days before last year.
+inline constexpr const char* kCalendarExtension = "automatic extension";
 
 // What somebody wants of a calendar.
 struct CalendarChange {

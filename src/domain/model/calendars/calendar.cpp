@@ -57,6 +57,29 @@ Result<Calendar> with_limit(Calendar calendar) {
   return calendar;
 }
 
+// A rule that ends may not be stored with the calendar, so its days before `until` are listed now,
+// for backfills.
+void add_past_of_finite_rules(std::vector<IcalEvent> events, std::int32_t until,
+                              std::chrono::steady_clock::time_point deadline, Calendar* calendar) {
+  for (IcalEvent& event : events) {
+    std::erase_if(event.rules, [](const IcalEvent::Rule& rule) {
+      return !rule.last_day && ascii_lower(rule.text).find("count=") == std::string::npos;
+    });
+  }
+  std::erase_if(events, [until](const IcalEvent& event) {
+    return event.rules.empty() || day_of_second(event.first.start) >= until;
+  });
+  if (events.empty()) return;
+  const auto past = expand_ical_events(events, {0, until}, deadline);
+  cron::Days days = calendar->days.with(past ? past->days : cron::Days());
+  if (past && days.ranges().size() <= kCalendarRangesLimit) {
+    calendar->days = std::move(days);
+    return;
+  }
+  calendar->warnings.push_back("the recurring events have too many days before " +
+                               date_text(until) + " to list; a backfill may not see them");
+}
+
 // `days` and those of the events, for as many years as fit.
 Result<Calendar> expand_events(const cron::Days& days, std::string_view text, Instant now,
                                const TimeZone& zone) {
@@ -80,6 +103,7 @@ Result<Calendar> expand_events(const cron::Days& days, std::string_view text, In
     best = std::move(calendar);
     if (!best->recurrence) break;
   }
+  add_past_of_finite_rules(file->events, first_day_of_year(today, -1), deadline, &*best);
   return std::move(*best);
 }
 

@@ -75,6 +75,13 @@ TEST(Calendar, an_event_may_say_how_long_it_is) {
             "line 4: DURATION: invalid ISO8601 duration format: X");
 }
 
+TEST(Calendar, a_rule_that_has_ended_keeps_its_days_for_backfills) {
+  for (const std::string end : {"COUNT=2", "UNTIL=20200601"}) {
+    EXPECT_EQ(one_event("DTSTART:20190102\nRRULE:FREQ=YEARLY;" + end),
+              R"(["2019-01-02","2020-01-02"])");
+  }
+}
+
 TEST(Calendar, times_in_utc_belong_to_the_days_of_people) {
   const std::string christmas = "DTSTART:20261224T230000Z\nDTEND:20261225T230000Z";
   EXPECT_EQ(one_event(christmas), R"(["2026-12-24..2026-12-25"])");

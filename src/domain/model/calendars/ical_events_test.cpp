@@ -76,7 +76,7 @@ TEST(IcalEvents, RecurWithExceptions) {
            ical_event(weekly + ";COUNT=3") +
            ical_event("UID:a\nRECURRENCE-ID:20270119T020000Z\nSTATUS:CANCELLED"),
        "2027-01-04 2027-01-13"},
-      {ical_event("DTSTART:19701231\nDTEND:19710102\nRRULE:freq=yearly;until=20261231"),
+      {ical_event("DTSTART:20241231\nDTEND:20250102\nRRULE:freq=yearly;until=20261231"),
        "2024-12-31..2025-01-01 2025-12-31..2026-01-01 2026-12-31..2027-01-01"},
       {ical_event("UID:a\nDTSTART:20271225\nRRULE:FREQ=YEARLY;UNTIL=20291224T230000Z") +
            ical_event("UID:a\nRECURRENCE-ID:20281224T230000Z\nDTSTART:20281227"),

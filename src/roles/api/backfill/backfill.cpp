@@ -1,6 +1,7 @@
 // /v1/jobs/:job/backfill: starts, shows and cancels a job's backfill; see state/apply_backfill.cpp.
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/views.h"
+#include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
@@ -27,6 +29,9 @@ constexpr Duration kBackfillStalledAfter = seconds(2);
 
 struct BackfillBody {
   store::BackfillRequest request;
+  // Days since 1970-01-01, where the request has a date instead of a time.
+  std::optional<std::int32_t> from_day;
+  std::optional<std::int32_t> to_day;
   bool is_dry_run = false;
 };
 
@@ -38,10 +43,12 @@ Result<bool> read_backfill_flag(const JsonFields& fields, const std::string& nam
 }
 
 Result<void> read_backfill_time(const JsonFields& fields, const std::string& name,
-                                store::Time* time) {
+                                store::Time* time, std::optional<std::int32_t>* day) {
   DK_ASSIGN(const auto text, string_field(fields, name));
+  *day = model::read_date(text);
+  if (*day) return {};
   const auto parsed = parse_rfc3339(text);
-  if (!parsed) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  if (!parsed) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z, or a date");
   model::set_time(time, *parsed);
   return {};
 }
@@ -62,14 +69,45 @@ Result<BackfillBody> read_backfill_body(const net::Request& request) {
   DK_ASSIGN(const auto fields,
             read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run"}));
   BackfillBody body;
-  DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from()));
-  DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to()));
+  DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from(), &body.from_day));
+  DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to(), &body.to_day));
   DK_ASSIGN(const auto missed_only, read_backfill_flag(fields, "missed_only"));
   DK_ASSIGN(const auto is_dry_run, read_backfill_flag(fields, "dry_run"));
   body.request.set_missed_only(missed_only);
   body.request.set_parallel(read_backfill_parallel(fields));
   body.is_dry_run = is_dry_run;
   return body;
+}
+
+// A job without a zone has the leader's. Another server knows only its own, but can tell from the
+// job's next time that the two differ.
+Result<TimeZone> zone_of_job(const model::Job& job, bool is_leader) {
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  if (!schedule) return invalid(schedule.error().message);
+  if (is_leader || !job.timezone.empty() || job.next.is_zero() ||
+      schedule->kind() != cron::Schedule::Kind::Fields ||
+      schedule->next_after(job.next - nanoseconds(1)) == job.next)
+    return schedule->zone();
+  return fail(ErrorCode::Conflict,
+              "job " + job.name +
+                  " has the leader's time zone, and this server has another one; send the request "
+                  "to the leader, or set the job's timezone");
+}
+
+// A date is that whole day in the job's time zone. Today ends now.
+Result<store::BackfillRequest> resolve_backfill_dates(BackfillBody body, const model::Job& job,
+                                                      bool is_leader, Instant now) {
+  DK_ASSIGN(const auto zone, zone_of_job(job, is_leader));
+  const auto start_of = [&zone](std::int32_t day) {
+    const Instant midnight = Instant::from_unix(day * model::kSecondsPerDay);
+    return zone.from_civil(TimeZone::utc().to_civil(midnight).civil).before;
+  };
+  if (body.from_day) model::set_time(body.request.mutable_from(), start_of(*body.from_day));
+  if (body.to_day) {
+    const Instant last = std::min(now.floor_seconds(), start_of(*body.to_day + 1) - seconds(1));
+    model::set_time(body.request.mutable_to(), std::max(last, start_of(*body.to_day)));
+  }
+  return body.request;
 }
 
 void append_backfill_number(std::string* out, std::string_view name, std::uint64_t number) {
@@ -153,26 +191,35 @@ void answer_backfill(const Services& services, const ExchangePtr& exchange, int 
   });
 }
 
-void preview_backfill(const Services& services, const ExchangePtr& exchange,
-                      const store::BackfillRequest& request) {
-  on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
-    auto body = backfill_preview_json(*services.store.snapshot(), e->parameter(0), request,
-                                      services.clock.wall());
-    if (!body) return e->error(body.error());
-    e->json(200, std::move(*body));
-  });
+void submit_backfill(const Services& services, const ExchangePtr& exchange,
+                     const store::BackfillRequest& request) {
+  store::StartBackfillCommand command;
+  command.set_name(exchange->parameter(0));
+  *command.mutable_request() = request;
+  submit_and_respond<store::BackfillAnswer>(
+      services, exchange, state::Kind::StartBackfill, command,
+      [&services, exchange](const auto&) { answer_backfill(services, exchange, 202); });
 }
 
 void start_backfill(const Services& services, const ExchangePtr& exchange) {
   const auto body = read_backfill_body(exchange->request());
   if (!body) return exchange->error(body.error());
-  if (body->is_dry_run) return preview_backfill(services, exchange, body->request);
-  store::StartBackfillCommand command;
-  command.set_name(exchange->parameter(0));
-  *command.mutable_request() = body->request;
-  submit_and_respond<store::BackfillAnswer>(
-      services, exchange, state::Kind::StartBackfill, command,
-      [&services, exchange](const auto&) { answer_backfill(services, exchange, 202); });
+  if (!body->is_dry_run && !body->from_day && !body->to_day)
+    return submit_backfill(services, exchange, body->request);
+  const bool is_leader = services.control.is_leader();
+  on_worker(services, exchange, [&services, body = *body, is_leader](const ExchangePtr& e) {
+    const auto job = read_job(services, e, e->parameter(0), loop_handler(services, start_backfill));
+    if (!job) return;
+    const Instant now = services.clock.wall();
+    const auto request = resolve_backfill_dates(body, *job, is_leader, now);
+    if (!request) return e->error(request.error());
+    if (!body.is_dry_run)
+      return services.loop.post(
+          [&services, e, request] { submit_backfill(services, e, *request); });
+    auto preview = backfill_preview_json(*services.store.snapshot(), job->name, *request, now);
+    if (!preview) return e->error(preview.error());
+    e->json(200, std::move(*preview));
+  });
 }
 
 void cancel_backfill(const Services& services, const ExchangePtr& exchange) {

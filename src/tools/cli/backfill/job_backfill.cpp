@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "domain/model/calendars/dates.h"
 #include "lib/base/clock.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
@@ -35,20 +36,32 @@ std::uint64_t backfill_count(const json::object& backfill, std::string_view fiel
   return static_cast<std::uint64_t>(config::read_int(text_of(backfill, field)));
 }
 
-Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
-                                    const std::string& name) {
+// With `sends_dates`, the server reads a date, because only it knows its time zone.
+Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
+                                  const std::string& name, bool sends_dates) {
   json::object request{{"missed_only", flags.is_on("missed-only")},
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
-  const auto from = read_job_time(client, name, flags.get("from", kBackfillOptions));
-  DK_ASSIGN(const auto to,
-            from ? read_job_time(client, name, flags.get("to", kBackfillOptions)) : from);
-  request["from"] = format_rfc3339(from->first);
-  // Today's date ends now.
-  const Instant now = system_clock().wall().floor_seconds();
-  request["to"] = format_rfc3339(std::clamp(now, to.first, to.last));
-  auto response =
-      object_from(client.call("POST", job_path(name) + "/backfill", json::serialize(request)));
+  for (const std::string_view end : {"from", "to"}) {
+    const std::string text = flags.get(std::string(end), kBackfillOptions);
+    request[end] = text;
+    if (sends_dates && model::read_date(text)) continue;
+    DK_ASSIGN(const auto span, read_job_time(client, name, text));
+    // Today's date ends now.
+    const Instant now = system_clock().wall().floor_seconds();
+    request[end] =
+        format_rfc3339(end == "from" ? span.first : std::clamp(now, span.first, span.last));
+  }
+  return client.call("POST", job_path(name) + "/backfill", json::serialize(request));
+}
+
+Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
+                                    const std::string& name) {
+  auto body = post_backfill(flags, client, name, true);
+  // Release 1.0.0 accepts only times.
+  if (!body && body.error().message.find("must be a time such as") != std::string::npos)
+    body = post_backfill(flags, client, name, false);
+  auto response = object_from(body);
   if (!response) return response;
   if (const json::array* warnings = (*response)["warnings"].if_array()) {
     for (const json::value& warning : *warnings) {
@@ -149,7 +162,8 @@ Command job_backfill_command() {
           .summary = "Run a job for past scheduled times",
           .description =
               "Runs a job once for each scheduled time from --from to --to, both included, up to\n"
-              "10,000 times. A date is that whole day in the job's time zone, or else in yours.\n"
+              "10,000 times. A date is that whole day in the job's time zone, or else in the "
+              "leader's.\n"
               "Without a range, shows the job's running or most recent backfill.",
           .arguments = "NAME",
           .options = kBackfillOptions,

@@ -7,6 +7,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/net/http/http.h"
 #include "lib/net/loop.h"
+#include "tools/cli/jobs/job_store.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -63,11 +64,14 @@ Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
   if (date) {
     const auto stored = object_from(client.call("GET", job_path(job)));
     if (!stored) return fail(stored.error());
-    if (const std::string name = text_of(*stored, "timezone"); !name.empty()) {
-      const auto loaded = TimeZone::load(name);
-      if (!loaded) return fail(loaded.error());
-      zone = *loaded;
-    }
+    model::Job own;
+    own.name = job;
+    own.schedule = text_of(*stored, "schedule");
+    own.timezone = text_of(*stored, "timezone");
+    if (own.schedule.empty()) own.schedule = "@manually";
+    const auto schedule = model::parse_schedule(own, JobStore(client, *date).guess_server_zone());
+    if (!schedule) return fail(schedule.error());
+    zone = schedule->zone();
   }
   const Instant now = system_clock().wall().floor_seconds();
   const auto first = parse_time_argument(text, now, now, zone);
