@@ -40,9 +40,17 @@ std::vector<model::NodeVersion> VersionGate::deciding_servers() const {
 
 Result<void> VersionGate::check(const state::Requirement& requirement) const {
   if (requirement.version <= committed()) return {};
+  return check_cluster_version(requirement,
+                               {.committed = committed(), .nodes = deciding_servers()});
+}
+
+Result<void> check_cluster_version(const state::Requirement& requirement,
+                                   const model::ClusterVersions& versions) {
+  if (requirement.version <= versions.committed) return {};
   std::string too_old;
   std::string unreachable;
-  for (const model::NodeVersion& server : deciding_servers()) {
+  for (const model::NodeVersion& server : versions.nodes) {
+    if (!server.is_server) continue;
     if (server.max_cluster_version != 0 && server.max_cluster_version < requirement.version) {
       append_name(&too_old, server.name);
     } else if (!server.is_alive) {
@@ -51,7 +59,7 @@ Result<void> VersionGate::check(const state::Requirement& requirement) const {
   }
   std::string text = requirement.feature + " requires cluster version " +
                      std::to_string(requirement.version) + ", but the cluster is at version " +
-                     std::to_string(committed()) + ".";
+                     std::to_string(versions.committed) + ".";
   if (too_old.empty() && unreachable.empty())
     return fail(ErrorCode::Unavailable, text + " The leader is about to raise it; try again.");
   if (!too_old.empty())

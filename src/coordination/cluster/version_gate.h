@@ -38,4 +38,8 @@ class VersionGate {
   const std::function<state::ClusterVersion()> committed_;
 };
 
+// VersionGate::check() for a result of describe(). Pure function.
+Result<void> check_cluster_version(const state::Requirement& requirement,
+                                   const model::ClusterVersions& versions);
+
 }  // namespace dkron::cluster

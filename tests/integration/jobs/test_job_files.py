@@ -117,6 +117,22 @@ class JobFiles(JobCommandTest):
         self.assertIn("job p-b deleted", self.job("apply", "--prune", "--yes", "--set", "s", "-f", file).stdout)
         self.assertEqual([self.exists(name) for name in ("p-a", "p-b", "p-c", "p-other")], [True, False, True, True])
 
+    def test_apply_says_that_it_enables_a_job(self):
+        self.job("apply", "-", stdin={"name": "paused", **SHELL})
+        self.job("disable", "paused")
+        self.assertIn("is now enabled", self.job("apply", "-", stdin={"name": "paused", **SHELL}).stdout)
+
+    def test_a_dry_run_is_refused_as_the_apply_is_and_writes_nothing(self):
+        self.shared = self.server(arguments=["--max-cluster-version=1"]).start()
+        files = [{"name": "new", **SHELL, "wait_for_node": "1m"}, {"name": "plain", **SHELL}]
+        self.assertRegex(self.job("apply", "--dry-run", "-", stdin=files, status=1).stderr,
+                         r"job new .*requires cluster version .*\n.*would refuse 1 change")
+        self.assertIn("requires cluster version", self.job("apply", "-", stdin=files, status=1).stderr)
+        self.job("apply", "--dry-run", "-", stdin=files[1])
+        self.shared.call("POST", "/v1/pause")
+        self.assertIn("paused", self.job("apply", "--dry-run", "-", stdin=files[1], status=1).stderr)
+        self.assertEqual(self.shared.get("/v1/jobs"), [])
+
     def test_rollback_restores_a_definition_but_not_the_disabled_state(self):
         self.shared.set_job("r", "echo 1")
         self.shared.set_job("r", "echo 2", disabled=True)

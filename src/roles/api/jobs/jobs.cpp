@@ -5,6 +5,7 @@
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/log.h"
+#include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
 
@@ -90,8 +91,15 @@ void save_job(const Services& services, const ExchangePtr& exchange, model::Job 
       });
 }
 
-void set_job(const Services& services, const ExchangePtr& exchange,
-             const std::string& name_in_path) {
+void try_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+             std::vector<std::string> warnings) {
+  if (auto valid = services.jobs.validate(job); !valid)
+    return answer_refusal(exchange, valid.error());
+  answer_dry_save(services, exchange, std::move(job), std::move(warnings));
+}
+
+void set_job(const Services& services, const ExchangePtr& exchange, const std::string& name_in_path,
+             decltype(&save_job) save = save_job) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
   if (services.control.is_leader() && services.jobs.is_paused())
     return exchange->error(503, kPausedText);
@@ -108,7 +116,7 @@ void set_job(const Services& services, const ExchangePtr& exchange,
   const auth::Grant& grant = exchange->grant();
   state::set_default_owner(grant.principal(), &*job);
   if (grant.principal().is_admin)
-    return save_job(services, exchange, std::move(*job), std::move(warnings));
+    return save(services, exchange, std::move(*job), std::move(warnings));
   if (auto allowed = check_may_create(*exchange, services.index, job->name); !allowed)
     return exchange->error(allowed.error());
   if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
@@ -117,8 +125,8 @@ void set_job(const Services& services, const ExchangePtr& exchange,
   after_check(
       services, exchange, state::needs_store(grant, *wanted),
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
-      [&services, exchange, wanted, warnings] {
-        save_job(services, exchange, std::move(*wanted), warnings);
+      [&services, exchange, wanted, warnings, save] {
+        save(services, exchange, std::move(*wanted), warnings);
       });
 }
 
@@ -231,6 +239,8 @@ void add_single_job_routes(Router& router, const Services& services) {
              {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
              loop_handler(services, toggle_job));
+  add_dry_run_routes(router, services,
+                     [&services](const ExchangePtr& e) { set_job(services, e, "", try_job); });
 }
 
 }  // namespace dkron::api

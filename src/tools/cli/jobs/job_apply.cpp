@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <boost/json.hpp>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <set>
@@ -40,7 +41,7 @@ constexpr std::array kJobApplyOptions{
     kJobSetOption,
     kPruneOption,
     kAllowEmptyOption,
-    Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"},
+    Option{"dry-run", Type::Bool, "", "Show what would change or be refused, and change nothing"},
     Option{"yes", Type::Bool, "", "Prune without asking"}};
 constexpr std::array kJobValidateOptions{
     kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}, kFormat};
@@ -105,10 +106,57 @@ bool is_prune_confirmed(const jobfile::Plan& plan) {
 }
 
 template <class Step>
+std::string step_label(std::string_view noun, const Step& step) {
+  return fmt::format("{} {}{}", noun, step.name, step.file.empty() ? "" : " (" + step.file + ")");
+}
+
+// Prints what the server says about each step, except the warnings that are `known`. Returns the
+// number of steps that it would refuse.
+template <class Step>
+Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
+                              const std::vector<Step>& steps,
+                              const std::vector<std::string>& known) {
+  std::size_t refused = 0;
+  for (const Step& step : steps) {
+    if (step.action == Action::Keep) continue;
+    const auto warnings = store.try_out(step);
+    if (!warnings && warnings.error().code != ErrorCode::Io) return fail(warnings.error());
+    const std::string label = step_label(noun, step) + ": ";
+    if (!warnings) {
+      print_notes("error: ", {label + warnings.error().message});
+      ++refused;
+      continue;
+    }
+    for (const std::string& warning : *warnings) {
+      const std::string end = fmt::format(" {}: {}", step.name, warning);
+      if (std::ranges::none_of(known, [&end](const auto& text) { return text.ends_with(end); }))
+        print_notes("warning: ", {label + warning});
+    }
+  }
+  return refused;
+}
+
+Result<int> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  std::fflush(stdout);
+  const auto refused =
+      try_steps(store, "calendar", plan.calendars, {}).and_then([&](std::size_t calendars) {
+        return try_steps(store, "job", plan.jobs, plan.warnings).map([=](std::size_t jobs) {
+          return calendars + jobs;
+        });
+      });
+  if (!refused && refused.error().code == ErrorCode::Unsupported) {
+    print_notes("warning: ", {refused.error().message});
+    return 0;
+  }
+  if (!refused) return fail(refused.error());
+  if (*refused == 0) return 0;
+  return fail(ErrorCode::Conflict, "the server would refuse " + count_text(*refused, "change"));
+}
+
+template <class Step>
 Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step) {
   static constexpr std::string_view kOutcomes[] = {"created", "updated", "unchanged", "deleted"};
-  const std::string label =
-      fmt::format("{} {}{}", noun, step.name, step.file.empty() ? "" : " (" + step.file + ")");
+  const std::string label = step_label(noun, step);
   const auto warning = step.action == Action::Keep ? std::string() : store.carry_out(step);
   if (!warning) {
     std::fflush(stdout);
@@ -132,6 +180,12 @@ Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
       print_line(
           "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
           "disabled to false");
+    if (step.before && step.after && step.before->disabled != step.after->disabled) {
+      print_line(step.after->disabled
+                     ? "  note: it was enabled, and is now disabled"
+                     : "  note: it was disabled, and is now enabled; to keep it disabled, set "
+                       "disabled to true in the file");
+    }
   }
   if (plan.calendars.size() + plan.jobs.size() == 1) return 0;
   const std::size_t deletions = plan.count(Action::Delete);
@@ -153,7 +207,7 @@ Result<int> apply_job_files(const Flags& flags) {
   if (!plan) return fail(plan.error());
   if (is_dry_run) {
     show_job_plan(*plan, store, now);
-    return 0;
+    return try_job_plan(*plan, store);
   }
   if (must_ask && !is_prune_confirmed(*plan))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");

@@ -81,6 +81,20 @@ Result<std::string> warning_of_write(const Result<net::FetchResult>& response) {
   return std::string(net::find_header(response->headers, "X-Dkron-Warning"));
 }
 
+Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResult>& response) {
+  if (!response) return fail(ErrorCode::Unavailable, response.error().message);
+  if (response->status == 404 || response->status == 405) {
+    return fail(ErrorCode::Unsupported,
+                "the server is too old to check permissions, secrets and the cluster version");
+  }
+  if (!ApiClient::is_success(*response))
+    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  DK_ASSIGN(const auto body, view_response(response->body, codec::ValueKind::Map));
+  std::vector<std::string> warnings;
+  for (const auto& entry : json_field(body, "warnings")) warnings.push_back(entry.value.text());
+  return warnings;
+}
+
 }  // namespace
 
 Result<jobfile::Stored<model::Job>> JobStore::find_job(const std::string& name) {
@@ -162,6 +176,18 @@ Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
       step.after ? client_.ask("POST", "/v1/jobs", jobfile::job_request_body(*step.after),
                                seconds(30), condition)
                  : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition));
+}
+
+Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& step) const {
+  return warnings_of_dry_run(client_.ask("PUT",
+                                         "/v1/dry-run/calendars/" + net::encode_segment(step.name),
+                                         jobfile::calendar_request_body(step.after)));
+}
+
+Result<std::vector<std::string>> JobStore::try_out(const jobfile::JobStep& step) const {
+  return warnings_of_dry_run(
+      step.after ? client_.ask("POST", "/v1/dry-run/jobs", jobfile::job_request_body(*step.after))
+                 : client_.ask("DELETE", "/v1/dry-run/jobs/" + net::encode_segment(step.name)));
 }
 
 // A list has no revisions, so the job is read again for its ETag.

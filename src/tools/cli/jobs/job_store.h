@@ -37,6 +37,10 @@ class JobStore final : public jobfile::ClusterView {
   // Both return the server's warning, which may be empty.
   Result<std::string> carry_out(const jobfile::CalendarStep& step) const;
   Result<std::string> carry_out(const jobfile::JobStep& step) const;
+  // The server's warnings, or why it would refuse the step. Nothing is written. Unsupported if the
+  // server is too old to tell.
+  Result<std::vector<std::string>> try_out(const jobfile::CalendarStep& step) const;
+  Result<std::vector<std::string>> try_out(const jobfile::JobStep& step) const;
 
  private:
   Result<net::Headers> condition_for(const jobfile::JobStep& step) const;

@@ -1,0 +1,87 @@
+#include "roles/api/jobs/dry_run.h"
+
+#include <utility>
+
+#include "coordination/cluster/version_gate.h"
+#include "core/state/calendars/calendars.h"
+#include "core/state/command_table.h"
+#include "domain/model/jobs/job_json.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+// Gives the exchange the grant that the real route would. False after it has responded.
+bool authorize_as(const ExchangePtr& exchange, const auth::Action& action) {
+  auto grant = auth::authorize(exchange->grant().shared_principal(), action);
+  if (!grant) {
+    exchange->error(grant.error());
+    return false;
+  }
+  exchange->set_grant(std::move(*grant));
+  return true;
+}
+
+void answer_dry_run(const Services& services, const ExchangePtr& exchange,
+                    const state::Requirement& requirement,
+                    const std::vector<std::string>& warnings) {
+  const auto allowed = cluster::check_cluster_version(requirement, services.cluster.versions());
+  // A real write waits while the leader is about to raise the version.
+  if (!allowed && allowed.error().code != ErrorCode::Unavailable)
+    return exchange->error(allowed.error());
+  std::string body = "{\"warnings\":";
+  model::append_texts(&body, warnings);
+  exchange->json(200, body + "}");
+}
+
+void try_delete_job(const Services& services, const ExchangePtr& exchange) {
+  const std::string& name = exchange->parameter(0);
+  if (authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
+                              "/v1/jobs/" + auth::as_one_segment(name), name}))
+    answer_dry_run(services, exchange, {}, {});
+}
+
+void try_set_calendar(const Services& services, const ExchangePtr& exchange) {
+  if (!authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
+                               "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}))
+    return;
+  on_worker(services, exchange, [&services](const ExchangePtr& e) {
+    auto calendar = model::parse_calendar(e->request().body, services.clock.wall());
+    if (!calendar) return e->error(calendar.error());
+    const state::Requirement requirement = state::requirement_of(
+        state::to_write({e->parameter(0), std::move(calendar->days), "", calendar->recurrence}));
+    services.loop.post([&services, e, requirement, warnings = std::move(calendar->warnings)] {
+      answer_dry_run(services, e, requirement, warnings);
+    });
+  });
+}
+
+}  // namespace
+
+void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
+                     std::vector<std::string> warnings) {
+  if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
+  if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
+    job.next = model::next_activation(job, *schedule, services.clock.wall());
+  for (std::string& found : find_warnings(services, job)) warnings.push_back(std::move(found));
+  answer_dry_run(services, exchange, state::requirement_to_save(job), warnings);
+}
+
+void add_dry_run_routes(Router& router, const Services& services, const RouteHandler& save) {
+  using net::Method;
+  const RouteOptions options{.audit_kind = auth::AuditKind::Read};
+  router.add(
+      Method::Post, "/v1/dry-run/jobs", auth::kAuthenticated,
+      [save](const ExchangePtr& e) {
+        if (authorize_as(e, {auth::on_some_jobs(auth::Capability::Write),
+                             bit(auth::Verb::Create) | bit(auth::Verb::Update), "/v1/jobs"}))
+          save(e);
+      },
+      options);
+  router.add(Method::Delete, "/v1/dry-run/jobs/:job", auth::kAuthenticated,
+             loop_handler(services, try_delete_job), options);
+  router.add(Method::Put, "/v1/dry-run/calendars/:calendar", auth::kAuthenticated,
+             loop_handler(services, try_set_calendar), options);
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,20 @@
+// /v1/dry-run: the checks of the writes that `dkron job apply` makes, without storing anything.
+//
+// They have their own paths, because a server that does not know a query parameter would write.
+// Main loop's thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "roles/api/handlers.h"
+
+namespace dkron::api {
+
+// Takes the place of submitting a job that has passed the checks of POST /v1/jobs.
+void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
+                     std::vector<std::string> warnings);
+// `save` makes the checks of POST /v1/jobs, and ends in answer_dry_save().
+void add_dry_run_routes(Router& router, const Services& services, const RouteHandler& save);
+
+}  // namespace dkron::api
