@@ -171,7 +171,7 @@ class ServerDaemon final : public Daemon {
          [&raft](UniqueFd connection) { raft.accept(std::move(connection)); },
          [this, &raft] {
            return server_tags(core_, raft.identity(), joins_only_,
-                              shutdown_->is_leaving_permanently(), dkron4_guard_->is_hidden());
+                              shutdown_->is_leaving_permanently(), *dkron4_guard_);
          },
          [this](const std::string& name) { on_peer_change(name); },
          [this] { metrics_->refresh_server_gauges(); },

@@ -30,7 +30,7 @@ raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only
 
 std::map<std::string, std::string> server_tags(const Core& core, const raft::Identity& identity,
                                                bool joins_only, bool is_leaving_permanently,
-                                               bool is_hidden) {
+                                               const cluster::Dkron4Guard& guard) {
   auto tags = member_tags(core.config(), core.addresses());
   if (identity.cluster_id != 0)
     tags[std::string(cluster::kClusterIdTag)] = std::to_string(identity.cluster_id);
@@ -38,7 +38,8 @@ std::map<std::string, std::string> server_tags(const Core& core, const raft::Ide
     tags[std::string(cluster::kRecoveryEpochTag)] = std::to_string(identity.recovery_epoch);
   if (joins_only) tags.erase("expect");
   if (is_leaving_permanently) tags[std::string(cluster::kLeavingTag)] = "true";
-  return is_hidden ? cluster::hide_server(std::move(tags)) : tags;
+  if (!guard.shows_port()) tags.erase("port");
+  return guard.is_hidden() ? cluster::hide_server(std::move(tags)) : tags;
 }
 
 void advertise_cluster(Core& core, server::Replica& replica) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "agent/core.h"
+#include "coordination/cluster/dkron4_guard.h"
 #include "coordination/recover/online/live_group.h"
 #include "roles/server/replica.h"
 #include "storage/raft/node.h"
@@ -15,10 +16,9 @@ namespace dkron::agent {
 // one.
 raft::Options raft_options(Core& core, raft::Observer& observer, bool joins_only);
 
-// `is_hidden`: see cluster/dkron4_guard.h.
 std::map<std::string, std::string> server_tags(const Core& core, const raft::Identity& identity,
                                                bool joins_only, bool is_leaving_permanently,
-                                               bool is_hidden);
+                                               const cluster::Dkron4Guard& guard);
 
 // From now on, refreshes the tags when the server joins a cluster or the cluster version changes.
 void advertise_cluster(Core& core, server::Replica& replica);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "coordination/cluster/server_tags.h"
 
@@ -12,24 +11,37 @@ Dkron4Guard::Dkron4Guard(Services services)
     : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
 
 void Dkron4Guard::on_peer_change() {
-  if (has_stopped_ || has_cluster() || std::exchange(is_deciding_, true)) return;
+  if (has_stopped_ || std::exchange(is_deciding_, true)) return;
   timer_->start(kDecisionDelay, [this] { decide(); });
 }
 
 void Dkron4Guard::decide() {
   is_deciding_ = false;
-  if (has_cluster()) return;
-  const std::vector<const Peer*> servers = services_.peers.alive_servers();
-  const auto dkron4 = std::ranges::find_if(servers, &Peer::is_dkron4_server);
-  const bool must_reveal =
-      dkron4 == servers.end() &&
-      std::ranges::any_of(servers, [](const Peer* peer) { return is_first_release(*peer); });
+  std::string dkron4;         // The name of a live server.
+  bool knows_dkron4 = false;  // A server that has failed can return at any time.
+  bool has_other_agent = false;
+  bool has_first_node = false;
+  bool has_first_server = false;
+  for (const auto& [name, peer] : services_.peers.all()) {
+    knows_dkron4 |= peer.is_dkron4_server() && peer.status != gossip::MemberStatus::Left;
+    if (!peer.is_alive()) continue;
+    if (peer.is_dkron4_server() && !peer.rpc_address.empty() && dkron4.empty()) dkron4 = name;
+    has_other_agent |= !peer.is_server && !peer.has_journal();
+    has_first_node |= is_first_release(peer);
+    has_first_server |= peer.is_server && is_first_release(peer);
+  }
+  const std::pair before(is_hidden(), shows_port());
+  is_revealed_ = has_first_server && dkron4.empty();
+  avoids_dkron4_ = !dkron4.empty() && !has_first_node;
+  serves_agents_ = has_other_agent && !knows_dkron4;
+  if (before != std::pair(is_hidden(), shows_port())) services_.refresh_tags();
+  if (!dkron4.empty() && !has_cluster() && !services_.joins_only) stop_if_misplaced(dkron4);
+}
+
+void Dkron4Guard::stop_if_misplaced(const std::string& name) {
   // One of our clusters is about to add this server, and its servers carry the same tags.
-  const bool sees_cluster =
-      std::ranges::any_of(servers, [](const Peer* peer) { return !peer->cluster_id.empty(); });
-  has_stopped_ = dkron4 != servers.end() && !sees_cluster && !services_.joins_only;
-  const std::string name = has_stopped_ ? (*dkron4)->name : "";
-  if (std::exchange(is_revealed_, must_reveal) != must_reveal) services_.refresh_tags();
+  has_stopped_ = std::ranges::all_of(services_.peers.alive_servers(),
+                                     [](const Peer* peer) { return peer->cluster_id.empty(); });
   if (!has_stopped_) return;
   services_.stop(
       {ErrorCode::Conflict,

@@ -1,12 +1,18 @@
-// Dkron4Guard: keeps a server that has no cluster from harming a Dkron 4 cluster.
+// Dkron4Guard: keeps a server from becoming a voter of a Dkron 4 cluster.
 //
-// Such a server is hidden (server_tags.h), unless a server of release 0.1.0 must see it and no
-// Dkron 4 server is in the pool. If it meets a Dkron 4 server and none of our clusters, it must
-// stop. Main loop's thread.
+// A Dkron 4 leader reads a server's tags before that server learns of it, so they must be harmless
+// from the start (see server_tags.h):
+//  * A server omits its port, which only Dkron 4 reads. It shows the port while the pool has other
+//    programs' agents, which need it to deliver results, and knows no Dkron 4 server.
+//  * A server is hidden while it has no cluster, or while a Dkron 4 server is alive, unless a node
+//    of release 0.1.0 must see it.
+// A server without a cluster that meets a Dkron 4 server and none of our clusters must stop. Main
+// loop's thread.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "coordination/cluster/peer_table.h"
 #include "lib/base/task_loop.h"
@@ -30,14 +36,18 @@ class Dkron4Guard {
   explicit Dkron4Guard(Services services);
 
   void on_peer_change();
-  bool is_hidden() const { return !is_revealed_ && !has_cluster(); }
+  bool is_hidden() const { return has_cluster() ? avoids_dkron4_ : !is_revealed_; }
+  bool shows_port() const { return has_cluster() && serves_agents_; }
 
  private:
   bool has_cluster() const { return services_.raft.identity().cluster_id != 0; }
   void decide();
+  void stop_if_misplaced(const std::string& name);
 
   Services services_;
   bool is_revealed_ = false;
+  bool avoids_dkron4_ = false;
+  bool serves_agents_ = false;
   bool is_deciding_ = false;
   bool has_stopped_ = false;
   std::unique_ptr<Timer> timer_;

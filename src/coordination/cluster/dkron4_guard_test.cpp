@@ -36,6 +36,23 @@ TEST_F(Dkron4GuardTest, a_server_is_hidden_until_it_has_a_cluster) {
   EXPECT_FALSE(guard_.is_hidden());
 }
 
+TEST_F(Dkron4GuardTest, a_server_with_a_cluster_shows_its_port_only_to_agents_without_a_server) {
+  raft_.own.cluster_id = 7;
+  EXPECT_FALSE(guard_.shows_port());
+  const gossip::Member worker = without_tag(without_tag(server("w"), kLedgerTag), "server");
+  see({worker});
+  EXPECT_TRUE(guard_.shows_port());
+  see({dkron4_});
+  EXPECT_TRUE(guard_.is_hidden());
+  EXPECT_FALSE(guard_.shows_port());
+  gossip::Member failed = dkron4_;
+  failed.status = gossip::MemberStatus::Failed;
+  see({failed});
+  EXPECT_FALSE(guard_.is_hidden() || guard_.shows_port());
+  EXPECT_EQ(refreshes_, 3);
+  EXPECT_EQ(stops_, 0);
+}
+
 TEST_F(Dkron4GuardTest, our_nodes_recognize_a_hidden_server) {
   gossip::Member hidden = server("s2");
   const gossip::Tags tags = hidden.tags();

@@ -66,6 +66,9 @@ gossip::Tags reveal_server(gossip::Tags tags) {
       tags.emplace(unprefixed(key), own->second);
   }
   const std::string server = tag_of(tags, "server");
+  const std::string address = tag_of(tags, "rpc_addr");
+  if (!server.empty() && tags.contains(std::string(kLedgerTag)) && !address.empty())
+    tags.emplace("port", address.substr(address.rfind(':') + 1));
   if (!server.starts_with(kPendingPrefix)) return tags;
   tags["region"] = server.substr(kPendingPrefix.size());
   tags["server"] = "true";

@@ -11,10 +11,10 @@
 // The compatible form is recognized by a number in run_journal. The tags of a Dkron 4 node are
 // therefore all its user's.
 //
-// A Dkron 4 leader makes every member of its region with server=true a voter, and dispatches runs
-// to every member of its region. A server that has no cluster therefore gossips
-// server=pending:REGION and no region tag. Our nodes undo this when they read tags, so only gossip
-// shows it. Pure functions.
+// A Dkron 4 leader makes every member of its region with server=true and a port tag a voter, and
+// dispatches runs to every member of its region. A hidden server gossips server=pending:REGION and
+// no region tag, and a server may omit its port; dkron4_guard.h says when. Our nodes undo both when
+// they read tags, so only gossip shows it. Pure functions.
 #pragma once
 
 #include "coordination/cluster/peer_table.h"
@@ -27,7 +27,8 @@ gossip::Tags hide_server(gossip::Tags tags);
 gossip::Tags to_compatible_form(gossip::Tags tags);
 // Whether the compatible form renames one of these tags of a user.
 bool has_renamed_tag(const gossip::Tags& user_tags);
-// Undoes hide_server() and to_compatible_form(). Each prefixed tag is also returned under its
+// Restores the port, and undoes hide_server() and to_compatible_form().
+// Each prefixed tag is also returned under its
 // unprefixed name, which programs and jobs know from release 0.1.0, unless the user has that name.
 gossip::Tags reveal_server(gossip::Tags tags);
 

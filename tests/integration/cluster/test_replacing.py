@@ -143,6 +143,28 @@ class Dkron4(ClusterTest):
         self.assertEqual(new.members()["new"]["Tags"]["server"], "true")
         self.assert_leaves_unseen(new, self.start_dkron4_server(f"-join={new.ip}:8946"))
 
+    def serf_tags(self, serf_ip, name):
+        result = subprocess.run(["serf", "members", f"-rpc-addr={serf_ip}:7373", "-format=json", f"-name={name}"],
+                                capture_output=True, check=False)
+        members = json.loads(result.stdout)["members"] if result.returncode == 0 else None
+        return members[0]["tags"] if members else {}
+
+    def test_a_server_with_a_cluster_never_looks_like_a_dkron4_server(self):
+        """Dkron 4 makes a member a voter if it has server=true and a port."""
+        observer = self.start_dkron4_server("-node=observer", "-tag=role=other")
+        old = self.start_dkron4_server()
+        eventually(lambda: self.serf_tags(observer, "observer") and self.serf_tags(old, "old"), "Serf has started")
+        new = self.cluster(servers=0).add("new", True, 1, [f"--join={observer}:8946"]).start()
+        eventually(lambda: "cluster_id" in self.serf_tags(observer, "new"), "it has a cluster")
+        self.assertNotIn("port", self.serf_tags(observer, "new"))
+        for flag in ("--join", "--retry-join"):
+            new.stop()
+            new.arguments = [word for word in new.arguments if "join=" not in word] + [f"{flag}={old}:8946"]
+            new.start().wait_log("Received event.*member=old")
+            eventually(lambda: self.serf_tags(old, "new").get("server") == "pending:global", "it gets no runs")
+            self.assertNotIn("port", self.serf_tags(old, "new"))
+            self.assertEqual(new.members()["new"]["Tags"]["port"], "6868")
+
     def test_list_peers_does_not_call_its_servers_unreachable(self):
         old = Dkron4Rpc()
         self.addCleanup(old.close)

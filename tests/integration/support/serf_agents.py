@@ -35,7 +35,7 @@ class Agents(ClusterTest):
         self.assertEqual(shown["addr"], node.gossip)
         self.assertEqual(shown["protocol"], {"min": 2, "max": 5, "version": 4})
         expected = {"role": "dkron", "dc": "here", "region": "global", "server": "true", "rack": "7", "expect": "1",
-                    "rpc_addr": f"{node.ip}:{shown['tags']['port']}"}
+                    "rpc_addr": f"{node.ip}:{rows(node)['node1']['Tags']['port']}"}
         self.assertEqual({key: shown["tags"].get(key) for key in expected}, expected)
         self.assertGreater(int(shown["tags"]["run_journal"]), 0)
         row = wait_status(node, "s1", ALIVE)
