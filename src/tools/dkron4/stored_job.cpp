@@ -61,7 +61,12 @@ Result<model::Job> read_stored_job(std::string_view text) {
   if (error || !value.is_object()) return fail(ErrorCode::Corrupt, "the job is not a JSON object");
   json::object& object = value.get_object();
   const Instant starts_at = take_time(object, "starts_at");
-  const Instant expires_at = take_time(object, "expires_at");
+  const json::value* expiry = object.if_contains("expires_at");
+  const bool expires =
+      expiry != nullptr && expiry->is_object() && expiry->get_object().contains("has_value");
+  Instant expires_at = take_time(object, "expires_at");
+  // Dkron 4 treats the zero time as expired, whereas here it means "never".
+  if (expires && expires_at.is_zero()) expires_at = Instant::from_unix(1);
   const Instant last_success = take_time(object, "last_success");
   const Instant last_error = take_time(object, "last_error");
   const Instant next = timestamp_of(object, "next");

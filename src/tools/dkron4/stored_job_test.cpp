@@ -23,6 +23,12 @@ TEST(StoredJob, reads_the_names_and_nesting_of_the_messages) {
   EXPECT_EQ(job->processors.at("log").at("forward"), "true");
 }
 
+TEST(StoredJob, a_zero_expiry_has_passed) {
+  const auto job = read_stored_job(
+      R"({"name":"a","expires_at":{"has_value":true,"time":{"seconds":-62135596800}}})");
+  EXPECT_EQ(job.value().expires_at, Instant::from_unix(1));
+}
+
 TEST(StoredJob, tells_what_it_cannot_read) {
   EXPECT_EQ(read_stored_job("\x0a\x01").error().code, ErrorCode::Corrupt);
   EXPECT_FALSE(read_stored_job(R"({"name":5})").has_value());

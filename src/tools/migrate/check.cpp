@@ -124,12 +124,11 @@ Result<void> check_distinct(RestCluster& source, RestCluster& target) {
   return invalid("the source is this cluster; set --api-addr to the new cluster");
 }
 
-Result<std::vector<std::vector<Finding>>> check_trees(const std::vector<Tree>& trees,
-                                                      RestCluster& target) {
+Result<std::vector<std::vector<Finding>>> check_trees(const Forest& forest, RestCluster& target) {
   const auto executors = target.executors();
   if (!executors) return fail(executors.error());
   std::vector<std::vector<Finding>> all;
-  for (const Tree& tree : trees) {
+  for (const Tree& tree : forest.trees) {
     // The source's own lists can hold names that are not jobs.
     std::map<std::string, std::vector<std::string>> children;
     for (const model::Job& job : tree) children[job.parent_job].push_back(job.name);
@@ -140,6 +139,8 @@ Result<std::vector<std::vector<Finding>>> check_trees(const std::vector<Tree>& t
       job.dependent_jobs = children[job.name];
       auto finding = check_job(job, *executors, target);
       if (!finding) return fail(finding.error());
+      if (const auto notes = forest.notes.find(job.name); notes != forest.notes.end())
+        finding->notes.insert(finding->notes.end(), notes->second.begin(), notes->second.end());
       if (failing.contains(job.parent_job)) {
         finding->runs = false;
         finding->notes.push_back("its parent " + job.parent_job + " will not run");

@@ -19,8 +19,7 @@ struct Finding {
 };
 
 // For each tree, the findings of its jobs in the same order.
-Result<std::vector<std::vector<Finding>>> check_trees(const std::vector<Tree>& trees,
-                                                      RestCluster& target);
+Result<std::vector<std::vector<Finding>>> check_trees(const Forest& forest, RestCluster& target);
 
 // False if a job of the tree that runs on the source would not run on the target.
 bool may_move(const Tree& tree, const std::vector<Finding>& findings);

@@ -35,6 +35,25 @@ TEST(JobTrees, puts_parents_first_and_names_jobs_without_a_root) {
   EXPECT_EQ(forest.problems.size(), 3U);
 }
 
+TEST(JobTrees, reads_jobs_as_dkron4_runs_them) {
+  const JobList list = read_job_list(R"([
+      {"name":"a","dependent_jobs":["manual","timed","a b\",\"shell\":\"true"]},
+      {"name":"manual","schedule":"@manually"},{"name":"timed","schedule":"@daily"},
+      {"name":"old","expires_at":"0001-01-01T00:00:00Z"},{"name":"new","expires_at":null},
+      {"name":"piped","executor_config":{"command":"a | gzip"},"tags":{"":""},
+       "parent_job":"p\",\"shell\":\"true\"},\"last_success\":{},"},
+      {"name":"unlisted","parent_job":"a"}])",
+                                     "jobs")
+                           .value();
+  EXPECT_THAT(list.changed, testing::ElementsAre("manual", "old", "piped"));
+  EXPECT_EQ(list.jobs[1].parent_job, "a");
+  EXPECT_THAT(list.notes.at("timed"), testing::ElementsAre(testing::HasSubstr("also runs it")));
+  EXPECT_THAT(list.notes.at("unlisted"), testing::ElementsAre(testing::HasSubstr("not list it")));
+  EXPECT_EQ(list.jobs[3].expires_at, Instant::from_unix(1));
+  EXPECT_THAT(*list.jobs[5].tags, testing::IsEmpty());
+  EXPECT_THAT(arrange_trees(list).problems, testing::IsEmpty());
+}
+
 TEST(Check, only_a_job_that_runs_on_the_source_holds_its_tree_back) {
   Tree tree(2);
   tree[0].name = tree[1].parent_job = "a";

@@ -5,13 +5,14 @@
 //   none     any       copy the tree with its root disabled; let the source's root expire
 //   leaving  disabled  enable the target's root from the switch time on
 //   leaving  enabled   wait for the source's last run; add its history; disable the tree there
-//   moved    any       none
+//   moved    any       none, but it is an error if the target has lost the tree
 //
 // The source is stopped before the target is started, so a crash in between delays runs and never
 // repeats them.
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/try.h"
 #include "tools/migrate/handover.h"
 #include "tools/migrate/history.h"
 #include "tools/migrate/marks.h"
@@ -35,6 +36,7 @@ class Cutover final : public Handover {
   Result<std::optional<Instant>> begin(const Tree& tree) override;
   Result<void> finish(const Tree& tree) override;
 
+  Result<void> check_children_moved(const Tree& tree);
   Result<void> copy(const Tree& tree);
   Result<model::Job> stop_on_source(const std::string& name);
   Result<void> start_on_target(const Tree& tree, const model::Job& leaving);
@@ -59,10 +61,15 @@ Result<std::optional<Instant>> Cutover::begin(const Tree& tree) {
   if (!here) return fail(here.error());
   model::Job root = std::move(**there);
   const Stage stage = mark_of(root).stage;
-  if (stage == Stage::Returning || (*here && mark_of(**here).stage != Stage::None))
+  DK_TRY(check_taken_here(root));
+  if (stage == Stage::Returning || (*here && mark_of(**here).stage == Stage::Leaving))
     return fail(ErrorCode::Conflict, "its rollback is unfinished; run --rollback again first");
-  if (stage == Stage::Moved) return unchanged("has already moved");
   const bool is_enabled_here = *here && !(*here)->disabled;
+  if (stage == Stage::Moved) {
+    DK_TRY(check_children_moved(tree));
+    return unchanged(is_enabled_here ? "has already moved"
+                                     : "has already moved, and was disabled or deleted here");
+  }
   // The copy precedes the mark, so a missing ephemeral job has run here and was deleted.
   const bool has_started_here = is_enabled_here || (!*here && root.ephemeral);
   if (stage == Stage::Leaving && has_started_here) return mark_of(root).at;
@@ -88,13 +95,29 @@ Result<std::optional<Instant>> Cutover::begin(const Tree& tree) {
   return mark_of(root).at;
 }
 
+Result<void> Cutover::check_children_moved(const Tree& tree) {
+  for (const model::Job& job : std::span(tree).subspan(1)) {
+    DK_TRY(check_taken_here(job));
+    if (job.disabled) continue;
+    DK_ASSIGN(const auto here, target_.find_job(job.name));
+    if (here) continue;
+    return fail(ErrorCode::Conflict, "its dependent job " + job.name +
+                                         " was added on the source after the cutover, and runs "
+                                         "nowhere; create it here, or delete it there");
+  }
+  return {};
+}
+
 Result<void> Cutover::copy(const Tree& tree) {
   for (const model::Job& listed : tree) {
     const auto stored = get_job(source_, listed.name);
     if (!stored) return fail(stored.error());
-    if (stored->parent_job != listed.parent_job)
+    // A job that only a list of dependent jobs starts has no parent on the source.
+    const bool is_linked = !stored->is_child() && stored->schedule == "@manually";
+    if (stored->parent_job != listed.parent_job && !is_linked)
       return fail(ErrorCode::Conflict, "the parent of " + listed.name + " has changed; try again");
     model::Job job = unmarked(*stored);
+    job.parent_job = listed.parent_job;
     // An ephemeral job runs only once, and a later edit could bring it back after its deletion.
     if (!job.is_child() && !job.disabled && !job.ephemeral) job.missed_runs = kCatchUp;
     job.disabled = job.disabled || !job.is_child();
@@ -113,7 +136,7 @@ Result<model::Job> Cutover::stop_on_source(const std::string& name) {
     if (!job) return fail(job.error());
     if (job->disabled) return fail(ErrorCode::Conflict, "it was just disabled; try again");
     if (const auto at = choose_switch_time(*job, source_.now())) {
-      model::Job leaving = as_leaving(unmarked(*job), *at);
+      model::Job leaving = taken_by(as_leaving(unmarked(*job), *at), session().target_id);
       const auto saved = save_checked(source_, leaving);
       if (saved) return leaving;
       return fail(saved.error().code,
@@ -208,7 +231,8 @@ Result<void> Cutover::retire(const std::string& name, Instant at) {
     if (!copied && copied.error().code != ErrorCode::NotFound) return copied;
   }
   const model::Job own = unmarked(**job);
-  return own.disabled ? Result<void>() : save_checked(source_, as_moved(own, at));
+  if (own.disabled) return {};
+  return save_checked(source_, taken_by(as_moved(own, at), session().target_id));
 }
 
 }  // namespace

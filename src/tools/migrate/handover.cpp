@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/try.h"
 #include "tools/migrate/marks.h"
 
 namespace dkron::migrate {
@@ -43,6 +44,7 @@ bool is_exclusive(const model::Job& job) {
 }
 
 Summary Handover::run(std::span<const Tree> trees) {
+  trees_ = trees;
   Summary summary;
   std::vector<Pending> pending;
   bool is_stopped = false;
@@ -123,9 +125,52 @@ Result<void> Handover::save_checked(Cluster& cluster, const model::Job& job) con
     if (!saved) failure = saved.error();
     const auto stored = get_job(cluster, job.name);
     if (!stored) return fail(stored.error());
-    if (has_same_handover_state(*stored, job)) return {};
+    // See RestCluster::save_job() for a write that is stored, but not scheduled.
+    const bool is_scheduled = saved || saved.error().code != ErrorCode::NotFound;
+    if (is_scheduled && has_same_handover_state(*stored, job)) return {};
   }
   return fail(failure);
+}
+
+bool Handover::was_taken_elsewhere(const model::Job& job) const {
+  const std::string taker = taker_of(job);
+  return !taker.empty() && !session_.target_id.empty() && taker != session_.target_id;
+}
+
+Result<void> Handover::check_taken_here(const model::Job& job) {
+  const Stage stage = mark_of(job).stage;
+  if (stage != Stage::Leaving && stage != Stage::Moved) return {};
+  DK_ASSIGN(const auto here, session_.target.find_job(job.name));
+  const Stage stage_here = here ? mark_of(*here).stage : Stage::None;
+  if (here && (!here->disabled || stage_here == Stage::Leaving)) return {};
+  // A job that has its mark here too was copied after the cutover.
+  if (!was_taken_elsewhere(job) && stage_here == Stage::None) {
+    if (here || stage == Stage::Leaving || (job.ephemeral && !taker_of(job).empty())) return {};
+    DK_ASSIGN(const bool was_deleted, holds_moved_job());
+    if (was_deleted) return {};
+  }
+  const std::string where = was_taken_elsewhere(job)
+                                ? "to cluster " + taker_of(job) + ", and this one, " +
+                                      session_.target_id + ", does not run it"
+                                : "but this cluster does not have it";
+  return fail(ErrorCode::Conflict,
+              "job " + job.name + " was cut over" + (was_taken_elsewhere(job) ? " " : ", ") +
+                  where +
+                  ", so it may run nowhere. Check --api-addr. If the cluster that took it is lost, "
+                  "use --rollback --source-only");
+}
+
+// A target without any of the moved jobs has more likely lost them than deleted them.
+Result<bool> Handover::holds_moved_job() {
+  for (const Tree& tree : trees_) {
+    for (const model::Job& job : tree) {
+      if (holds_moved_job_ || mark_of(job).stage == Stage::None) continue;
+      DK_ASSIGN(const auto here, session_.target.find_job(job.name));
+      if (here) holds_moved_job_ = true;
+    }
+  }
+  holds_moved_job_ = holds_moved_job_.value_or(false);
+  return *holds_moved_job_;
 }
 
 Result<Handover::Waited> Handover::wait_for_idle(const Tree& tree) const {

@@ -25,7 +25,8 @@ struct Session {
   // Checked only where stopping leaves every job scheduled in exactly one cluster.
   std::function<bool()> is_interrupted;
   std::function<void(const std::string& job, const std::string& text)> report;
-  Duration timeout;  // Of each wait for running jobs.
+  Duration timeout;         // Of each wait for running jobs.
+  std::string target_id{};  // Empty if it is not known.
 };
 
 // Counts of trees.
@@ -56,6 +57,12 @@ class Handover {
   // Saves the job and reads it back, because Dkron 4 does not report every failed write.
   Result<void> save_checked(Cluster& cluster, const model::Job& job) const;
 
+  // Whether the mark names another cluster than the target, or the target before a recovery.
+  bool was_taken_elsewhere(const model::Job& job) const;
+  // For a job of the source. Fails if it has moved, but the target neither runs it, nor is the
+  // cluster in which somebody has disabled or deleted it.
+  Result<void> check_taken_here(const model::Job& job);
+
   struct Waited {
     bool is_idle = false;
     Instant last_busy{};  // Zero if it was idle at once.
@@ -71,9 +78,12 @@ class Handover {
  private:
   struct Pending;
   void finish_all(std::vector<Pending> pending, Summary* summary);
+  Result<bool> holds_moved_job();
 
   const Session& session_;
   Cluster& from_;
+  std::span<const Tree> trees_;
+  std::optional<bool> holds_moved_job_;
 };
 
 // Whether a run in one cluster must keep the other from starting the job.
@@ -81,5 +91,7 @@ bool is_exclusive(const model::Job& job);
 
 Summary cut_over(const Session& session, std::span<const Tree> trees);
 Summary roll_back(const Session& session, std::span<const Tree> trees);
+// For a target that is lost, which it does not contact: enables every marked job on the source.
+Summary reclaim(const Session& session, std::span<const Tree> trees);
 
 }  // namespace dkron::migrate

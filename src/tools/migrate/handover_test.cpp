@@ -214,6 +214,61 @@ TEST(Rollback, a_dependent_job_that_was_stopped_here_stays_disabled) {
   EXPECT_TRUE(world.source.jobs.at("child").disabled && world.source.jobs.at("deleted").disabled);
 }
 
+TEST(LostTarget, neither_command_succeeds_until_the_source_has_its_jobs_back) {
+  // Marks of release 1.0.0 name no cluster, and a restore keeps the cluster's ID.
+  for (const auto& [before, after] : {std::pair("1", "2"), {"", "2"}, {"1", "1"}}) {
+    World world;
+    add_family(world);
+    const auto original = world.source.jobs;
+    world.target_id = before;
+    world.run(cut_over);
+    world.pass(seconds(1));
+    for (auto& [name, job] : world.target.jobs) job.disabled = true;
+    world.pass(seconds(1));
+    world.target.jobs.clear();
+    world.target_id = after;
+    for (const auto command : {cut_over, roll_back}) EXPECT_EQ(world.run(command)->unfinished, 1U);
+    EXPECT_THAT(world.reports, HasSubstr("--source-only"));
+    world.run(reclaim, 3);
+    EXPECT_EQ(world.run(reclaim)->unfinished, 0U);
+    for (const auto& [name, job] : original)
+      EXPECT_EQ(definition_json(world.source.jobs.at(name)), definition_json(job));
+    EXPECT_EQ(world.run(cut_over)->moved, 1U);
+  }
+}
+
+TEST(LostTarget, another_cluster_counts_only_if_it_runs_the_job) {
+  World world;
+  add_family(world);
+  world.run(cut_over);
+  world.target_id = "2";
+  EXPECT_EQ(world.run(cut_over)->unchanged, 1U);
+  world.target.jobs.at("child").disabled = true;
+  EXPECT_EQ(world.run(cut_over)->unfinished, 1U);
+  world.target.jobs.at("root").disabled = true;
+  EXPECT_EQ(world.run(roll_back)->unfinished, 1U);
+  world.target_id = "1";
+  EXPECT_EQ(world.run(roll_back)->unfinished, 0U);
+}
+
+TEST(Cutover, reports_a_dependent_job_that_was_added_afterwards) {
+  World world;
+  add_family(world);
+  world.run(cut_over);
+  world.add("late", "", "root");
+  EXPECT_EQ(world.run(cut_over)->unfinished, 1U);
+}
+
+TEST(Rollback, completes_a_tree_whose_root_was_enabled_on_the_source) {
+  World world;
+  add_family(world);
+  world.run(cut_over);
+  world.source.jobs.at("root").disabled = false;
+  EXPECT_EQ(world.run(roll_back)->moved, 1U);
+  EXPECT_FALSE(world.source.jobs.at("child").disabled);
+  EXPECT_TRUE(world.target.jobs.at("root").disabled);
+}
+
 TEST(Rollback, jobs_that_were_disabled_stay_disabled_in_both_directions) {
   World world;
   world.add("root", kEverySecond);

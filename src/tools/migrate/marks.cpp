@@ -60,6 +60,7 @@ model::Job unmarked(model::Job job) {
   if (mark.stage != Stage::None) job.disabled = false;
   if (mark.stage == Stage::Leaving) job.expires_at = mark.saved;
   if (mark.stage == Stage::Returning) job.starts_at = mark.saved;
+  if (job.metadata) job.metadata->erase(kTakerKey);
   if (job.metadata && job.metadata->erase(kMarkKey) > 0 && job.metadata->empty())
     job.metadata.reset();
   return job;
@@ -88,6 +89,15 @@ model::Job as_returning(model::Job job, Instant at) {
     job.starts_at = std::max(own, at);
   }
   return with_mark(std::move(job), {Stage::Returning, at, own});
+}
+
+std::string taker_of(const model::Job& job) {
+  return job.metadata && job.metadata->contains(kTakerKey) ? job.metadata->at(kTakerKey) : "";
+}
+
+model::Job taken_by(model::Job job, const std::string& cluster) {
+  if (!cluster.empty()) (*job.metadata)[kTakerKey] = cluster;
+  return job;
 }
 
 Instant switch_time_after(Instant now) {

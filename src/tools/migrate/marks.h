@@ -16,6 +16,8 @@ namespace dkron::migrate {
 
 // The value is "STAGE SWITCH_TIME SAVED_TIME".
 inline constexpr const char* kMarkKey = "dkron_cutover";
+// The cluster that took the job. Release 1.0.0 neither writes it, nor reads a longer mark.
+inline constexpr const char* kTakerKey = "dkron_cutover_to";
 // A switch time lies at least this far ahead, to leave time for the writes to both clusters.
 inline constexpr Duration kLead = seconds(3);
 
@@ -41,6 +43,11 @@ model::Job unmarked(model::Job job);
 model::Job as_leaving(model::Job job, Instant at);
 model::Job as_moved(model::Job job, Instant at);
 model::Job as_returning(model::Job job, Instant at);
+
+// Empty if it is not known.
+std::string taker_of(const model::Job& job);
+// Takes a marked job.
+model::Job taken_by(model::Job job, const std::string& cluster);
 
 // The switch time that lies kLead after `now`.
 Instant switch_time_after(Instant now);

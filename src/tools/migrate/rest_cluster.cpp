@@ -6,6 +6,7 @@
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/net/http/http.h"
+#include "tools/migrate/source_job.h"
 
 namespace dkron::migrate {
 namespace {
@@ -133,13 +134,26 @@ Result<std::optional<model::Job>> RestCluster::find_job(const std::string& name)
   if (!body && body.error().code == ErrorCode::NotFound) return std::nullopt;
   const auto value = json_of(body);
   if (!value) return fail(value.error());
-  auto job = model::read_exported_job(*value);
-  if (!job) return fail(job.error());
-  return std::move(*job);
+  auto read = read_source_job(*value);
+  if (!read) return fail(read.error());
+  return std::move(read->job);
 }
 
+// If the stored job has a stray parent, Dkron 4 stores the new one, fails to find that parent, and
+// leaves its scheduler as it was. Only a write over a job without stray values reaches the
+// scheduler.
 Result<void> RestCluster::save_job(const model::Job& job) {
-  return call("POST", "/v1/jobs", definition_json(job)).map([](const auto&) {});
+  const auto post = [this](const model::Job& one) -> Result<void> {
+    const auto saved = call("POST", "/v1/jobs", definition_json(one));
+    if (saved) return {};
+    const bool lacks_parent =
+        saved.error().message.find("parent job not found") != std::string::npos;
+    return fail(lacks_parent ? ErrorCode::NotFound : saved.error().code, saved.error().message);
+  };
+  auto saved = post(job);
+  if (saved || saved.error().code != ErrorCode::NotFound || job.is_child()) return saved;
+  static_cast<void>(post(with_stray_guard(job)));
+  return post(job);
 }
 
 Result<std::vector<model::Execution>> RestCluster::executions(const std::string& name) {
@@ -216,6 +230,18 @@ Result<Verdict> RestCluster::validate(const model::Job& job) {
 
 Result<std::set<std::string>> RestCluster::executors() {
   return names_in(call("GET", "/v1/executors"), "name");
+}
+
+std::string RestCluster::cluster_id() {
+  const auto body = call("GET", "/v1/leader");
+  const auto leader = json_of(body);
+  const auto tag = [&leader](std::string_view name) {
+    const JsonValue value = field_of(field_of(*leader, "Tags"), name);
+    return value.is(codec::ValueKind::String) ? value.text() : "";
+  };
+  if (!leader || tag("dkron:cluster_id").empty()) return "";
+  const std::string epoch = tag("dkron:recovery_epoch");
+  return tag("dkron:cluster_id") + (epoch.empty() ? "" : "/" + epoch);
 }
 
 Result<bool> RestCluster::is_scheduler_paused() {

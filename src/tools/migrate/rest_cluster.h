@@ -62,6 +62,8 @@ class RestCluster final : public Target {
   Result<Verdict> validate(const model::Job& job);
   Result<std::set<std::string>> executors();
   Result<bool> is_scheduler_paused();
+  // The cluster's ID and, after a recovery, its epoch. Empty if the caller may not read them.
+  std::string cluster_id();
 
  private:
   Result<void> post_import(const std::string& name, std::string body);

@@ -2,7 +2,7 @@
 // where to continue:
 //
 //   source            target    next step
-//   none              any       none
+//   none              any       restore dependent jobs that still have a mark
 //   leaving or moved  disabled  restore the source's jobs
 //   leaving or moved  enabled   let the target's root expire
 //   leaving or moved  leaving   enable the source's root from the switch time on
@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/try.h"
 #include "tools/migrate/handover.h"
 #include "tools/migrate/marks.h"
 
@@ -23,10 +24,14 @@ class Rollback final : public Handover {
   explicit Rollback(const Session& session)
       : Handover(session, session.target), source_(session.source), target_(session.target) {}
 
+  // Whether the tree had a mark.
+  Result<bool> reclaim(const Tree& tree);
+
  private:
   Result<std::optional<Instant>> begin(const Tree& tree) override;
   Result<void> finish(const Tree& tree) override;
 
+  Result<std::optional<Instant>> begin_unmarked(const Tree& tree, const model::Job& root);
   Result<void> restore_children(const Tree& tree);
   Result<void> restore_root(const model::Job& root, bool is_disabled);
   Result<Instant> stop_on_target(const Tree& tree, const model::Job& root);
@@ -40,10 +45,12 @@ class Rollback final : public Handover {
 Result<std::optional<Instant>> Rollback::begin(const Tree& tree) {
   const auto there = source_.find_job(tree.front().name);
   if (!there) return fail(there.error());
-  const Mark mark = *there ? mark_of(**there) : Mark();
-  if (mark.stage == Stage::None) return std::nullopt;
-  if (mark.stage == Stage::Returning) return mark.at;
+  if (!*there) return std::nullopt;
   const model::Job& root = **there;
+  const Mark mark = mark_of(root);
+  if (mark.stage == Stage::None) return begin_unmarked(tree, root);
+  if (mark.stage == Stage::Returning) return mark.at;
+  DK_TRY(check_taken_here(root));
   const auto here = target_.find_job(root.name);
   if (!here) return fail(here.error());
   if (auto restored = restore_children(tree); !restored) return fail(restored.error());
@@ -69,6 +76,19 @@ Result<std::optional<Instant>> Rollback::begin(const Tree& tree) {
                                           format_rfc3339(*at) + ": run --rollback again now");
 }
 
+// A root that somebody has enabled on the source runs in both clusters, without its children there.
+Result<std::optional<Instant>> Rollback::begin_unmarked(const Tree& tree, const model::Job& root) {
+  const bool was_enabled = !root.disabled && root.metadata && root.metadata->contains(kMarkKey);
+  const auto is_marked = [](const model::Job& job) { return mark_of(job).stage != Stage::None; };
+  if (!was_enabled && std::ranges::none_of(tree, is_marked)) return std::nullopt;
+  for (const model::Job& job : std::span(tree).subspan(1)) DK_TRY(check_taken_here(job));
+  DK_TRY(restore_children(tree));
+  if (!was_enabled) return std::nullopt;
+  DK_ASSIGN(auto here, target_.find_job(root.name));
+  if (here && !std::exchange(here->disabled, true)) DK_TRY(target_.save_job(*here));
+  return source_.now();
+}
+
 Result<void> Rollback::restore_children(const Tree& tree) {
   for (const model::Job& listed : std::span(tree).subspan(1)) {
     const auto job = source_.find_job(listed.name);
@@ -77,7 +97,10 @@ Result<void> Rollback::restore_children(const Tree& tree) {
     const auto here = target_.find_job(listed.name);
     if (!here) return fail(here.error());
     model::Job restored = unmarked(**job);
-    restored.disabled = restored.disabled || !*here || (*here)->disabled;
+    const bool is_stopped = (!*here || (*here)->disabled) && !was_taken_elsewhere(**job);
+    restored.disabled = restored.disabled || is_stopped;
+    if (is_stopped)
+      session().report(listed.name, "is disabled or deleted here, so it stays disabled there");
     if (auto saved = save_checked(source_, restored); !saved) return saved;
   }
   return {};
@@ -158,7 +181,42 @@ Result<void> Rollback::finish(const Tree& tree) {
   return {};
 }
 
+// The root is last, so that its runs find their dependent jobs enabled.
+Result<bool> Rollback::reclaim(const Tree& tree) {
+  bool was_marked = false;
+  for (auto listed = tree.rbegin(); listed != tree.rend(); ++listed) {
+    if (mark_of(*listed).stage == Stage::None) continue;
+    DK_ASSIGN(const auto job, source_.find_job(listed->name));
+    if (!job || mark_of(*job).stage == Stage::None) continue;
+    was_marked = true;
+    DK_TRY(restore_root(*job, false));
+    session().report(job->name, "is back on the source; its scheduled times since " +
+                                    format_rfc3339(mark_of(*job).at) + " are not made up for");
+    if (job->ephemeral)
+      session().report(job->name, "warning: it is ephemeral, and may have run in the lost cluster");
+  }
+  return was_marked;
+}
+
 }  // namespace
+
+Summary reclaim(const Session& session, std::span<const Tree> trees) {
+  Rollback rollback(session);
+  Summary summary;
+  bool is_stopped = false;
+  for (const Tree& tree : trees) {
+    if (is_stopped || session.is_interrupted()) {
+      ++summary.unfinished;
+    } else if (const auto was_marked = rollback.reclaim(tree)) {
+      ++(*was_marked ? summary.moved : summary.unchanged);
+    } else {
+      session.report(tree.front().name, "failed: " + was_marked.error().message);
+      ++summary.unfinished;
+      is_stopped = was_marked.error().code == ErrorCode::Unavailable;
+    }
+  }
+  return summary;
+}
 
 Summary roll_back(const Session& session, std::span<const Tree> trees) {
   return Rollback(session).run(trees);

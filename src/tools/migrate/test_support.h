@@ -173,7 +173,8 @@ class World {
                           [this](Duration length) { pass(length); },
                           [this] { return !interrupt_at.is_zero() && time >= interrupt_at; },
                           [this](const auto&, const auto& text) { reports += text + "\n"; },
-                          seconds(20)};
+                          seconds(20),
+                          target_id};
     try {
       return command(session, arrange_trees(list).trees);
     } catch (const Killed&) {
@@ -195,6 +196,7 @@ class World {
   Instant interrupt_at;
   int requests_left = 0;
   std::string reports;
+  std::string target_id = "1";
   FakeCluster source{*this, true};
   FakeCluster target{*this, false};
 };

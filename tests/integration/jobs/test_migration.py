@@ -8,7 +8,8 @@ import subprocess
 import cases
 from addresses import take_address
 from dkron4_proxy import Dkron4Proxy
-from harness import BINARY, DEADLINE_S, ServerTest, eventually, parse_time, run_dkron
+from dkron4_stray import stray_values
+from harness import BINARY, DEADLINE_S, ServerTest, eventually, http, parse_time, run_dkron
 
 RESULTS = ("success_count", "error_count", "last_success", "last_error", "status")
 
@@ -90,6 +91,62 @@ class Migration(ServerTest):
         follower = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))
         self.proxy.name = "stranger"
         self.assertNotIn("Reading from", self.bring(source=follower.address, status=1))
+
+    def save_on_source(self, name, **fields):
+        job = {"name": name, "schedule": "@yearly", "executor": "shell", "executor_config": {"command": "true"}}
+        self.assertEqual(http("POST", self.proxy.address + "/v1/jobs", {**job, **fields}).status, 201)
+
+    def save_piped_jobs(self):
+        """One has a stray parent from the start, and one gets it when the cutover disables it."""
+        for name, length in (("report", 9), ("archive", 106)):
+            self.save_on_source(name, executor_config={"shell": "true", "command": f"echo {'a' * length} | gzip -9"})
+        self.assertEqual([bool(job["parent_job"]) for job in http("GET", self.proxy.address + "/v1/jobs").json],
+                         [False, True])
+        return "report", "archive"
+
+    def test_the_stand_in_has_a_stray_value_where_dkron4_has(self):
+        job = {"schedule": "@manually", "concurrency": "allow", "executor": "shell",
+               "executor_config": {"command": "echo a | tr a b", "shell": "true"}}
+        self.assertEqual([stray_values({**job, "name": name}) for name in ("j", "jo", "job1", "backup-db")],
+                         [{"dependent_jobs": ['a b","shell":"true"},"last_succe']}, {}, {}, {}])
+
+    def test_jobs_move_as_dkron4_runs_them_and_return_when_the_new_cluster_is_lost(self):
+        piped = self.save_piped_jobs()
+        self.save_on_source("expired", expires_at="0001-01-01T00:00:00Z")
+        self.save_on_source("listed", schedule="@manually")
+        self.save_on_source("lister", dependent_jobs=["listed", "expired"])
+        printed = self.bring("--check")
+        for text in ("stray parent_job", "treats as expired", "its parent_job here", "also runs it after job lister"):
+            self.assertIn(text, printed)
+        for step in ("--disabled", "--cutover"):
+            self.bring(step)
+            self.assertEqual([self.new.get(f"/v1/jobs/{name}")["parent_job"] for name in (*piped, "listed")],
+                             ["", "", "lister"])
+            self.assertEqual(self.new.get("/v1/jobs/expired")["expires_at"], "1970-01-01T00:00:01Z")
+        self.assertTrue(http("GET", f"{self.proxy.address}/v1/jobs/{piped[1]}").json["parent_job"])
+        self.assertEqual(self.proxy.unscheduled, set())
+
+        self.new.kill()
+        self.new = self.server(name="new").start()
+        for step in ("--cutover", "--rollback"):
+            self.assertIn("use --rollback --source-only", self.bring(step, status=1))
+        self.new.kill()
+        self.assertIn("4 trees moved back", self.bring("--rollback", "--source-only"))
+        self.assertEqual({(job["disabled"], job["metadata"], job["owner"], job["parent_job"])
+                          for job in self.old.get("/v1/jobs")}, {(False, None, "", "")})
+        self.assertEqual(self.proxy.unscheduled, set())
+
+    def test_a_cutover_follows_the_leader_of_the_source(self):
+        self.save_on_source("yearly")
+        other = self.enterContext(Dkron4Proxy(self.old, (take_address(), self.proxy.server_port), True))
+        self.proxy.members = [{"Name": proxy.name, "Addr": proxy.server_address[0], "Tags": {"server": "true"}}
+                              for proxy in (self.proxy, other)]
+
+        def elect_other(_):
+            self.proxy.is_down, other.is_follower = True, False
+        self.proxy.after_save = elect_other
+        self.assertIn(f"leader is now at {other.address}", self.bring("--cutover"))
+        self.assertEqual([(job["name"], job["disabled"]) for job in other.saved], [("yearly", True)])
 
     def kill_cutover_after_its_first_write(self):
         """The worst moment: the source stops the job, and the target has not been told to start it."""

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "lib/base/try.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/import_source.h"
 #include "tools/cli/jobs/job_upload.h"
@@ -23,15 +24,17 @@ constexpr Option kImportCheck{"check", Type::Bool, "",
 constexpr Option kCutover{"cutover", Type::Bool, "",
                           "Move the jobs while they run: disable them there, and enable them here"};
 constexpr Option kRollback{"rollback", Type::Bool, "", "Reverse a cutover, finished or not"};
+constexpr Option kSourceOnly{"source-only", Type::Bool, "",
+                             "Roll back without the new cluster, if that is lost"};
 constexpr Option kImportTimeout{"timeout", Type::String, "10m",
                                 "How long --cutover and --rollback wait for a running job"};
 constexpr std::array kImportOptions{kApiAddr, kDisabled, kImportCheck,
-                                    kCutover, kRollback, kImportTimeout};
+                                    kCutover, kRollback, kSourceOnly, kImportTimeout};
 constexpr Duration kImportTimeoutLimit = hours(24);
 constexpr Duration kClockSkewLimit = seconds(30);
 constexpr const char* kKeyAdvice =
     "note: use a different encrypt key than the Dkron 4 cluster, or moving a node can merge the "
-    "two gossip pools and cost that cluster its quorum\n";
+    "two gossip pools\n";
 
 volatile std::sig_atomic_t is_import_interrupted = 0;
 
@@ -82,13 +85,20 @@ Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::J
                 "jobs of this source have been cut over, and importing them would stop them here; "
                 "use --cutover or --rollback");
   }
-  JobUpload upload(client_of(flags), {.drop_history = true,
-                                      .disable = flags.is_on(kDisabled.name),
-                                      .advise = migrate::with_advice});
+  JobUpload::Edits edits{
+      .drop_history = true, .disable = flags.is_on(kDisabled.name), .advise = migrate::with_advice};
+  for (const model::Job& job : list.jobs) {
+    if (list.changed.contains(job.name))
+      edits.replacements[job.name] = migrate::definition_json(job);
+  }
+  JobUpload upload(client_of(flags), std::move(edits));
   if (const auto added = upload.add_file(source.label, source.jobs); !added)
     return fail(ErrorCode::Corrupt, source.label + ": " + added.error().message);
   auto status = upload.send_all();
   if (!status) return status;
+  for (const auto& [job, notes] : list.notes) {
+    for (const std::string& note : notes) print_about_job(job, "warning: " + note);
+  }
   if (!import_histories(source, list, upload.stored_names(), target)) status = 1;
   if (!upload.is_empty()) std::fputs(kKeyAdvice, stderr);
   return status;
@@ -101,7 +111,7 @@ void print_finding(const migrate::Finding& finding) {
 }
 
 Result<int> check_jobs(const migrate::Forest& forest, migrate::RestCluster& target) {
-  auto trees = migrate::check_trees(forest.trees, target);
+  auto trees = migrate::check_trees(forest, target);
   if (!trees) return fail(trees.error());
   for (const migrate::Problem& problem : forest.problems)
     trees->push_back({{problem.job, false, {problem.why}}});
@@ -119,7 +129,7 @@ Result<int> check_jobs(const migrate::Forest& forest, migrate::RestCluster& targ
 
 // Removes the trees that must stay on the source, and returns their number.
 Result<std::size_t> hold_back_failing(migrate::Forest* forest, migrate::RestCluster& target) {
-  const auto findings = migrate::check_trees(forest->trees, target);
+  const auto findings = migrate::check_trees(*forest, target);
   if (!findings) return fail(findings.error());
   std::size_t held = forest->problems.size();
   for (const migrate::Problem& problem : forest->problems)
@@ -160,33 +170,53 @@ void defer_import_signals() {
   std::signal(SIGPIPE, SIG_IGN);
 }
 
-Result<int> move_jobs(bool is_rollback, Duration timeout, migrate::Forest forest,
-                      migrate::RestCluster& source, migrate::RestCluster& target) {
-  if (auto distinct = migrate::check_distinct(source, target); !distinct)
-    return fail(distinct.error());
-  std::size_t held = 0;
-  if (!is_rollback) {
-    const auto is_paused = target.is_scheduler_paused();
-    if (!is_paused) return fail(is_paused.error());
-    if (*is_paused)
-      return fail(ErrorCode::Conflict,
-                  "the scheduler here is paused; run `dkron scheduler resume`");
-    const auto failing = hold_back_failing(&forest, target);
-    if (!failing) return fail(failing.error());
-    held = *failing;
+// Reports the jobs that a rollback cannot reach, and returns their number.
+std::size_t report_stranded(const migrate::Forest& forest) {
+  std::size_t count = 0;
+  for (const migrate::Problem& problem : forest.problems) {
+    if (!problem.may_have_moved) continue;
+    print_about_job(problem.job, "cannot be moved back: " + problem.why);
+    ++count;
   }
+  return count;
+}
+
+Result<std::size_t> prepare_cutover(migrate::Forest* forest, migrate::RestCluster& target) {
+  DK_ASSIGN(const bool is_paused, target.is_scheduler_paused());
+  if (is_paused)
+    return fail(ErrorCode::Conflict, "the scheduler here is paused; run `dkron scheduler resume`");
+  return hold_back_failing(forest, target);
+}
+
+Result<int> move_jobs(const Flags& flags, Duration timeout, migrate::Forest forest,
+                      migrate::RestCluster& source, migrate::RestCluster& target) {
+  const bool is_rollback = flags.is_on(kRollback.name);
+  const bool has_target = !flags.is_on(kSourceOnly.name);
+  if (has_target) DK_TRY(migrate::check_distinct(source, target));
+  DK_ASSIGN(const std::size_t held,
+            is_rollback ? report_stranded(forest) : prepare_cutover(&forest, target));
   const migrate::Sleep sleep = [](Duration length) { std::this_thread::sleep_for(length); };
-  if (auto close = check_clocks(source, target, sleep); !close) return fail(close.error());
+  DK_TRY(has_target ? check_clocks(source, target, sleep) : source.measure_clock(sleep));
   defer_import_signals();
-  const migrate::Session session{
-      source, target, sleep, [] { return is_import_interrupted != 0; }, print_about_job, timeout};
-  const migrate::Summary summary =
-      (is_rollback ? migrate::roll_back : migrate::cut_over)(session, forest.trees);
+  const migrate::Session session{source,
+                                 target,
+                                 sleep,
+                                 [] { return is_import_interrupted != 0; },
+                                 print_about_job,
+                                 timeout,
+                                 has_target ? target.cluster_id() : ""};
+  const auto move = !is_rollback ? migrate::cut_over
+                    : has_target ? migrate::roll_back
+                                 : migrate::reclaim;
+  const migrate::Summary summary = move(session, forest.trees);
   const std::size_t left = summary.unfinished + held;
   print_line(count_text(summary.moved, "tree") + (is_rollback ? " moved back, " : " moved, ") +
              std::to_string(summary.unchanged) + " with nothing to move, " + std::to_string(left) +
-             " unfinished" + (held > 0 ? "; fix or disable the jobs that will not run" : "") +
+             " unfinished" +
+             (held > 0 && !is_rollback ? "; fix or disable the jobs that will not run" : "") +
              (left > 0 ? "; run the command again to continue" : ""));
+  if (!has_target && summary.moved > 0)
+    print_line("Keep the other cluster stopped: if it returns, these jobs run in both.");
   return left == 0 ? 0 : 1;
 }
 
@@ -199,6 +229,8 @@ Result<int> import_jobs(const Flags& flags) {
   const auto is_set = [&flags](const Option& option) { return flags.is_on(option.name); };
   if (std::ranges::count_if(std::array{kDisabled, kImportCheck, kCutover, kRollback}, is_set) > 1)
     return usage_error("use only one of --disabled, --check, --cutover and --rollback");
+  if (is_set(kSourceOnly) && !is_set(kRollback))
+    return usage_error("--source-only applies only to --rollback");
   const bool moves = is_set(kCutover) || is_set(kRollback);
   if (moves && !is_api_address(flags.positional.front()))
     return usage_error("--cutover and --rollback need the address of a running cluster");
@@ -215,7 +247,7 @@ Result<int> import_jobs(const Flags& flags) {
   migrate::RestCluster target = cluster_behind("this cluster", client_of(flags));
   if (is_set(kImportCheck)) return check_jobs(migrate::arrange_trees(*list), target);
   if (!moves) return copy_jobs(flags, *source, *list, target);
-  return move_jobs(is_set(kRollback), *timeout, migrate::arrange_trees(*list), *source->cluster,
+  return move_jobs(flags, *timeout, migrate::arrange_trees(*list), *source->cluster,
                    target);
 }
 
@@ -236,10 +268,10 @@ Command import_command() {
       "is lost and none runs twice. Run it again to continue after an interruption. The guarantee\n"
       "does not hold if either cluster stalls or changes its leader meanwhile, or if something\n"
       "else saves jobs on the source. If the command is killed, run it again within a minute.\n"
-      "--rollback restarts the interval of @every, and does not copy edits or history back.\n\n"
+      "--rollback restarts the interval of @every, and does not copy edits or history back.\n"
+      "If the new cluster is lost, add --source-only to enable the moved jobs on the source.\n\n"
       "Give the new cluster a different encrypt key than the Dkron 4 cluster. Otherwise a node\n"
-      "that you move can merge the two gossip pools, and the Dkron 4 leader can lose its quorum\n"
-      "by making the new servers voters.";
+      "that you move can merge the two gossip pools.";
   command.arguments = "SOURCE";
   command.options = kImportOptions;
   command.run = import_jobs;

@@ -1,6 +1,9 @@
 #include "tools/cli/jobs/import_source.h"
 
+#include <boost/json.hpp>
 #include <cstdlib>
+#include <functional>
+#include <memory>
 #include <utility>
 
 #include "domain/model/jobs/job_json.h"
@@ -8,6 +11,7 @@
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/jobs/job_support.h"
 #include "tools/dkron4/data_directory.h"
 #include "tools/migrate/source_address.h"
 
@@ -16,6 +20,9 @@ namespace {
 
 constexpr std::size_t kExportLimitBytes = std::size_t{1024} * 1024 * 1024;
 constexpr Duration kLeaderProbeTimeout = seconds(5);
+constexpr Duration kLeaderCheckInterval = milliseconds(250);
+constexpr Duration kLeaderChangeLimit = seconds(30);
+constexpr std::size_t kSourceServersLimit = 16;
 
 Result<ImportSource> open_data_directory(const Path& directory) {
   if (!dkron4::is_data_directory(directory)) {
@@ -79,6 +86,73 @@ Result<ApiClient> find_source_leader(const ApiClient& client) {
               "the source's leader does not respond at " + without_credentials(*url));
 }
 
+Result<migrate::Response> to_response(Result<net::FetchResult> answer) {
+  if (!answer) return fail(answer.error());
+  return migrate::Response{
+      answer->status,
+      ApiClient::is_success(*answer) ? std::move(answer->body) : ApiClient::error_text(*answer),
+      std::string(net::find_header(answer->headers, "Date"))};
+}
+
+// Sends each request to whichever server leads the source, because the others read stale jobs. All
+// requests of a migration can be repeated.
+class SourceLeader {
+ public:
+  SourceLeader(ApiClient given, ApiClient leader)
+      : given_(std::move(given)), leader_(std::move(leader)) {
+    // The server whose address was given may be the one that fails.
+    const auto members = array_from(leader_.call("GET", "/v1/members", {}, kLeaderProbeTimeout));
+    for (const json::value& member : members.value_or(json::array())) {
+      const json::value* tags =
+          member.is_object() ? member.get_object().if_contains("Tags") : nullptr;
+      if (tags != nullptr && tags->is_object() && text_of(tags->get_object(), "server") == "true" &&
+          servers_.size() < kSourceServersLimit)
+        servers_.push_back(json::serialize(member));
+    }
+  }
+
+  Result<migrate::Response> send(const std::string& method, const std::string& path,
+                                 const std::string& body) {
+    while (true) {
+      const Duration now = system_clock().steady();
+      if ((!lost_at_ && now - confirmed_at_ < kLeaderCheckInterval) || find_leader()) {
+        auto answer = leader_.ask_for_list(method, path, body);
+        if ((answer && answer->status < 500) || is_source_leader(leader_)) {
+          lost_at_.reset();
+          return to_response(std::move(answer));
+        }
+      }
+      if (!lost_at_) lost_at_ = now;
+      if (now - *lost_at_ >= kLeaderChangeLimit)
+        return fail(ErrorCode::Unavailable, "the source has had no reachable leader for 30s");
+      let_pass(kLeaderCheckInterval);
+    }
+  }
+
+ private:
+  bool find_leader() {
+    if (!is_source_leader(leader_)) {
+      auto found = find_source_leader(given_);
+      for (auto server = servers_.begin(); !found && server != servers_.end(); ++server) {
+        const auto url = migrate::guess_leader_url(leader_.base_url(), *server);
+        if (url && is_member_at(*url, *server) && is_source_leader(given_.pinned_to(*url)))
+          found = given_.pinned_to(*url);
+      }
+      if (!found) return false;
+      leader_ = std::move(*found);
+      print_line("The source's leader is now at " + without_credentials(leader_.base_url()));
+    }
+    confirmed_at_ = system_clock().steady();
+    return true;
+  }
+
+  ApiClient given_;
+  ApiClient leader_;
+  std::vector<std::string> servers_;  // Entries of GET /v1/members.
+  Duration confirmed_at_ = system_clock().steady();
+  std::optional<Duration> lost_at_;
+};
+
 Result<std::string> list_source_jobs(const ApiClient& client) {
   auto list = client.get_list("/v1/jobs");
   if (list) return std::move(list->body);
@@ -105,8 +179,16 @@ Result<ImportSource> open_api(const std::string& address, bool needs_leader) {
   } else if (leader->base_url() != given.base_urls().front()) {
     print_line("Reading from the source's leader at " + without_credentials(leader->base_url()));
   }
-  return ImportSource{without_credentials(address), std::move(*jobs),
-                      cluster_behind("the source", client)};
+  ImportSource source{without_credentials(address), std::move(*jobs)};
+  if (!leader) {
+    source.cluster.emplace(cluster_behind("the source", given));
+    return source;
+  }
+  source.cluster.emplace(
+      "the source",
+      std::bind_front(&SourceLeader::send, std::make_shared<SourceLeader>(given, *leader)),
+      system_clock());
+  return source;
 }
 
 }  // namespace
@@ -128,12 +210,7 @@ Result<ImportSource> open_import_source(const std::string& source, bool needs_le
 migrate::RestCluster cluster_behind(const std::string& label, ApiClient client) {
   auto send = [client = std::move(client)](const std::string& method, const std::string& path,
                                            std::string body) -> Result<migrate::Response> {
-    auto answer = client.ask_for_list(method, path, std::move(body));
-    if (!answer) return fail(answer.error());
-    return migrate::Response{
-        answer->status,
-        ApiClient::is_success(*answer) ? std::move(answer->body) : ApiClient::error_text(*answer),
-        std::string(net::find_header(answer->headers, "Date"))};
+    return to_response(client.ask_for_list(method, path, std::move(body)));
   };
   return {label, std::move(send), system_clock()};
 }

@@ -29,7 +29,7 @@ void append_compact(std::string* out, std::string_view text) {
   }
 }
 
-std::string request_body(const codec::JsonValue& job, JobUpload::Edits edits) {
+std::string request_body(const codec::JsonValue& job, const JobUpload::Edits& edits) {
   static constexpr std::string_view kHistory[] = {"success_count", "error_count", "last_success",
                                                   "last_error",    "last_missed", "status"};
   if (!job.is(codec::ValueKind::Map)) return std::string(job.raw());
@@ -72,6 +72,11 @@ Result<void> JobUpload::add_file(const std::string& source, std::string_view byt
   auto read = file->for_each([&](const codec::JsonValue& value, TextPosition position) {
     Definition job{source, position.line, request_body(value, edits_)};
     read_name_and_parents(value, &job.name, &job.parents);
+    if (const auto other = edits_.replacements.find(job.name); other != edits_.replacements.end()) {
+      const codec::JsonValue replacement(other->second);
+      job = {source, position.line, request_body(replacement, edits_)};
+      read_name_and_parents(replacement, &job.name, &job.parents);
+    }
     jobs_.push_back(std::move(job));
     return Result<void>();
   });

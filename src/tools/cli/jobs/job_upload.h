@@ -4,6 +4,7 @@
 // A job that the server has by that name is replaced, so the same upload can be made again. Blocks.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,8 +22,9 @@ class JobUpload {
     bool disable = false;
     // Adds advice to a server's refusal, or returns it unchanged.
     std::string (*advise)(const std::string& error) = nullptr;
+    std::map<std::string, std::string> replacements{};  // JSON that is sent instead, by job.
   };
-  JobUpload(ApiClient client, Edits edits) : client_(std::move(client)), edits_(edits) {}
+  JobUpload(ApiClient client, Edits edits) : client_(std::move(client)), edits_(std::move(edits)) {}
 
   // Adds all jobs of the file, or none. What the server would replace by U+FFFD is refused here,
   // where its author can still correct it.
