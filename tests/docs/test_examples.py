@@ -244,10 +244,12 @@ class Examples(PageTest):
         old, new = self.one_server("report")[1], self.one_server()[1]
         self.run_command(shell_command(page, "8080 --check").replace("old-server", old.ip), new)
         self.assertEqual(new.get("/v1/jobs"), [])
-        for part, running in (("--disabled", old), ("--cutover", new), ("--rollback", old)):
+        for part, running in (("--disabled", old), ("--cutover", new), ("8080 --rollback", old), ("--cutover", new)):
             self.run_command(shell_command(page, part).replace("old-server", old.ip), new)
             self.assertEqual([server for server in (old, new) if not server.get("/v1/jobs/report")["disabled"]],
                              [running])
+        self.run_command(shell_command(page, "--source-only").replace("old-server", old.ip), new)
+        self.assertFalse(old.get("/v1/jobs/report")["disabled"])
 
     def test_security_checklist(self):
         self.follow("docs/operations/security.md", self.one_server()[0])

@@ -1,6 +1,6 @@
 """The stray values that Dkron 4 shows for some jobs that contain "|".
 
-Dkron 4 stores a job as JSON. To read it, it first tries protobuf, and then decodes the JSON on top of whatever that has set.
+Dkron 4 stores a job as JSON. To read it, it first tries protobuf, and then decodes the JSON on top of the result.
 """
 
 import json
