@@ -6,6 +6,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
+#include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
 
@@ -108,8 +109,21 @@ void save_job(const Services& services, const ExchangePtr& exchange, model::Job 
       });
 }
 
+void try_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+             std::vector<std::string> warnings) {
+  const auto shared = std::make_shared<const model::Job>(std::move(job));
+  compute(
+      services, true, [&services, shared] { return try_definition(services, *shared); },
+      [&services, exchange, shared, warnings](const Result<model::JobReview>& review) {
+        if (!review) return answer_refusal(exchange, review.error());
+        answer_dry_save(services, exchange, *shared, *review, warnings);
+      });
+}
+
+using Save = decltype(&save_job);
+
 void set_parsed_job(const Services& services, const ExchangePtr& exchange,
-                    const std::string& name_in_path, Result<model::Job> job,
+                    const std::string& name_in_path, Save save, Result<model::Job> job,
                     std::vector<std::string> warnings) {
   if (!job) {
     return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
@@ -122,7 +136,7 @@ void set_parsed_job(const Services& services, const ExchangePtr& exchange,
   const auth::Grant& grant = exchange->grant();
   state::set_default_owner(grant.principal(), &*job);
   if (grant.principal().is_admin)
-    return save_job(services, exchange, std::move(*job), std::move(warnings));
+    return save(services, exchange, std::move(*job), std::move(warnings));
   if (auto allowed = check_may_create(*exchange, services.index, job->name); !allowed)
     return exchange->error(allowed.error());
   if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
@@ -131,13 +145,13 @@ void set_parsed_job(const Services& services, const ExchangePtr& exchange,
   after_check(
       services, exchange, state::needs_store(grant, *wanted),
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
-      [&services, exchange, wanted, warnings] {
-        save_job(services, exchange, std::move(*wanted), warnings);
+      [&services, exchange, wanted, warnings, save] {
+        save(services, exchange, std::move(*wanted), warnings);
       });
 }
 
-void set_job(const Services& services, const ExchangePtr& exchange,
-             const std::string& name_in_path) {
+void set_job(const Services& services, const ExchangePtr& exchange, const std::string& name_in_path,
+             Save save = save_job) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
   if (services.control.is_leader() && services.jobs.is_paused())
     return exchange->error(503, kPausedText);
@@ -145,8 +159,8 @@ void set_job(const Services& services, const ExchangePtr& exchange,
   compute(
       services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
       [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
-      [&services, exchange, name_in_path, warnings](Result<model::Job> job) {
-        set_parsed_job(services, exchange, name_in_path, std::move(job), std::move(*warnings));
+      [&services, exchange, name_in_path, save, warnings](Result<model::Job> job) {
+        set_parsed_job(services, exchange, name_in_path, save, std::move(job), std::move(*warnings));
       });
 }
 
@@ -266,6 +280,8 @@ void add_single_job_routes(Router& router, const Services& services) {
              {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
              loop_handler(services, toggle_job));
+  add_dry_run_routes(router, services,
+                     [&services](const ExchangePtr& e) { set_job(services, e, "", try_job); });
 }
 
 }  // namespace dkron::api

@@ -8,6 +8,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "migration.pb.h"
+#include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/warnings.h"
@@ -83,16 +84,6 @@ Result<store::ImportHistoryCommand> read_import_command(const Exchange& exchange
     DK_TRY(read_import_field(name, value, &command));
   }
   return command;
-}
-
-// Reviews the job as a save would, or fails as the save would. On a worker thread.
-Result<model::JobReview> try_definition(const Services& services, model::Job job) {
-  DK_TRY(services.jobs.validate(job));
-  if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
-    return invalid("the job is larger than 256 KiB");
-  if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
-    job.next = model::next_activation(job, *schedule, services.clock.wall());
-  return services.jobs.review(job);
 }
 
 std::string verdict_json(const Services& services, const model::Job& job,
