@@ -4,24 +4,47 @@
 #include <set>
 
 #include "lib/base/text/go_text.h"
+#include "lib/process/escaped_forms.h"
 
 namespace dkron::process {
+namespace {
+
+void add_escaped_forms(std::vector<std::string_view> texts, std::set<std::string>* patterns) {
+  // A text counts even if it has no other form, because finding that out takes time.
+  constexpr std::size_t kLeastCostPerByte = 4;
+  std::ranges::stable_sort(texts, {}, &std::string_view::size);
+  std::size_t used_bytes = 0;
+  for (const std::string_view text : texts) {
+    used_bytes += kLeastCostPerByte * text.size();
+    if (used_bytes > kEscapedFormsLimitBytes) return;
+    for (const std::string& form : escaped_forms(text)) {
+      if (used_bytes > kEscapedFormsLimitBytes) return;
+      if (form.size() >= kShortestMaskedBytes && patterns->insert(form).second)
+        used_bytes += form.size();
+    }
+  }
+}
+
+}  // namespace
 
 std::vector<std::string> mask_patterns(const std::vector<std::string>& values) {
   std::set<std::string> patterns;
+  std::vector<std::string_view> texts;
   for (const std::string& value : values) {
     std::string_view rest = go::trim_space(value);
     if (rest.size() < kShortestMaskedBytes) continue;
-    patterns.emplace(rest);
+    if (patterns.emplace(rest).second) texts.push_back(rest);
     const std::string quoted = go::quote(rest);
     patterns.insert(quoted.substr(1, quoted.size() - 2));
     while (!rest.empty()) {
       const std::size_t end = std::min(rest.find('\n'), rest.size() - 1) + 1;
       const std::string_view line = go::trim_space(rest.substr(0, end));
-      if (line.size() >= kShortestMaskedLineBytes) patterns.emplace(line);
+      if (line.size() >= kShortestMaskedLineBytes && patterns.emplace(line).second)
+        texts.push_back(line);
       rest.remove_prefix(end);
     }
   }
+  add_escaped_forms(std::move(texts), &patterns);
   return {patterns.begin(), patterns.end()};
 }
 

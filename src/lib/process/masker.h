@@ -22,9 +22,11 @@ inline constexpr std::string_view kMaskText = "***";
 // Masking a shorter value would garble the output, and the gaps would give the value away.
 inline constexpr std::size_t kShortestMaskedBytes = 4;
 inline constexpr std::size_t kShortestMaskedLineBytes = 8;
+// Of the escaped forms of all values together. The shortest values and lines get theirs first.
+inline constexpr std::size_t kEscapedFormsLimitBytes = std::size_t{256} * 1024;
 
-// What to mask for these values: each without the white space around it, its escaped form as in a
-// quoted string, and each of its lines, since programs change line ends and indent.
+// What to mask for these values: each without the white space around it, each of its lines, since
+// programs change line ends and indent, and their escaped forms.
 std::vector<std::string> mask_patterns(const std::vector<std::string>& values);
 
 class Masker {

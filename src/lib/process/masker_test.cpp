@@ -69,5 +69,34 @@ TEST(MaskPatterns, cover_the_forms_in_which_programs_print_a_value) {
   EXPECT_EQ(mask_text(patterns, "nothing"), "nothing");
 }
 
+TEST(MaskPatterns, cover_shell_traces_and_json_escapes) {
+  const std::vector<std::pair<std::string, std::string>> printed{
+      {"it's a $ecret", R"(it'\''s a $ecret)"},
+      {"it's a $ecret", R"(it'"'"'s a $ecret)"},
+      {"it's a $ecret", R"(it's a \$ecret)"},
+      {"it's a $ecret", R"(it\'s\ a\ \$ecret)"},
+      {"it's a $ecret", R"('it'\''s' a '$ecret')"},
+      {"a'b\x01ü", R"(a\'b\001ü)"},
+      {"a'b\x01ü", R"(a\'b\001\303\274)"},
+      {"a'b\x01ü", R"(a'b\u0001ü)"},
+      {"<a&b>/ü😀", R"(\u003ca\u0026b\u003e/ü😀)"},
+      {"<a&b>/ü😀", R"(<a&b>/\u00fc\ud83d\ude00)"},
+      {"<a&b>/ü😀", R"(<a&b>\/\u00fc\ud83d\ude00)"},
+      {"ab+cd/e=", R"(ab\u002Bcd/e=)"},
+      {"ab+cd/e=", R"(ab+cd/e\u003d)"},
+      {"a\"b\\c", R"(a\\\"b\\\\c)"}};
+  for (const auto& [value, form] : printed)
+    EXPECT_EQ(mask_text(mask_patterns({value}), "x " + form + " y"), "x *** y") << form;
+}
+
+TEST(MaskPatterns, have_a_bounded_size) {
+  std::string value;
+  while (value.size() < 60'000) value += "'<ü/\x01\"";
+  std::size_t size_bytes = 0;
+  for (const std::string& pattern : mask_patterns({value, "it's"})) size_bytes += pattern.size();
+  EXPECT_LT(size_bytes, 3 * kEscapedFormsLimitBytes);
+  EXPECT_EQ(mask_text(mask_patterns({value, "it's"}), R"(it'\''s)"), "***");
+}
+
 }  // namespace
 }  // namespace dkron::process

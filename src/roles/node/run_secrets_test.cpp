@@ -46,5 +46,34 @@ TEST_F(RunSecrets, a_node_refuses_an_executor_that_it_does_not_allow) {
       << result.output;
 }
 
+TEST_F(RunSecrets, are_masked_in_traces_and_when_a_shell_runs_them) {
+  RunOrder run = order(1, R"sh(for shell in sh bash; do
+      $shell -xc ': "$P"; : $P; export Q="$P"; export -p | grep " Q="; printf %q "$P"; $P'
+      done)sh");
+  run.secrets = executor::SecretValues{{{"P", "hunter$2 it's swordfish"}}, {}};
+  const std::string output = result_of(std::move(run)).output;
+  EXPECT_NE(output.find("not found"), std::string::npos) << output;
+  for (const char* part : {"hunter", "swordfish"})
+    EXPECT_EQ(output.find(part), std::string::npos) << output;
+}
+
+TEST_F(RunSecrets, a_missing_program_of_a_secret_command_is_not_named) {
+  node_.runs->resume();
+  const std::vector<std::string> commands{"hunter2 --flag", "zq --flag", "/hunter2/x y",
+                                          "/etc/passwd/x y"};
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    RunOrder run = order(i + 1, "");
+    run.config.clear();
+    run.secrets = executor::SecretValues{{}, {{"command", commands[i]}}};
+    node_.runs->start(std::move(run));
+  }
+  node_.wait_for_results(commands.size());
+  for (const auto& [key, result] : node_.finished) {
+    EXPECT_NE(result.output.find("***"), std::string::npos) << result.output;
+    for (const char* part : {"hunter2", "zq", "passwd"})
+      EXPECT_EQ(result.output.find(part), std::string::npos) << result.output;
+  }
+}
+
 }  // namespace
 }  // namespace dkron::node

@@ -6,6 +6,7 @@
 
 #include "extensions/executor/run_environment.h"
 #include "extensions/executor/shell/shell_config.h"
+#include "extensions/executor/shell/shell_secrets.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
 #include "lib/process/masker.h"
@@ -73,6 +74,10 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     });
   }
 
+  void mask_start_failure(std::vector<std::string> patterns) {
+    start_failure_patterns_ = std::move(patterns);
+  }
+
   // For runs that end before a process was asked for.
   void fail_later(std::string error) {
     loop_.post([weak = weak_from_this(), error = std::move(error)] {
@@ -103,7 +108,8 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   }
 
   RunResult failed_start(const Error& error) const {
-    if (!is_aborted_) return {false, error.message, {}};
+    if (!is_aborted_)
+      return {false, process::mask_text(start_failure_patterns_, error.message), {}};
     if (ending_ == Ending::Canceled) return {false, "canceled: " + cancel_reason_, {}};
     RunResult result;
     result.error = "the process did not start within " + format_duration(start_took_) +
@@ -259,6 +265,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   std::string command_;
   Events events_;
   ShellPlan plan_;
+  std::vector<std::string> start_failure_patterns_;
   std::unique_ptr<process::Child> child_;
   std::unique_ptr<net::Timer> timer_;  // The start, the time limit, then the grace.
   std::unique_ptr<net::Timer> group_timer_;
@@ -321,11 +328,10 @@ class ShellExecutor final : public Executor {
       log::warning("shell: Ignoring the rest of the command after an unquoted shell operator",
                    {{"job_name", context.job_name}});
     }
-    std::vector<std::string> secret_values = context.secrets.all();
-    if (context.secrets.config.contains("payload")) secret_values.push_back(plan->input);
-    if (context.inputs != nullptr) take_inputs(*context.inputs, &*plan);
     process::Command command;
-    command.mask_patterns = process::mask_patterns(secret_values);
+    command.mask_patterns = shell_mask_patterns(context.secrets, *plan);
+    process->mask_start_failure(start_failure_patterns(context.secrets, *plan));
+    if (context.inputs != nullptr) take_inputs(*context.inputs, &*plan);
     command.argv = std::move(plan->argv);
     command.environment = make_environment(inherited_, plan->env, context);
     command.working_directory = std::move(plan->working_directory);
