@@ -146,19 +146,17 @@ std::string sign(const std::string& secret, const std::string& body) {
   return text;
 }
 
-// Where a job has its own webhook, the servers' headers do not go there: they may hold a password.
+// A job's own webhook gets neither the servers' headers nor their payload, which may hold a key.
 config::Webhook webhook_for(const model::Job& job, const config::Webhook& usual) {
   if (!job.metadata) return usual;
   const auto own = job.metadata->find(model::kWebhookKey);
   if (own == job.metadata->end() || own->second.empty()) return usual;
-  config::Webhook hook{own->second, usual.payload, {}, usual.secret};
-  if (hook.payload.empty()) {
-    hook.payload =
-        "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
-        "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
-        "\"output\":{{json .Output}}}";
-  }
-  return hook;
+  return {own->second,
+          "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
+          "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
+          "\"output\":{{json .Output}}}",
+          {},
+          usual.secret};
 }
 
 void add_webhook(const config::Webhook& hook, const Report& report, const char* what,

@@ -132,7 +132,7 @@ class News(ServerTest):
 
     def test_a_job_has_its_own_webhook_and_calls_are_signed(self):
         web = self.web()
-        s = self.server(arguments=["--webhook-secret=s3cret"]).start()
+        s = self.server(arguments=["--webhook-secret=s3cret", '--webhook-payload={"key": "private"}']).start()
         s.set_job("own", "echo out", metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/own"})
         s.set_job("other")
         s.run("other")
