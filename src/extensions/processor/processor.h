@@ -74,6 +74,7 @@ class Processors {
 
   // One text for an unknown processor, and for each setting that is unknown or unusable.
   std::vector<std::string> warnings(const std::string& name, const Settings& settings) const;
+  bool has(std::string_view name) const { return processors_.contains(name); }
   // All warnings as one error.
   Result<void> check(const std::string& name, const Settings& settings) const;
   // From any thread of `lanes` or inside of the call, several at a time, also behind the answer.

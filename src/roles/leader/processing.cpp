@@ -74,9 +74,10 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
   const model::Job job = is_awaited && found && *found ? **found : model::Job();
   processors_.process(
       job.processors, execution, lanes_,
-      [failures = failures_, name = execution->job_name](const std::string& processor,
-                                                         const Error& error) {
-        failures.add(processor);
+      [&known = processors_, failures = failures_, name = execution->job_name](
+          const std::string& processor, const Error& error) {
+        // A job can name any processor, and must not create labels.
+        failures.add(known.has(processor) ? processor : "unknown");
         log::error("agent: A processor failed",
                    {{"processor", processor}, {"job_name", name}, {"error", error}});
       },

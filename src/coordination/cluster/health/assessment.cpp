@@ -6,6 +6,7 @@
 
 #include "coordination/cluster/health/checks.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
 
 namespace dkron::cluster {
 namespace {
@@ -92,6 +93,8 @@ Findings condense(Findings findings) {
   Findings kept;
   std::map<std::string, std::size_t> counts;
   for (Finding& finding : findings) {
+    // A cause can quote a node's name, or a caller that an earlier release has stored.
+    finding.cause = escape_control_characters(finding.cause);
     const std::size_t count = ++counts[finding.code];
     if (count <= kFindingsPerCode + 1) {
       kept.push_back(std::move(finding));

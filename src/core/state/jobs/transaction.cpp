@@ -2,6 +2,7 @@
 
 #include "core/state/commands.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/saved_text.h"
 
 namespace dkron::state {
 namespace {
@@ -25,7 +26,8 @@ void add_condition(const std::string& job, const Condition& condition,
 
 std::string caller_text(std::string_view by) {
   constexpr std::size_t kLimitBytes = 200;
-  return std::string(model::whole_characters(model::to_valid_utf8(by).substr(0, kLimitBytes)));
+  const std::string text = escape_control_characters(model::to_valid_utf8(by));
+  return std::string(model::whole_characters(std::string_view(text).substr(0, kLimitBytes)));
 }
 
 void add_step(const raft::Command& command, store::TransactionCommand* transaction) {

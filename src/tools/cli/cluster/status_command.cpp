@@ -23,7 +23,7 @@ std::string status_notes(const json::object& health, std::string_view name,
                          const std::string& label) {
   std::string text;
   for (const json::value& note : array_in(health, name)) {
-    if (note.is_string()) text += label + std::string(note.as_string()) + "\n";
+    if (note.is_string()) text += label + escape_control_characters(note.as_string()) + "\n";
   }
   return text;
 }
@@ -38,9 +38,10 @@ std::string status_findings(const json::object& health) {
     const json::object* finding = value.if_object();
     if (finding == nullptr) continue;
     text += text_of(*finding, "severity") == "warning" ? "Warning: " : "Issue: ";
-    text += text_of(*finding, "cause") + " [" + text_of(*finding, "code") + "]\n";
+    text += escape_control_characters(text_of(*finding, "cause"));
+    text += " [" + text_of(*finding, "code") + "]\n";
     text += status_notes(*finding, "jobs", "  Job: ");
-    text += "  Next step: " + text_of(*finding, "next_step") + "\n";
+    text += "  Next step: " + escape_control_characters(text_of(*finding, "next_step")) + "\n";
   }
   return text;
 }
@@ -54,10 +55,10 @@ std::string status_report(const json::object& health) {
                     text_or_dash(*server, "lag_entries"), text_or_dash(*server, "version")});
   }
   std::string text = "Status:             " + text_of(health, "status") + "\n";
-  text += "Leader:             " + text_or_dash(health, "leader") + "\n";
+  text += "Leader:             " + escape_control_characters(text_or_dash(health, "leader")) + "\n";
   text += "Failure tolerance:  " + text_of(health, "failure_tolerance") + "\n";
   text += "Last snapshot:      " + time_of(health, "last_snapshot_at") + " (on " +
-          text_of(health, "answered_by") + ")\n";
+          escape_control_characters(text_of(health, "answered_by")) + ")\n";
   if (!rows.empty())
     text += "\n" + format_table({"SERVER", "STATUS", "VOTER", "LAG", "VERSION"}, rows);
   const std::string notes = status_findings(health);
