@@ -139,6 +139,7 @@ class Agent {
   const config::Sources& sources_;
   std::vector<std::string> command_line_;
   std::map<std::string, std::string> values_;  // Of the settings in use.
+  Path config_file_;
   std::optional<process::Reaper> reaper_;      // Runs of one daemon may go on under the next.
   std::unique_ptr<net::Loop> loop_;            // Of daemon_, so that nothing reaches the next one.
   std::unique_ptr<Daemon> daemon_;
@@ -157,6 +158,7 @@ Result<int> Agent::run() {
   if (!loaded) return fail(loaded.error());
   const config::Config& config = loaded->config;
   values_ = loaded->values;
+  config_file_ = loaded->file.value_or(Path());
   log::configure({config.log_level, config.log_format, config.node_name});
   if (!loaded->file) {
     log::info("No valid config found: Applying default values.",
@@ -230,7 +232,8 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   auto daemon = Daemon::start(
       *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
                [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
-               [this] { return values_; }, std::exchange(transition_, {}), ports_});
+               [this] { return values_; }, std::exchange(transition_, {}), ports_, "",
+               config_file_});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
   if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)

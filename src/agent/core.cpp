@@ -4,6 +4,7 @@
 
 #include "agent/executors.h"
 #include "agent/metrics/node_gauges.h"
+#include "agent/node_credentials.h"
 #include "agent/node_security.h"
 #include "agent/plugins/advertised_plugins.h"
 #include "agent/plugins/plugins.h"
@@ -92,7 +93,8 @@ Result<void> Core::open_local(RunHooks hooks) {
   if (!disk) return fail(disk.error());
   auto own = node::OwnRuns::open(
       {{loop_, *workers_, system_clock(), system_random(), config().node_name, std::move(*disk),
-        executors_},
+        executors_, node::NodeRuns::kLimitGrace,
+        list_credential_files(config(), options_.config_file)},
        0,
        std::move(hooks.deliver),
        std::move(hooks.on_began),

@@ -44,6 +44,7 @@ struct DaemonOptions {
   recover::Transition transition{};  // That the previous daemon of this process asked for.
   std::shared_ptr<ChosenPorts> ports = std::make_shared<ChosenPorts>();
   std::string transition_error{};    // Set by start(): why that failed.
+  Path config_file{};                // Empty: none.
 };
 
 class Daemon {

@@ -155,7 +155,7 @@ class ServerDaemon final : public Daemon {
         core_.client(), *log_, core_.timings(),
         [this] { return !shutdown_->is_stopping() && leaderless_->is_leader_near(); },
         [this] { return !locator_->is_stalled() && leaderless_->is_leader_near(); },
-        core_.security().authenticator().table()});
+        core_.security().authenticator().table(), core_.executors()});
     node_calls_.emplace(core_.own_runs(), std::bind_front(&ServerShutdown::leave, &*shutdown_));
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,

@@ -5,6 +5,8 @@
 
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
+#include "domain/auth/policy.h"
+#include "security.pb.h"
 
 namespace dkron::state {
 
@@ -62,6 +64,12 @@ Requirement requirement_of(const Write& write) {
   if (write.kind == Kind::SetCalendar && command.ParseFromString(write.payload) &&
       (command.calendar().has_recurrence() || command.calendar().revision() != 0))
     return {4, "a calendar with events that recur indefinitely"};
+  if (store::SetPolicyCommand set;
+      write.kind == Kind::SetPolicy && set.ParseFromString(write.payload)) {
+    const auto policy = auth::parse_policy(set.policy().rules());
+    if (policy && !policy->word_of_version_9.empty())
+      return {9, "a policy with \"" + policy->word_of_version_9 + "\""};
+  }
   return requirement_of(write.kind);
 }
 

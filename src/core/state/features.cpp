@@ -8,6 +8,7 @@ namespace dkron::state {
 namespace {
 
 Requirement requirement_of_field(const JobField& field) {
+  if (field.name == "is_confined") return {field.since, "a file setting in a confined token's job"};
   return {field.since, "the job field \"" + std::string(field.name) + "\""};
 }
 
@@ -25,7 +26,8 @@ std::span<const JobField> added_job_fields() {
   static const std::vector<JobField> added = [] {
     std::vector<JobField> fields;
     for (const model::JobField& row : model::job_fields()) {
-      if (row.since > kFirstClusterVersion && !row.has(model::kComputed))
+      const bool is_in_definition = !row.has(model::kComputed) || row.has(model::kReadByNodes);
+      if (row.since > kFirstClusterVersion && is_in_definition)
         fields.push_back({row.name, row.since, row.has(model::kReadByNodes), row.is_set});
     }
     return fields;

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "domain/auth/decision_cache.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
 
@@ -27,13 +28,13 @@ void AccessTable::set_token(Token token) {
   erase_token(token.accessor);
   logins_[key_of(token.secret_hash)] = {.accessor = token.accessor};
   const std::string accessor = token.accessor;
-  tokens_.emplace(accessor, std::move(token));
+  tokens_.emplace(accessor, std::make_shared<const Token>(std::move(token)));
 }
 
 void AccessTable::erase_token(const std::string& accessor) {
   const auto found = tokens_.find(accessor);
   if (found == tokens_.end()) return;
-  logins_.erase(key_of(found->second.secret_hash));
+  logins_.erase(key_of(found->second->secret_hash));
   tokens_.erase(found);
 }
 
@@ -51,17 +52,20 @@ void AccessTable::set_policy(const std::string& name, const std::string& rules) 
 
 const Token* AccessTable::find_token(const std::string& accessor) const {
   const auto found = tokens_.find(accessor);
-  return found == tokens_.end() ? nullptr : &found->second;
+  return found == tokens_.end() ? nullptr : found->second.get();
 }
 
-std::vector<const Token*> AccessTable::tokens() const {
-  std::vector<const Token*> all;
+std::vector<TokenPtr> AccessTable::tokens() const {
+  std::vector<TokenPtr> all;
   all.reserve(tokens_.size());
-  for (const auto& [accessor, token] : tokens_) all.push_back(&token);
-  std::ranges::sort(all, [](const Token* a, const Token* b) {
+  for (const auto& [accessor, token] : tokens_) all.push_back(token);
+  return all;
+}
+
+void sort_oldest_first(std::vector<TokenPtr>* tokens) {
+  std::ranges::sort(*tokens, [](const TokenPtr& a, const TokenPtr& b) {
     return std::tie(a->created_at, a->accessor) < std::tie(b->created_at, b->accessor);
   });
-  return all;
 }
 
 PolicyPtr AccessTable::find_policy(std::string_view name) const {
@@ -75,12 +79,15 @@ bool AccessTable::is_builtin(std::string_view name) const {
   return builtin_policies().contains(name) && !policies_.contains(name);
 }
 
-std::vector<std::string> AccessTable::policy_names() const {
+std::vector<NamedPolicy> AccessTable::policies() const {
   std::set<std::string> names;
   for (const auto* policies : {&policies_, &builtin_policies()}) {
     for (const auto& [name, policy] : *policies) names.insert(name);
   }
-  return {names.begin(), names.end()};
+  std::vector<NamedPolicy> all;
+  all.reserve(names.size());
+  for (const std::string& name : names) all.push_back({name, find_policy(name), is_builtin(name)});
+  return all;
 }
 
 // The time of the look-up depends only on the hash, which reveals nothing about a stored secret.
@@ -98,7 +105,7 @@ PrincipalPtr AccessTable::principal_of_hash(std::string_view secret_hash) const 
   if (found == logins_.end()) return nullptr;
   const Login& entry = found->second;
   if (entry.principal != nullptr && entry.policy_changes == policy_changes_) return entry.principal;
-  const Token& token = tokens_.at(entry.accessor);
+  const Token& token = *tokens_.at(entry.accessor);
   Principal principal =
       with_policies({.kind = token.is_session ? Principal::Kind::Session : Principal::Kind::Token,
                      .name = token.name,
@@ -129,6 +136,7 @@ Principal AccessTable::with_policies(Principal principal) const {
     principal.policies.push_back(std::move(policy));
   }
   principal.proof += " " + std::to_string(digest.value());
+  if (principal.has_large_policies()) principal.decisions = std::make_shared<DecisionCache>();
   return principal;
 }
 

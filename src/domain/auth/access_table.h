@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -18,6 +19,16 @@
 #include "domain/auth/token.h"
 
 namespace dkron::auth {
+
+using TokenPtr = std::shared_ptr<const Token>;
+// Too slow for the main loop if there are many.
+void sort_oldest_first(std::vector<TokenPtr>* tokens);
+
+struct NamedPolicy {
+  std::string name;
+  PolicyPtr policy;
+  bool is_builtin = false;
+};
 
 class AccessTable {
  public:
@@ -29,10 +40,10 @@ class AccessTable {
 
   std::uint64_t bootstraps() const { return bootstraps_; }
   const Token* find_token(const std::string& accessor) const;
-  std::vector<const Token*> tokens() const;  // Oldest first.
+  std::vector<TokenPtr> tokens() const;  // In no order; see sort_oldest_first().
   PolicyPtr find_policy(std::string_view name) const;
   bool is_builtin(std::string_view name) const;  // And not replaced.
-  std::vector<std::string> policy_names() const;
+  std::vector<NamedPolicy> policies() const;     // By name.
 
   // Null if there is no such token. Expiry is left to the caller.
   PrincipalPtr principal_of_secret(std::string_view secret) const;
@@ -57,7 +68,7 @@ class AccessTable {
   static Hash key_of(std::string_view secret_hash);
   PrincipalPtr principal_of_hash(std::string_view secret_hash) const;
 
-  std::unordered_map<std::string, Token> tokens_;  // By accessor.
+  std::unordered_map<std::string, TokenPtr> tokens_;  // By accessor.
   std::unordered_map<Hash, Login, FirstBytes> logins_;
   std::map<std::string, PolicyPtr, std::less<>> policies_;
   std::uint64_t policy_changes_ = 0;

@@ -46,6 +46,14 @@ void AuditLog::record(const AuditEvent& event) {
   if (!is_enabled_) return;
   store::AuditRecord record;
   fill_record(event, &record);
+  if (event.names.empty()) return admit(std::move(record));
+  for (const std::string& detail : details_of(event)) {
+    record.set_detail(detail);
+    admit(record);
+  }
+}
+
+void AuditLog::admit(store::AuditRecord record) {
   Series& own = series(record);
   const bool can_flood = series_of(record) >= AuditSeries::Logins;
   if (own.pending < kPendingLimit && (!can_flood || own.flood.take(clock_.steady()))) {

@@ -57,6 +57,7 @@ class AuditLog {
     std::uint64_t dropped = 0;
   };
   Series& series(const store::AuditRecord& record);
+  void admit(store::AuditRecord record);  // Adds it, or only counts it if a limit is reached.
   void add(store::AuditRecord record);
   void summarize_dropped();
   void flush();

@@ -68,5 +68,17 @@ TEST_F(AuditLogTest, a_clients_text_stays_on_one_bounded_line) {
   EXPECT_THAT(text, testing::HasSubstr(R"("address":"10.0.0.1","server":"s1")"));
 }
 
+TEST_F(AuditLogTest, a_long_list_of_names_continues_in_further_records) {
+  AuditEvent event{.action = "restore", .detail = "stored"};
+  for (std::size_t i = 0; i < kAuditNamesLimit + 5; ++i)
+    event.names.push_back("job-" + std::to_string(i));
+  log_->record(event);
+  const auto& records = log_->pending().records();
+  EXPECT_THAT(records.begin()->detail(), testing::StartsWith("stored: job-0, job-1, "));
+  EXPECT_THAT(records.rbegin()->detail(), testing::EndsWith("and 5 more"));
+  for (const char* name : {"job-0", "job-99", "job-999"})
+    EXPECT_EQ(std::ranges::count_if(records, [name](auto& one) { return is_about(one, name); }), 1);
+}
+
 }  // namespace
 }  // namespace dkron::auth

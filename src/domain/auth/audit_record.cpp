@@ -1,8 +1,12 @@
 #include "domain/auth/audit_record.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "domain/auth/rate_limit.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/lists.h"
 #include "security.pb.h"
 
 namespace dkron::auth {
@@ -39,6 +43,31 @@ AuditSeries series_of(const store::AuditRecord& record) {
     return AuditSeries::Failures;
   if (record.kind() == Record::RUN || record.kind() == Record::EXPORT) return AuditSeries::Runs;
   return record.kind() == Record::LOGIN ? AuditSeries::Logins : AuditSeries::Changes;
+}
+
+std::vector<std::string> details_of(const AuditEvent& event) {
+  std::vector<std::string> details{event.detail};
+  const char* separator = ": ";
+  const auto add = [&](const std::string& name) {
+    if (details.back().size() + 2 + name.size() > kAuditTextLimitBytes) {
+      details.emplace_back("continued");
+      separator = ": ";
+    }
+    details.back().append(std::exchange(separator, ", ")).append(name);
+  };
+  const std::size_t listed = std::min(event.names.size(), kAuditNamesLimit);
+  for (std::size_t i = 0; i < listed; ++i)
+    add(audit_text(event.names[i].substr(0, model::kNameLimitBytes)));
+  if (listed < event.names.size())
+    add("and " + std::to_string(event.names.size() - listed) + " more");
+  return details;
+}
+
+bool is_about(const store::AuditRecord& record, const std::string& name) {
+  if (record.target() == name) return true;
+  const std::size_t colon = record.detail().find(": ");
+  if (colon == std::string::npos || record.outcome() == store::AuditRecord::DENIED) return false;
+  return std::ranges::count(split_trimmed(record.detail().substr(colon + 1), ','), name) > 0;
 }
 
 void fill_record(const AuditEvent& event, store::AuditRecord* record) {

@@ -2,19 +2,17 @@
 
 #include <algorithm>
 
-#include "domain/model/news.h"
+#include "domain/auth/decision_cache.h"
+#include "domain/auth/definition_limits.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::auth {
 namespace {
 
-bool matches_any(const std::vector<Glob>& globs, std::string_view text) {
-  return std::ranges::any_of(globs, [text](const Glob& glob) { return glob.matches(text); });
-}
-
 bool has_path(const Policy& policy, std::string_view path, unsigned verbs) {
+  const Glob::Text text(path);
   return std::ranges::any_of(policy.paths, [&](const PathRule& rule) {
-    return (rule.verbs & verbs) != 0 && rule.path.matches(path);
+    return (rule.verbs & verbs) != 0 && rule.path.matches(text);
   });
 }
 
@@ -35,6 +33,7 @@ bool paths_reach_job(const Policy& policy, Capability capability, std::string_vi
     case Capability::Logs:
       return has_path(policy, path + "/executions", bit(Verb::Read) | bit(Verb::List));
     case Capability::Run:
+    case Capability::Trigger:
       return has_path(policy, path + "/run", bit(Verb::Create)) ||
              has_path(policy, path, bit(Verb::Create));
     case Capability::Cancel: return has_path(policy, path + "/cancel", bit(Verb::Create));
@@ -60,38 +59,7 @@ bool any_path_policy(const Principal& principal, Test test) {
 }
 
 bool matches_every_name(const JobRule& rule) {
-  return std::ranges::any_of(rule.name.alternatives(), [](const Glob::Alternative& one) {
-    return one.kind == Glob::Alternative::Kind::Prefix && one.prefix.empty();
-  });
-}
-
-// Completes "token ci ..."; empty if the rule allows the definition.
-std::string find_violation(const JobRule& rule, const model::Job& job) {
-  if (rule.executors && !matches_any(*rule.executors, job.executor))
-    return "may not use the executor " + go::quote(job.executor);
-  for (const auto& [name, settings] : job.processors) {
-    if (rule.processors && !matches_any(*rule.processors, name))
-      return "may not use the processor " + go::quote(name);
-  }
-  // Like a processor, a job's own webhook makes the leader send its output somewhere.
-  if (rule.processors && job.metadata && job.metadata->contains(model::kWebhookKey) &&
-      !matches_any(*rule.processors, "webhook"))
-    return "may not set notify_webhook";
-  for (const model::StringMap* references : {&job.secrets.env, &job.secrets.config}) {
-    for (const auto& [key, name] : *references) {
-      if (rule.secrets && !matches_any(*rule.secrets, name))
-        return "may not use the secret " + go::quote(name);
-    }
-  }
-  for (const auto& [key, values] : rule.tags) {
-    const bool has_tag = job.tags && job.tags->contains(key);
-    const auto filter = model::parse_tag_filter(has_tag ? job.tags->at(key) : "");
-    if (has_tag && filter && matches_any(values, filter->value)) continue;
-    std::string allowed;
-    for (const Glob& value : values) allowed += (allowed.empty() ? "" : " or ") + value.text();
-    return "must set the tag " + go::quote(key) + " to " + allowed;
-  }
-  return {};
+  return rule.name.matches_every_name();
 }
 
 std::string quoted_capability(Capability capability) {
@@ -110,8 +78,9 @@ Result<Grant> authorize_jobs(const PrincipalPtr& principal, const Action& action
   if (any_path_policy(*principal, [&](auto& p) { return has_path(p, action.path, action.verbs); }))
     return Grant(principal, capability);
   const Rule::Kind kind = action.rule.kind;
+  const Glob::Text job(action.job);
   const bool is_allowed = any_job_rule(*principal, capability, [&](const JobRule& rule) {
-    if (kind == Rule::Kind::Job) return rule.name.matches(action.job);
+    if (kind == Rule::Kind::Job) return rule.name.matches(job);
     return kind == Rule::Kind::SomeJobs || matches_every_name(rule);
   });
   if (is_allowed) return Grant(principal);
@@ -152,10 +121,36 @@ Result<Grant> authorize(const PrincipalPtr& principal, const Action& action) {
 }
 
 bool may(const Principal& principal, Capability capability, std::string_view job) {
-  return principal.is_admin ||
-         any_job_rule(principal, capability,
-                      [job](auto& rule) { return rule.name.matches(job); }) ||
-         any_path_policy(principal, [&](auto& p) { return paths_reach_job(p, capability, job); });
+  if (principal.is_admin) return true;
+  const auto decide = [&] {
+    const Glob::Text name(job);
+    return any_job_rule(principal, capability,
+                        [&name](auto& rule) { return rule.name.matches(name); }) ||
+           any_path_policy(principal, [&](auto& p) { return paths_reach_job(p, capability, job); });
+  };
+  if (principal.decisions == nullptr) return decide();
+  return principal.decisions->find_or_decide(
+      std::string(1, static_cast<char>(capability)).append(job), decide);
+}
+
+unsigned capabilities_on(const Principal& principal, std::string_view job) {
+  if (principal.is_admin) return bit(kCapabilityNames.size()) - 1;
+  const Glob::Text name(job);
+  unsigned found = 0;
+  for (const PolicyPtr& policy : principal.policies) {
+    if (policy->jobs) {
+      for (const JobRule& rule : *policy->jobs) {
+        if ((rule.capabilities & ~found) != 0 && rule.name.matches(name))
+          found |= rule.capabilities;
+      }
+      continue;
+    }
+    for (std::size_t i = 0; i < kCapabilityNames.size(); ++i) {
+      if ((found & bit(i)) == 0 && paths_reach_job(*policy, static_cast<Capability>(i), job))
+        found |= bit(i);
+    }
+  }
+  return found;
 }
 
 bool Grant::allows(Capability capability, std::string_view job) const {
@@ -182,14 +177,24 @@ Result<void> Grant::check_definition(const model::Job& job) const {
   const auto by_paths = [&job](auto& p) { return paths_reach_job(p, Capability::Write, job.name); };
   if (principal_->is_admin || any_path_policy(*principal_, by_paths)) return {};
   std::string violation;
+  const Glob::Text name(job.name);
   const bool is_allowed = any_job_rule(*principal_, Capability::Write, [&](const JobRule& rule) {
-    if (!rule.name.matches(job.name)) return false;
+    if (!rule.name.matches(name)) return false;
     violation = find_violation(rule, job);
     return violation.empty();
   });
   if (is_allowed) return {};
   if (violation.empty()) return deny(*principal_, Capability::Write, job.name);
   return deny(*principal_, violation + " in job " + go::quote(job.name));
+}
+
+bool Grant::is_confined() const {
+  const auto is_unlimited = [](auto& rule) {
+    return matches_every_name(rule) && !rule.has_limits();
+  };
+  const auto by_paths = [](auto& p) { return paths_reach_all_jobs(p, Capability::Write); };
+  return !principal_->is_admin && !any_job_rule(*principal_, Capability::Write, is_unlimited) &&
+         !any_path_policy(*principal_, by_paths);
 }
 
 bool Grant::lists_concurrency_key(std::string_view key) const {
@@ -204,8 +209,18 @@ tl::unexpected<Error> deny(const Principal& principal, const std::string& reason
 
 tl::unexpected<Error> deny(const Principal& principal, Capability capability,
                            std::string_view job) {
-  return deny(principal, "lacks the " + quoted_capability(capability) + " capability on job " +
-                             go::quote(job));
+  const bool has_two = capability == Capability::Trigger;
+  return deny(principal, "lacks the " + quoted_capability(has_two ? Capability::Run : capability) +
+                             " capability on job " + go::quote(job) +
+                             (has_two ? ", and the narrower \"trigger\"" : ""));
+}
+
+// A name is checked in at most 10 ns for each byte of the policies.
+std::size_t Principal::names_per_turn() const {
+  constexpr std::size_t kBytesPerTurn = std::size_t{2} * 1024 * 1024;
+  std::size_t size_bytes = 1;
+  for (const PolicyPtr& policy : policies) size_bytes += is_admin ? 0 : policy->text.size();
+  return std::max<std::size_t>(kBytesPerTurn / size_bytes, 1);
 }
 
 std::string Principal::describe() const {

@@ -74,9 +74,11 @@ class Grant {
   // The patterns of the job rules that have the capability. They live as long as the principal.
   std::vector<const Glob*> patterns(Capability capability) const;
 
-  // Whether the caller may save this definition: its name, executor, processors, tags and secrets.
+  // Whether the caller may save this definition: its name, and the limits of the job rules.
   // Parents and concurrency keys depend on stored jobs; see state/job_access.h.
   Result<void> check_definition(const model::Job& job) const;
+  // False if the caller may save any definition under any name. See model::Job::is_confined.
+  bool is_confined() const;
   // Whether a rule lists the key, or the caller may write every job.
   bool lists_concurrency_key(std::string_view key) const;
 
@@ -93,6 +95,8 @@ Result<Grant> authorize(const PrincipalPtr& principal, const Action& action);
 // Whether the principal has the capability on that job, by a job rule or by a path rule for the
 // route that Dkron Pro has for it.
 bool may(const Principal& principal, Capability capability, std::string_view job);
+// The same for all capabilities at once, as a set of bits.
+unsigned capabilities_on(const Principal& principal, std::string_view job);
 
 // "permission denied: token ci " followed by `reason`.
 tl::unexpected<Error> deny(const Principal& principal, const std::string& reason);

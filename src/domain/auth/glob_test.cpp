@@ -75,5 +75,43 @@ TEST(Glob, agrees_with_its_definition_on_random_patterns) {
   EXPECT_GT(matches, 1'000);
 }
 
+// Long texts need several words for their positions, and stars can meet across braces.
+TEST(Glob, agrees_with_its_alternatives_on_long_texts) {
+  SeededRandom random(test_seed());
+  int matches = 0;
+  for (int i = 0; i < 5'000; ++i) {
+    std::string pattern = random_text(random, "a/**?", 2);
+    pattern.append("{").append(random_text(random, "b*", 2)).append(",");
+    pattern.append(random_text(random, "a/*", 2)).append("}").append(random_text(random, "ab*", 2));
+    const std::string head = random_text(random, "ab/", 3);
+    const std::string tail = random_text(random, "ab/", 3);
+    const std::size_t filler = 4 + random.below(Glob::kTextLimitBytes - 9);
+    const std::string text = std::string(head).append(filler, 'c').append(tail);
+    // The pattern cannot tell four bytes from more.
+    const std::string shortened = std::string(head).append(4, 'c').append(tail);
+    const Glob glob = Glob::parse(pattern).value();
+    const bool expected = std::ranges::any_of(glob.expand(), [&](const Glob::Alternative& one) {
+      return matches_by_definition(one.pattern, shortened);
+    });
+    ASSERT_EQ(glob.matches(text), expected) << pattern << " " << text;
+    matches += expected ? 1 : 0;
+  }
+  EXPECT_GT(matches, 100);
+}
+
+TEST(Glob, only_a_prefix_matches_a_text_beyond_the_limit) {
+  const std::string text(Glob::kTextLimitBytes + 1, 'a');
+  EXPECT_TRUE(glob_matches("a*", text));
+  EXPECT_FALSE(glob_matches("*a", text));
+  EXPECT_TRUE(glob_matches("*a", text.substr(1)));
+}
+
+TEST(Glob, knows_whether_it_matches_every_name) {
+  for (const char* pattern : {"*", "**", "{a,*}", "{a,}*"})
+    EXPECT_TRUE(Glob::parse(pattern)->matches_every_name()) << pattern;
+  for (const char* pattern : {"a*", "*?", "{,a*}", "{a,b}*", "{*,a}b"})
+    EXPECT_FALSE(Glob::parse(pattern)->matches_every_name()) << pattern;
+}
+
 }  // namespace
 }  // namespace dkron::auth

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
@@ -121,8 +122,12 @@ class PolicyReader {
     auto read = each_field(value, "a rule", [&](const JsonValue& key, const JsonValue& field) {
       return read_job_field(key, field, &rule);
     });
-    const bool has_limits = rule.executors || rule.processors || rule.secrets || !rule.tags.empty();
-    if (has_limits && (rule.capabilities & bit(Capability::Write)) == 0) {
+    if ((rule.capabilities & bit(Capability::Trigger)) != 0) policy_.word_of_version_9 = "trigger";
+    if (rule.users) policy_.word_of_version_9 = "users";
+    if (rule.recipients) policy_.word_of_version_9 = "recipients";
+    if ((rule.capabilities & bit(Capability::Run)) != 0)
+      rule.capabilities |= bit(Capability::Trigger);
+    if (rule.has_limits() && (rule.capabilities & bit(Capability::Write)) == 0) {
       policy_.warnings.push_back("the limits of the rule for " + rule.name.text() +
                                  " have no effect, because they apply only to \"write\"");
     }
@@ -136,10 +141,17 @@ class PolicyReader {
     if (name == "executors") return read_globs(value, &rule->executors.emplace());
     if (name == "processors") return read_globs(value, &rule->processors.emplace());
     if (name == "secrets") return read_globs(value, &rule->secrets.emplace());
+    if (name == "users") return read_globs(value, &rule->users.emplace());
+    if (name == "recipients") {
+      DK_TRY(read_globs(value, &rule->recipients.emplace()));
+      for (Glob& glob : *rule->recipients) glob = Glob::parse(ascii_lower(glob.text())).value();
+      return {};
+    }
     if (name == "concurrency_keys") return read_globs(value, &rule->concurrency_keys);
     if (name != "tags") {
-      return unknown_field(
-          key, "capabilities, executors, processors, tags, secrets or concurrency_keys");
+      return unknown_field(key,
+                           "capabilities, executors, processors, tags, secrets, users, recipients "
+                           "or concurrency_keys");
     }
     return each_field(value, "tags", [&](const JsonValue& tag, const JsonValue& values) {
       return read_globs(values, &rule->tags[tag.text()]);

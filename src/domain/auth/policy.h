@@ -24,9 +24,10 @@ enum class Verb : std::uint8_t { Create, Read, Update, Delete, List };
 inline constexpr std::array<std::string_view, 5> kVerbNames{"create", "read", "update", "delete",
                                                             "list"};
 
-enum class Capability : std::uint8_t { Read, Logs, Run, Cancel, Toggle, Write };
-inline constexpr std::array<std::string_view, 6> kCapabilityNames{"read",   "logs",   "run",
-                                                                  "cancel", "toggle", "write"};
+// Trigger allows a manual run. Run includes it, and adds backfills and replays.
+enum class Capability : std::uint8_t { Read, Logs, Run, Cancel, Toggle, Write, Trigger };
+inline constexpr std::array<std::string_view, 7> kCapabilityNames{
+    "read", "logs", "run", "cancel", "toggle", "write", "trigger"};
 
 // The bit of a Verb or a Capability in a set of them.
 template <class Enum>
@@ -47,8 +48,14 @@ struct JobRule {
   Allowed executors{};
   Allowed processors{};
   Allowed secrets{};
+  Allowed users{};                                  // For the setting `su`.
+  Allowed recipients{};                             // Email addresses, in lower case.
   std::map<std::string, std::vector<Glob>> tags{};  // The job must select nodes by each of them.
   std::vector<Glob> concurrency_keys{};             // In addition to keys that match `name`.
+
+  bool has_limits() const {
+    return executors || processors || secrets || users || recipients || !tags.empty();
+  }
 };
 
 struct Policy {
@@ -57,6 +64,8 @@ struct Policy {
   std::vector<PathRule> paths{};
   std::optional<std::vector<JobRule>> jobs{};
   std::vector<std::string> warnings{};  // About rules that have no effect.
+  // A word of the policy that servers below cluster version 9 cannot read; empty if there is none.
+  std::string word_of_version_9{};
 };
 using PolicyPtr = std::shared_ptr<const Policy>;
 

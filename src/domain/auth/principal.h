@@ -3,6 +3,7 @@
 // Immutable and shared between threads.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -12,6 +13,8 @@
 #include "lib/base/time.h"
 
 namespace dkron::auth {
+
+class DecisionCache;
 
 struct Principal {
   enum class Kind : std::uint8_t {
@@ -33,6 +36,11 @@ struct Principal {
   // along, and the leader refuses the write unless its own state gives the same proof. It is not a
   // credential. Empty if no replicated state was involved.
   std::string proof{};
+  std::shared_ptr<DecisionCache> decisions{};  // Null unless has_large_policies().
+
+  // How many job names the main loop may check against the policies in one turn, at least 1.
+  std::size_t names_per_turn() const;
+  bool has_large_policies() const { return names_per_turn() < 256; }
 
   // For job history and the audit log: "token deploy", "user alice" or "anonymous".
   std::string describe() const;

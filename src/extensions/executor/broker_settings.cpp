@@ -123,11 +123,11 @@ std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setti
             "system's."
           : "A PEM file with the CA certificates used to verify the server. The default is the "
             "system's.";
-  settings.push_back({tls.ca_file, "CA file", Text, Rare, about_ca});
-  settings.push_back({tls.certificate_file, "Client certificate file", Text, Rare,
-                      "A PEM file with a client certificate."});
-  settings.push_back({tls.key_file, "Client key file", Text, Rare,
-                      "A PEM file with the client certificate's unencrypted key."});
+  settings.push_back(file_setting(tls.ca_file, "CA file", about_ca));
+  settings.push_back(file_setting(tls.certificate_file, "Client certificate file",
+                                  "A PEM file with a client certificate."));
+  settings.push_back(file_setting(tls.key_file, "Client key file",
+                                  "A PEM file with the client certificate's unencrypted key."));
   settings.push_back({tls.skip_verification, "Skip TLS verification", Boolean, Rare,
                       "Do not verify the server's certificate.", "false"});
   return settings;

@@ -36,7 +36,22 @@ struct Setting {
   bool is_secret = false;
   // What other tools call it, separated by spaces. Only for "did you mean".
   std::string_view other_names{};
+
+  // How the value names files of the node, which a confined job may not choose freely.
+  enum class Files {
+    None,
+    Path,
+    Mounts,    // A list of SOURCE:TARGET. A directory gives access to all that it contains.
+    UrlQuery,  // A URL. The parameters whose names end in "file" are paths.
+  };
+  Files files = Files::None;
 };
+
+// The row of a setting whose value is the path of a file that the node reads.
+inline Setting file_setting(std::string_view name, std::string_view label,
+                            std::string_view description) {
+  return {.name = name, .label = label, .description = description, .files = Setting::Files::Path};
+}
 
 std::string_view to_string(Setting::Type type);
 std::string_view to_string(Setting::Use use);

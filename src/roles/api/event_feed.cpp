@@ -158,11 +158,11 @@ void EventFeed::on_member(const std::string& name) {
 // ---- Clients
 
 bool EventFeed::is_wanted(const Client& client, const Event& event) {
-  if (!may_see_event(client.grant, event.type, event.job_name)) return false;
   const bool is_of_job =
       client.job_name.empty() || event.job_name.empty() || client.job_name == event.job_name;
   return is_of_job &&
-         (client.types.empty() || event.type == "reset" || client.types.contains(event.type));
+         (client.types.empty() || event.type == "reset" || client.types.contains(event.type)) &&
+         may_see_event(client.grant, event.type, event.job_name);
 }
 
 void EventFeed::send(const Event& event) {
@@ -173,6 +173,7 @@ void EventFeed::send(const Event& event) {
 }
 
 void EventFeed::serve(const ExchangePtr& exchange) {
+  std::erase_if(clients_, [](const Client& client) { return !client.stream->is_open(); });
   if (clients_.size() + probes_.size() >= kClientLimit) {
     exchange->error(503, "this server has too many event stream clients; try another server");
     return;
@@ -188,23 +189,25 @@ void EventFeed::serve(const ExchangePtr& exchange) {
   if (is_wanted(client, leader)) client.stream->write(leader.text());
   const std::string_view last_id = net::find_header(exchange->request().headers, "Last-Event-ID");
   if (!last_id.empty()) go_on_behind(last_id, client);
+  answer_events(exchange, client.stream);
+  if (!client.stream->is_open()) return;  // The Guard has refused it.
   clients_.push_back(client);
   if (exchange->flag("output") || client.types.contains("output"))
     outputs_.add(client.stream, client.job_name, client.grant);
   if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
-  answer_events(exchange, client.stream);
 }
 
 void EventFeed::serve_probe(const ExchangePtr& exchange) {
   const auto stream = std::make_shared<net::BodyStream>();
   stream->write(event_text("probe", "{}"));
+  answer_events(exchange, stream);
+  if (!stream->is_open()) return;
   const auto timer = probes_.insert(probes_.end(), loop_.make_timer());
   (*timer)->start(kProbeLength, [this, stream, timer] {
     stream->write(event_text("end", "{}"));
     stream->end();
     probes_.erase(timer);
   });
-  answer_events(exchange, stream);
 }
 
 void EventFeed::go_on_behind(std::string_view last_id, const Client& client) const {
@@ -213,7 +216,14 @@ void EventFeed::go_on_behind(std::string_view last_id, const Client& client) con
   const bool is_ours = dash != last_id.npos &&
                        read_part_of_id(last_id.substr(0, dash), &id.first) &&
                        read_part_of_id(last_id.substr(dash + 1), &id.second);
-  if (!is_ours || !complete_behind_ || id < *complete_behind_) {
+  // With large policies, checking the permissions for many jobs would stall the main loop.
+  std::set<std::string_view> jobs;
+  const auth::Principal& caller = client.grant.principal();
+  for (const Event& event : events_) {
+    if (caller.has_large_policies() && event.id > id) jobs.insert(event.job_name);
+  }
+  if (!is_ours || !complete_behind_ || id < *complete_behind_ ||
+      jobs.size() > caller.names_per_turn()) {
     client.stream->write(event_text("reset", "{}"));
     return;
   }

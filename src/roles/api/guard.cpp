@@ -61,13 +61,14 @@ void Guard::admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Act
 }
 
 void Guard::on_response(Exchange& exchange, net::Response& response) {
+  if (response.stream != nullptr && !exchange.grant().principal().proof.empty())
+    watch(exchange, response);
   const int status = response.status;
   if (status == 401) add_challenge(exchange.request(), response);
   if (status == 429)
     response.headers.emplace_back("Retry-After",
                                   std::to_string(auth::LoginLimits::kInterval / seconds(1)));
   const auth::PrincipalPtr& caller = exchange.grant().shared_principal();
-  if (response.stream != nullptr && !caller->proof.empty()) watch(response.stream, caller);
 
   const bool is_denied = status == 401 || status == 403 || status == 429;
   auth::AuditEvent& noted = exchange.audit();
@@ -79,7 +80,7 @@ void Guard::on_response(Exchange& exchange, net::Response& response) {
     event.action = exchange.request().method_text + " " + exchange.request().path;
   event.status = status;
   if (is_denied) event.outcome = auth::AuditOutcome::Denied;
-  if (status >= 400 && event.outcome == auth::AuditOutcome::Succeeded)
+  if (status >= 400 && !is_denied && event.outcome != auth::AuditOutcome::Unknown)
     event.outcome = auth::AuditOutcome::Failed;
   loop_.post([this, event = std::move(event)] { access_.audit.record(event); });
 }
@@ -97,16 +98,38 @@ void Guard::add_challenge(const net::Request& request, net::Response& response) 
 }
 
 // Handlers start streams on the main loop's thread.
-void Guard::watch(const std::shared_ptr<net::BodyStream>& stream, auth::PrincipalPtr principal) {
-  streams_.emplace_back(stream, std::move(principal));
+void Guard::watch(Exchange& exchange, net::Response& response) {
+  const auth::PrincipalPtr& caller = exchange.grant().shared_principal();
+  const bool has_events = net::find_header(response.headers, "Content-Type") == "text/event-stream";
+  const auto is_own = [&caller](const OpenStream& open) {
+    // A user gets a new accessor with each login.
+    const bool is_same =
+        caller->kind == auth::Principal::Kind::Token
+            ? open.caller->accessor == caller->accessor
+            : open.caller->kind == caller->kind && open.caller->name == caller->name;
+    const auto stream = open.has_events && is_same ? open.stream.lock() : nullptr;
+    return stream != nullptr && stream->is_open();
+  };
+  if (has_events &&
+      std::cmp_greater_equal(std::ranges::count_if(streams_, is_own), kEventStreamsPerCaller)) {
+    response.stream->end();
+    response = {};
+    response.status = 429;
+    response.headers = {{"Content-Type", "text/plain; charset=utf-8"}};
+    response.body = exchange.audit().detail =
+        caller->describe() + " already has " + std::to_string(kEventStreamsPerCaller) +
+        " event streams on this server; close some, or give each client its own token";
+    return;
+  }
+  streams_.push_back({response.stream, caller, has_events});
   if (streams_.size() == 1) timer_->start(kStreamCheckInterval, [this] { check_streams(); });
 }
 
 void Guard::check_streams() {
   std::erase_if(streams_, [this](const auto& entry) {
-    const auto stream = entry.first.lock();
+    const auto stream = entry.stream.lock();
     if (stream == nullptr || !stream->is_open()) return true;
-    if (access_.authenticator.is_current(*entry.second)) return false;
+    if (access_.authenticator.is_current(*entry.caller)) return false;
     stream->end();
     return true;
   });

@@ -35,6 +35,8 @@ struct Access {
 class Guard {
  public:
   static constexpr Duration kStreamCheckInterval = seconds(1);
+  // Of one token or user. It is a quarter of what a server allows for GET /v1/events.
+  static constexpr std::size_t kEventStreamsPerCaller = 250;
 
   Guard(TaskLoop& loop, Access access)
       : loop_(loop), access_(std::move(access)), timer_(loop.make_timer()) {}
@@ -49,17 +51,24 @@ class Guard {
   Result<auth::Credentials> read_credentials(const net::Request& request) const;
 
   // Called right before the response is sent, on any thread. Denials are always audited, and other
-  // requests unless the exchange's audit kind is Read.
+  // requests unless the exchange's audit kind is Read. An event stream beyond the caller's limit is
+  // ended, and the response becomes a refusal.
   void on_response(Exchange& exchange, net::Response& response);
 
  private:
   void add_challenge(const net::Request& request, net::Response& response) const;
-  void watch(const std::shared_ptr<net::BodyStream>& stream, auth::PrincipalPtr principal);
+  void watch(Exchange& exchange, net::Response& response);
   void check_streams();
+
+  struct OpenStream {
+    std::weak_ptr<net::BodyStream> stream;
+    auth::PrincipalPtr caller;
+    bool has_events = false;
+  };
 
   TaskLoop& loop_;
   const Access access_;
-  std::vector<std::pair<std::weak_ptr<net::BodyStream>, auth::PrincipalPtr>> streams_;
+  std::vector<OpenStream> streams_;
   const std::unique_ptr<Timer> timer_;
 };
 

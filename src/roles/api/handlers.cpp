@@ -26,6 +26,13 @@ void on_worker(const Services& services, const ExchangePtr& exchange,
         "the server is overloaded: too many requests are waiting for the store. Try again later");
 }
 
+// A write that has been committed must not be answered with 503, even if the workers are busy.
+void respond_about_jobs(const Services& services, const ExchangePtr& exchange, std::size_t jobs,
+                        const Task& respond) {
+  if (jobs <= exchange->grant().principal().names_per_turn() || !services.workers.try_post(respond))
+    respond();
+}
+
 state::OnDone respond_when_done(const ExchangePtr& exchange) {
   return [exchange](const Result<void>& done) {
     if (done) return exchange->json(200, "{}");

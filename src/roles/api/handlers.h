@@ -30,6 +30,10 @@ RouteHandler worker_handler(const Services& services, Handler handler);
 // Runs `work` on a worker thread, or responds with 503 if too many tasks are waiting.
 void on_worker(const Services& services, const ExchangePtr& exchange,
                std::function<void(ExchangePtr)> work);
+// Runs `respond`, which checks the caller's permissions on that many jobs: at once, or on a worker
+// thread if that could stall the main loop.
+void respond_about_jobs(const Services& services, const ExchangePtr& exchange, std::size_t jobs,
+                        const Task& respond);
 // Calls `proceed` if the permission check passes, which runs on a worker thread if it may block.
 void after_check(const Services& services, const ExchangePtr& exchange, bool needs_store,
                  std::function<Result<void>(const store::Reader&)> check, Task proceed);

@@ -184,26 +184,38 @@ auth::Action Router::action_of(const Route& route, const std::vector<std::string
 }
 
 std::vector<std::string> Router::routes_allowed_to(const auth::PrincipalPtr& principal) const {
-  // A pattern matches its own text, so it is an example of the paths that it allows.
-  std::vector<std::vector<std::string_view>> examples;
+  std::vector<const Route*> denied;
+  for (const Route& route : routes_) {
+    auth::Action action = action_of(route, std::vector<std::string>(route.segments.size(), "*"));
+    if (action.rule.kind == auth::Rule::Kind::Job) action.rule.kind = auth::Rule::Kind::SomeJobs;
+    if (!auth::authorize(principal, action)) denied.push_back(&route);
+  }
   for (const auth::PolicyPtr& policy : principal->policies) {
-    for (const auth::PathRule& rule : policy->paths) {
-      for (const auto& one : rule.path.alternatives()) examples.push_back(split(one.pattern));
-    }
+    for (const auth::PathRule& rule : policy->paths) erase_allowed(*policy, rule, &denied);
   }
   std::vector<std::string> allowed_routes;
   for (const Route& route : routes_) {
-    std::vector<std::string> parameters(route.segments.size(), "*");
-    auth::Action action = action_of(route, parameters);
-    if (action.rule.kind == auth::Rule::Kind::Job) action.rule.kind = auth::Rule::Kind::SomeJobs;
-    const auto is_allowed = [&](const std::vector<std::string_view>& example) {
-      return !route.is_tree && match_segments(route, example, &parameters) &&
-             auth::authorize(principal, action_of(route, parameters));
-    };
-    if (auth::authorize(principal, action) || std::ranges::any_of(examples, is_allowed))
+    if (std::ranges::count(denied, &route) == 0)
       allowed_routes.push_back(std::string(net::to_string(route.method)) + " " + route.pattern);
   }
   return allowed_routes;
+}
+
+// A pattern matches its own text, so it is an example of the paths that its rule allows.
+void Router::erase_allowed(const auth::Policy& policy, const auth::PathRule& rule,
+                           std::vector<const Route*>* routes) {
+  std::vector<std::string> parameters;
+  for (const auth::Glob::Alternative& one : rule.path.expand()) {
+    const std::vector<std::string_view> example = split(one.pattern);
+    std::erase_if(*routes, [&](const Route* route) {
+      using Kind = auth::Rule::Kind;
+      const Kind kind = route->rule.kind;
+      if (route->is_tree || kind == Kind::Admin || (kind != Kind::Path && policy.jobs))
+        return false;
+      return match_segments(*route, example, &parameters) &&
+             (action_of(*route, parameters).verbs & rule.verbs) != 0;
+    });
+  }
 }
 
 std::size_t Router::body_limit(net::Method method, std::string_view path) const {
@@ -256,10 +268,12 @@ void Router::handle(net::Request request, net::Responder responder) const {
   ExchangePtr exchange =
       start_exchange(std::move(request), std::move(responder), route, std::move(headers));
   exchange->set_parameters(std::move(found.parameters));
-  if (route->rule.kind == auth::Rule::Kind::Job) exchange->audit().target = exchange->parameter(0);
   // The parameter could be a token's secret in place of its accessor.
-  if (route->pattern.ends_with(":accessor"))
+  if (route->pattern.ends_with(":accessor")) {
     exchange->audit().action = exchange->request().method_text + " " + route->pattern;
+  } else if (!exchange->parameters().empty()) {
+    exchange->audit().target = exchange->parameter(0);
+  }
   const auto action = [route, e = exchange.get()] { return action_of(*route, e->parameters()); };
   guard_.admit(std::move(exchange), route->rule, action,
                [this, route](ExchangePtr admitted) { dispatch(*route, std::move(admitted)); });

@@ -85,7 +85,8 @@ class Router {
   // Methods and patterns, in the order of their coming.
   std::vector<std::pair<net::Method, std::string>> routes() const;
   // The routes that the principal may call, as "GET /v1/members". One with parameters is listed if
-  // its rule allows it for some job, or for some value of another parameter.
+  // its rule allows it for some job, or for some value of another parameter. It can take long, so
+  // call it on a worker thread.
   std::vector<std::string> routes_allowed_to(const auth::PrincipalPtr& principal) const;
   std::size_t body_limit(net::Method method, std::string_view path) const;
 
@@ -111,6 +112,8 @@ class Router {
   static bool match_segments(const Route& route, const std::vector<std::string_view>& segments,
                              std::vector<std::string>* parameters);
   static auth::Action action_of(const Route& route, const std::vector<std::string>& parameters);
+  static void erase_allowed(const auth::Policy& policy, const auth::PathRule& rule,
+                            std::vector<const Route*>* routes);
   ExchangePtr start_exchange(net::Request request, net::Responder responder, const Route* route,
                              net::Headers headers) const;
   void dispatch(const Route& route, ExchangePtr exchange) const;

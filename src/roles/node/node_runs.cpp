@@ -6,6 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
+#include "lib/base/run_on_worker.h"
 #include "lib/process/masker.h"
 #include "roles/node/records.h"
 
@@ -107,6 +108,28 @@ journal::Record NodeRuns::describe_start(const Run& run) const {
 void NodeRuns::on_journalled(const RunKey& key) {
   const auto found = runs_.find(key);
   if (found == runs_.end()) return;
+  const executor::Descriptor* descriptor = env_.executors.find(found->second.order.executor);
+  if (!found->second.order.is_confined || descriptor == nullptr) return on_files_checked(key, {});
+  const bool is_posted = run_on_worker(
+      env_.workers, env_.loop,
+      [credentials = env_.credentials,
+       files = executor::named_files(*descriptor, context_of(found->second).config)] {
+        return check_confined_files(credentials, files);
+      },
+      [self = self_, key](const Result<void>& allowed) {
+        if (*self != nullptr) (*self)->on_files_checked(key, allowed);
+      });
+  if (!is_posted)
+    on_files_checked(key, fail(ErrorCode::Overloaded, "the node is too busy to check its files"));
+}
+
+void NodeRuns::on_files_checked(const RunKey& key, const Result<void>& allowed) {
+  const auto found = runs_.find(key);
+  if (found == runs_.end()) return;
+  if (!allowed && found->second.phase == Phase::Journaling) {
+    found->second.started_at = next_start();
+    return finish(key, {false, "not started: " + allowed.error().message, {}});
+  }
   lane_of(found->second).waiting.push_back(key);
   launch_next();
 }

@@ -42,6 +42,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/base/task_loop.h"
+#include "roles/node/credential_files.h"
 #include "roles/node/disk.h"
 #include "roles/node/freeze_watch.h"
 #include "roles/node/run_key_hash.h"
@@ -67,6 +68,7 @@ struct RunOrder {
   // If this process is frozen before the run starts, and resumes after this time, the leader may
   // have recorded the run as lost. It then does not start. Zero: no deadline.
   Instant start_by{};
+  bool is_confined = false;  // Its file settings may not name the node's credentials.
 };
 
 // A run under way that is a process.
@@ -133,6 +135,7 @@ class NodeRuns {
   static constexpr Duration kOutputPauseMax = milliseconds(250);
   // When the worker threads are too busy to read outputs.
   static constexpr Duration kCollectRetry = milliseconds(100);
+  static constexpr Duration kLimitGrace = seconds(5);  // See Environment::limit_grace.
 
   struct Callbacks {
     std::function<void(const RunKey&, const model::Execution&)> on_began;  // May be null.
@@ -151,7 +154,8 @@ class NodeRuns {
     executor::Registry& executors;
     // The leader ends a run that is over its max_run_time. One that no leader can end, since its
     // job was deleted or the node is cut off, the node ends itself so much later.
-    Duration limit_grace = seconds(5);
+    Duration limit_grace = kLimitGrace;
+    std::vector<CredentialFile> credentials{};
   };
 
   // Reads the journal and takes up what it tells: recovered results come through on_finished after
@@ -245,6 +249,7 @@ class NodeRuns {
   void watch_time(const RunKey& key, Run* run);
   Journal::Written when_written(void (NodeRuns::*step)(const RunKey&), const RunKey& key);
   void on_journalled(const RunKey& key);
+  void on_files_checked(const RunKey& key, const Result<void>& allowed);
   struct Lane;
   Lane& lane_of(const Run& run);
   void launch_next();

@@ -93,6 +93,7 @@ void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets
   order.started_at = attempt.started_at;
   order.inputs = attempt.inputs;
   order.max_run_time = attempt.job->max_run_time;
+  order.is_confined = attempt.job->is_confined;
   order.secrets = executor::resolve_secrets(attempt.job->secrets, secrets);
   start(std::move(order));
 }
@@ -181,6 +182,7 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   order.executor = request.job.executor;
   if (request.job.executor_config) order.config = *request.job.executor_config;
   order.max_run_time = request.job.max_run_time;
+  order.is_confined = request.job.is_confined;
   order.secrets = executor::resolve_secrets(
       request.job.secrets, request.launch ? request.launch->secrets : model::RunSecrets());
   if (!request.launch) {

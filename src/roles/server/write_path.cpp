@@ -1,8 +1,10 @@
 #include "roles/server/write_path.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "core/state/command_table.h"
+#include "extensions/executor/file_settings.h"
 
 namespace dkron::server {
 namespace {
@@ -21,6 +23,16 @@ state::Requirement requirement_of_request(const state::Request& request,
     for (const model::Job& job : restore->jobs) highest.raise_to(state::requirement_to_save(job));
   }
   return highest;
+}
+
+// Only a job that can name files keeps the mark, so that no other needs newer servers or nodes.
+void drop_needless_confinement(const executor::Registry& executors, state::Request* request) {
+  const auto drop = [&executors](model::Job& job) {
+    job.is_confined = job.is_confined && executor::may_name_files(executors, job);
+  };
+  if (auto* save = std::get_if<state::SaveJob>(request)) drop(save->job);
+  if (auto* restore = std::get_if<state::RestoreJobs>(request))
+    std::ranges::for_each(restore->jobs, drop);
 }
 
 const telemetry::Timer* find_timer(const telemetry::Timings& timings,
@@ -63,6 +75,7 @@ void WritePath::on_forwarded_request(state::Request request, state::OnResponse d
 
 void WritePath::check_version(state::Control& next, state::Request request, int polls,
                               state::OnResponse done) {
+  drop_needless_confinement(services_.executors, &request);
   const cluster::VersionGate& gate = services_.gate;
   const Result<void> allowed = gate.check(requirement_of_request(request, gate.committed()));
   if (allowed) return next.handle(std::move(request), std::move(done));

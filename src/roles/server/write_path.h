@@ -43,6 +43,7 @@ class WritePath {
     std::function<bool()> is_leader_near;  // See ForwardingControl.
     std::function<bool()> is_replicating;
     const auth::AccessTable& access;
+    const executor::Registry& executors;
   };
   explicit WritePath(Services services);
 

@@ -20,7 +20,8 @@ REFUSALS = {401: "u", 403: "f", "Unauthenticated": "u", "PermissionDenied": "f",
 
 def field(number, value):
     value = value.encode() if isinstance(value, str) else value
-    return bytes([number << 3 | 2, len(value)]) + value
+    tag = [number << 3 | 2] + [1] * (number >= 16)  # A varint, for numbers up to 31.
+    return bytes([*tag, len(value)]) + value
 
 
 def grpc_methods():

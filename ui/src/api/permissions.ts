@@ -30,8 +30,11 @@ function joinBatch(job: string): Promise<Capabilities> {
   return batch.answer;
 }
 
+const withImplied = (listed: Capability[]): Capability[] =>
+  listed.includes('run') ? [...listed, 'trigger'] : listed;
+
 function capabilitiesOn(job: string): Promise<Capability[]> {
-  const answer = known.get(job) ?? joinBatch(job).then((jobs) => jobs[job] ?? []);
+  const answer = known.get(job) ?? joinBatch(job).then((jobs) => withImplied(jobs[job] ?? []));
   known.set(job, answer);
   answer.catch(() => known.delete(job));
   return answer;

@@ -1,6 +1,6 @@
 // Compares requests with the routes that the server lists for the user.
 
-export type Capability = 'read' | 'logs' | 'run' | 'cancel' | 'toggle' | 'write';
+export type Capability = 'read' | 'logs' | 'trigger' | 'run' | 'cancel' | 'toggle' | 'write';
 
 /** `request` is a method and a path, such as "GET /v1/calendars/holidays?pretty". */
 export function isRouteListed(routes: string[], request: string): boolean {

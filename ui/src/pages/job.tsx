@@ -62,11 +62,11 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
     ...(hasInputs(job)
       ? []
       : [
-          item('run', 'play', 'Run with inputs …', () => askRun(job)),
+          item('trigger', 'play', 'Run with inputs …', () => askRun(job)),
           ...(respectText(job)
             ? [
                 item(
-                  'run',
+                  'trigger',
                   'play',
                   `Run ${respectText(job)}`,
                   () => void actions.run(job.name, undefined, true),
@@ -83,7 +83,7 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
   ];
   return (
     <div className="job-actions">
-      <WriteButton needs={['run', job.name]} className="primary" onClick={() => start(job)}>
+      <WriteButton needs={['trigger', job.name]} className="primary" onClick={() => start(job)}>
         <Icon name="play" size={16} />
         {hasInputs(job) ? 'Run …' : 'Run now'}
       </WriteButton>

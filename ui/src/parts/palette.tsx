@@ -45,7 +45,10 @@ function useCommands(): Entry[] {
   return [
     ...(job && whole
       ? [
-          may('run') && { ...entry('play', `Run ${job} now`, 'Action', () => start(whole)), isWrite: true },
+          may('trigger') && {
+            ...entry('play', `Run ${job} now`, 'Action', () => start(whole)),
+            isWrite: true,
+          },
           may('logs') && go('jobs', `Output of ${job}`, runAddress(job, 'latest')),
           may('write') && go('edit', `Settings of ${job}`, jobAddress(job, 'settings')),
         ]

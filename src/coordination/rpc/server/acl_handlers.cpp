@@ -39,10 +39,10 @@ state::IssuedToken read_token(const pro::Token& message) {
   return {std::move(token), message.secret()};
 }
 
-void set_policy(const auth::AccessTable& table, const std::string& name, pro::Policy* message) {
-  message->set_name(name);
-  message->set_rules(table.find_policy(name)->text);
-  message->set_builtin(table.is_builtin(name));
+void set_policy(const auth::NamedPolicy& named, pro::Policy* message) {
+  message->set_name(named.name);
+  message->set_rules(named.policy->text);
+  message->set_builtin(named.is_builtin);
 }
 
 template <class Response>
@@ -123,17 +123,19 @@ void Handlers::get_policy(const CallPtr& call, const grpc::ByteBuffer& bytes) co
     if (authenticator.table().find_policy(name) == nullptr)
       return call->fail({ErrorCode::NotFound, "policy not found"});
     pro::ACLPolicyInfoResponse response;
-    set_policy(authenticator.table(), name, response.mutable_policy());
+    const auth::AccessTable& table = authenticator.table();
+    set_policy({name, table.find_policy(name), table.is_builtin(name)}, response.mutable_policy());
     call->reply(response);
   });
 }
 
 void Handlers::list_policies(const CallPtr& call, const grpc::ByteBuffer&) const {
-  on_acl(call, [call](auto&, const auth::Authenticator& authenticator) {
-    pro::ACLPolicyListResponse response;
-    for (const std::string& name : authenticator.table().policy_names())
-      set_policy(authenticator.table(), name, response.add_policies());
-    call->reply(response);
+  on_acl(call, [call, state = state_](auto&, const auth::Authenticator& authenticator) {
+    reply_on_worker(*state->server, [call, policies = authenticator.table().policies()] {
+      pro::ACLPolicyListResponse response;
+      for (const auth::NamedPolicy& one : policies) set_policy(one, response.add_policies());
+      call->reply(response);
+    });
   });
 }
 
@@ -201,11 +203,15 @@ void Handlers::get_token(const CallPtr& call, const grpc::ByteBuffer& bytes) con
 }
 
 void Handlers::list_tokens(const CallPtr& call, const grpc::ByteBuffer&) const {
-  on_acl(call, [call](auto&, const auth::Authenticator& authenticator) {
-    pro::ACLTokenListResponse response;
-    for (const auth::Token* token : authenticator.table().tokens())
-      set_token(*token, response.add_tokens());
-    call->reply(response);
+  on_acl(call, [call, state = state_](auto&, const auth::Authenticator& authenticator) {
+    const auto tokens =
+        std::make_shared<std::vector<auth::TokenPtr>>(authenticator.table().tokens());
+    reply_on_worker(*state->server, [call, tokens] {
+      auth::sort_oldest_first(tokens.get());
+      pro::ACLTokenListResponse response;
+      for (const auth::TokenPtr& token : *tokens) set_token(*token, response.add_tokens());
+      call->reply(response);
+    });
   });
 }
 

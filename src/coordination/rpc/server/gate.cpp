@@ -59,7 +59,10 @@ class Gate::Checker : public std::enable_shared_from_this<Checker> {
   };
 
   Checker(Post post, const Server::Services& services)
-      : post_(std::move(post)), access_(services.access), is_agent_(services.server == nullptr) {}
+      : post_(std::move(post)),
+        access_(services.access),
+        node_name_(services.node_name),
+        is_agent_(services.server == nullptr) {}
   void close() { is_closed_ = true; }
 
   void check(const Request& request) {
@@ -97,7 +100,7 @@ class Gate::Checker : public std::enable_shared_from_this<Checker> {
   std::shared_ptr<Caller> make_caller(const Request& request) {
     auto caller = std::make_shared<Caller>();
     caller->audit = event_of(request.method, *request.peer);
-    caller->audit.target = request.target;
+    caller->audit.target = request.method.rule.path == "/v1/leave" ? node_name_ : request.target;
     caller->on_end = [self = shared_from_this()](auth::AuditEvent event) {
       if (event.kind == auth::AuditKind::Read && event.outcome != auth::AuditOutcome::Denied)
         return;
@@ -130,6 +133,7 @@ class Gate::Checker : public std::enable_shared_from_this<Checker> {
 
   const Post post_;
   const Server::Access access_;
+  const std::string node_name_;
   const bool is_agent_;
   bool is_closed_ = false;
 };

@@ -34,6 +34,17 @@ OnDone reply_empty(const CallPtr& call) {
   };
 }
 
+void reply_on_worker(ServerService& server, const Task& reply) {
+  server.check_stored(
+      [reply](const store::Reader&) {
+        reply();
+        return Result<void>();
+      },
+      [reply](const Result<void>& ran) {
+        if (!ran) reply();
+      });
+}
+
 state::WriteOptions write_options_of(const CallPtr& call) {
   state::WriteOptions options =
       read_write_options(call->metadata(kOnlyIfKey), call->metadata(kRepeatableKey),

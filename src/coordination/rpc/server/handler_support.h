@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/rpc/calls.h"
 #include "coordination/rpc/server/server_call.h"
 
 namespace dkron::rpc {
@@ -26,5 +27,9 @@ OnDone reply_empty(const CallPtr& call);
 
 // The caller is the one that was authenticated, unless a server passes on another's write.
 state::WriteOptions write_options_of(const CallPtr& call);
+
+// For a response that could stall the main loop. Without a free worker, as on a fenced server, the
+// main loop builds it after all.
+void reply_on_worker(ServerService& server, const Task& reply);
 
 }  // namespace dkron::rpc

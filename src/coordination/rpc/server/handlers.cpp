@@ -59,6 +59,11 @@ void set_visible_job(const CallPtr& call, const model::Job& job, types::v1::Job*
   model::to_wire(visible ? *visible : job, message);
 }
 
+// Calls between nodes have no audit record.
+void note_in_audit(const CallPtr& call, std::string detail) {
+  if (call->caller() != nullptr) call->caller()->audit.detail = std::move(detail);
+}
+
 template <class Response>
 void reply_job(const CallPtr& call, const model::Job& job) {
   Response response;
@@ -207,6 +212,7 @@ void Handlers::execution_done(const CallPtr& call, const ByteBuffer& bytes) cons
 
 void Handlers::leave(const CallPtr& call, const ByteBuffer&) const {
   const bool is_forced = call->metadata(kForceKey) == "true";
+  if (is_forced) note_in_audit(call, "forced");
   on_node(call, [call, is_forced](NodeService& node) { node.leave(is_forced, reply_empty(call)); });
 }
 
@@ -216,7 +222,8 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   if (!request->has_job()) return refuse(call, "the job is missing");
   state::SaveJob save{model::from_wire(request->job()), write_options_of(call),
                       call->info().is_server && call->metadata(kRestoreKey) == "true"};
-  state::set_default_owner(call->grant().principal(), &save.job);
+  state::stamp_with_caller(call->grant(), &save.job);
+  note_in_audit(call, save.job.disabled ? "saved as disabled" : "saved as enabled");
   ServerService::StoreCheck check;
   if (!call->grant().principal().is_admin)
     check = [grant = call->grant(), job = save.job](auto& rows) {
@@ -293,6 +300,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
                        is_conflict ? grpc::StatusCode::FAILED_PRECONDITION : -1);
             return;
           }
+          note_in_audit(call, "group " + std::to_string(run->group));
           types::v1::RunJobResponse response;
           set_visible_job(call, run->job, response.mutable_job());
           response.set_group(run->group);
@@ -332,6 +340,7 @@ void Handlers::toggle_job(const CallPtr& call, const ByteBuffer& bytes) const {
         .submit(state::ToggleJob{name, wish, write_options_of(call)},
                 [call](const Result<model::Job>& job) {
                   if (job) {
+                    note_in_audit(call, job->disabled ? "disabled" : "enabled");
                     reply_job<types::v1::ToggleJobResponse>(call, *job);
                   } else {
                     call->fail(job.error(), text_of_missing(job.error()));
@@ -371,6 +380,7 @@ void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<types::v1::RaftRemovePeerByIDRequest>(call, bytes);
   if (!request) return;
   const bool is_forced = call->metadata(kForceKey) == "true";
+  if (is_forced) note_in_audit(call, "forced");
   on_loop(call, [call, id = request->id(), is_forced](ServerService& server) {
     const auto answer = [call, id](const Result<void>& done) {
       if (done) {
@@ -388,15 +398,19 @@ void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
 
 void Handlers::active_executions(const CallPtr& call, const ByteBuffer&) const {
   on_loop(call, [call](ServerService& server) {
-    ActiveRuns active = server.active_executions();
-    const auth::Grant& grant = call->grant();
-    std::erase_if(active.executions, [&grant](const model::Execution& run) {
-      return !grant.allows(auth::Capability::Read, run.job_name);
-    });
-    for (model::Execution& run : active.executions) {
-      if (!grant.allows(auth::Capability::Logs, run.job_name)) run.output.clear();
-    }
-    call->reply(to_message(active, kActiveRunsBytes));
+    const auto active = std::make_shared<ActiveRuns>(server.active_executions());
+    const Task reply = [call, active] {
+      const auth::Grant& grant = call->grant();
+      std::erase_if(active->executions, [&grant](const model::Execution& run) {
+        return !grant.allows(auth::Capability::Read, run.job_name);
+      });
+      for (model::Execution& run : active->executions) {
+        if (!grant.allows(auth::Capability::Logs, run.job_name)) run.output.clear();
+      }
+      call->reply(to_message(*active, kActiveRunsBytes));
+    };
+    if (active->executions.size() <= call->grant().principal().names_per_turn()) return reply();
+    reply_on_worker(server, reply);
   });
 }
 
@@ -541,6 +555,7 @@ void Handlers::transfer_leadership(const CallPtr& call, const ByteBuffer& bytes)
 void Handlers::force_leave(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<cluster::ForceLeaveRequest>(call, bytes);
   if (!request) return;
+  if (request->force()) note_in_audit(call, "forced");
   on_loop(call,
           [call, name = request->node_name(), force = request->force()](ServerService& server) {
             server.force_leave(name, force, call->info().is_forwarded, reply_empty(call));

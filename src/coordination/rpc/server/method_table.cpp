@@ -40,7 +40,8 @@ constexpr MethodRule kServersOnly{Callers::Servers};
 
 constexpr MethodRule like_route(auth::Rule route, Verb verb, std::string_view path,
                                 MethodRule::ReadTarget read_target = nullptr) {
-  const AuditKind change = route.capability == Capability::Run ? AuditKind::Run : AuditKind::Write;
+  const AuditKind change =
+      route.capability == Capability::Trigger ? AuditKind::Run : AuditKind::Write;
   return {Callers::Clients,
           read_target,
           route,
@@ -79,7 +80,7 @@ constexpr std::array kDkronMethods{
         like_job_route<wire::DeleteJobRequest>(Capability::Write, Verb::Delete, "/v1/jobs/{}")},
     MethodRow{
         "RunJob", &Handlers::run_job,
-        like_job_route<wire::RunJobRequest>(Capability::Run, Verb::Create, "/v1/jobs/{}/run")},
+        like_job_route<wire::RunJobRequest>(Capability::Trigger, Verb::Create, "/v1/jobs/{}/run")},
     MethodRow{"DeleteExecutions", &Handlers::delete_executions,
               like_job_route<wire::DeleteExecutionsRequest>(Capability::Write, Verb::Delete,
                                                             "/v1/jobs/{}/executions")},

@@ -64,7 +64,10 @@ class AccessCluster {
   std::vector<std::string> accessors() const {
     const auth::AccessTable table = load_access_table(reader()).value();
     std::vector<std::string> all;
-    for (const auth::Token* token : table.tokens()) all.push_back(token->accessor);
+    auto tokens = table.tokens();
+    auth::sort_oldest_first(&tokens);
+    all.reserve(tokens.size());
+    for (const auth::TokenPtr& token : tokens) all.push_back(token->accessor);
     store::AclState state;
     state.ParseFromString(reader().get(kAccessStateKey)->value_or(""));
     EXPECT_EQ(state.tokens(), all.size());

@@ -41,14 +41,14 @@ Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant
 
 }  // namespace
 
-bool needs_store(const auth::Grant& grant, const model::Job& job) {
-  return !grant.principal().is_admin && (job.is_child() || !job.concurrency_key.empty());
+bool needs_store(const auth::Grant& grant, const model::Job&) {
+  return !grant.principal().is_admin;
 }
 
 Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
                             const model::Job& job) {
-  if (auto allowed = grant.check_definition(job); !allowed || !needs_store(grant, job))
-    return allowed;
+  DK_TRY(grant.check_definition(job));
+  if (grant.principal().is_admin || (!job.is_child() && job.concurrency_key.empty())) return {};
   DK_ASSIGN(const auto found, find_job(reader, job.name));
   const model::Job stored = found.value_or(model::Job());
   const std::vector<std::string> earlier_parents = stored.all_parents();
@@ -81,8 +81,10 @@ Result<void> authorize_inputs(const store::Reader& reader, const auth::Grant& gr
                                            " declares, and it declares none");
 }
 
-void set_default_owner(const auth::Principal& principal, model::Job* job) {
+void stamp_with_caller(const auth::Grant& grant, model::Job* job) {
   using Caller = auth::Principal::Kind;
+  const auth::Principal& principal = grant.principal();
+  job->is_confined = job->is_confined || grant.is_confined();
   if (!job->owner.empty()) return;
   if (principal.kind == Caller::Token) job->owner = principal.accessor;
   if (principal.kind == Caller::Session || principal.kind == Caller::Jwt)
@@ -90,9 +92,9 @@ void set_default_owner(const auth::Principal& principal, model::Job* job) {
 }
 
 std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& job) {
+  if (grant.allows_all(Capability::Read)) return std::nullopt;
   const auto is_hidden = [&grant](const std::string& name) {
-    return !auth::may(grant.principal(), Capability::Read, name) &&
-           !grant.allows_all(Capability::Read);
+    return !auth::may(grant.principal(), Capability::Read, name);
   };
   if (is_hidden(job.name) && !grant.allows(Capability::Write, job.name)) {
     model::Job results;
@@ -119,7 +121,7 @@ void confine(const auth::Grant& grant, auth::Capability capability, IndexQuery* 
   std::vector<NameRange> ranges;
   bool are_ranges_exact = true;
   for (const auth::Glob* pattern : grant.patterns(capability)) {
-    for (const auth::Glob::Alternative& one : pattern->alternatives()) {
+    for (const auth::Glob::Alternative& one : pattern->expand()) {
       ranges.push_back({one.prefix, one.prefix + (one.kind == Shape::Literal ? '\0' : '\xff')});
       are_ranges_exact = are_ranges_exact && one.kind != Shape::General;
     }

@@ -1,6 +1,7 @@
 // The permission checks on jobs that REST and gRPC share, beyond the rule of the route.
 //
-// Functions that take a Reader may block, unless the matching needs_store() is false.
+// Functions that take a Reader may block, unless the matching needs_store() is false. It is
+// also true for a check that may take too long for the main loop.
 #pragma once
 
 #include <optional>
@@ -24,8 +25,9 @@ Result<void> authorize_inputs(const store::Reader& reader, const auth::Grant& gr
                               const std::string& job, const model::RunInputsPtr& inputs);
 bool needs_store(const auth::Grant& grant, const model::RunInputsPtr& inputs);
 
-// As in Dkron Pro, a job that a token saves without an owner gets its accessor.
-void set_default_owner(const auth::Principal& principal, model::Job* job);
+// Records who saves the job. As in Dkron Pro, a job without an owner gets the token's accessor. The
+// job of a confined caller is marked as confined.
+void stamp_with_caller(const auth::Grant& grant, model::Job* job);
 
 // Nullopt if the caller may see all of the job. Otherwise a copy without the dependent jobs that
 // they cannot read, or with nothing but its name and results if they cannot read the job.

@@ -149,6 +149,10 @@ DK_JOB_STATUS("disabled_reason", disabled_reason, Text, 7, kNotSensitive,
     "Present if the failure limit has disabled the job.")
 DK_JOB_STATUS("success_overdue", is_success_overdue, Boolean, 7, kNotSensitive,
     "Present if the job has not succeeded within `expect_success_within`.")
+// Unlike the other computed fields, it is stored in the definition.
+DK_JOB_STATUS("is_confined", is_confined, Boolean, 9, kNotSensitive | kReadByNodes,
+    "Present if a confined token saved the job with file settings. These cannot name the "
+    "credentials of a node.")
 
 #undef DK_JOB_SETTING
 #undef DK_JOB_STATUS

@@ -66,13 +66,12 @@ std::string openapi_type_of(const boost::json::value& property) {
 }
 
 TEST(JobFields, match_the_protobuf_messages) {
-  FieldNames stored{"uid", "revision", "schedule_revision", "changed_at", "changed_by",
-                    "is_confined"};
+  FieldNames stored{"uid", "revision", "schedule_revision", "changed_at", "changed_by"};
   FieldNames sent{"uid",          "revision",    "schedule_revision", "version",
-                  "last_instant", "open_groups", "empty_maps",        "is_confined"};
+                  "last_instant", "open_groups", "empty_maps"};
   for (const JobField& field : job_fields()) {
     const auto name = std::string(field.member) + (field.type == FieldType::Interval ? "_ns" : "");
-    if (field.has(kComputed)) {
+    if (field.has(kComputed) && !field.has(kReadByNodes)) {
       EXPECT_TRUE(names_in(*store::JobState::descriptor()).contains(name)) << name;
       sent.emplace(field.name);
     } else {
@@ -121,9 +120,9 @@ TEST(JobFields, state_the_defaults_of_a_job) {
 
 TEST(JobFields, every_setting_survives_json_the_store_and_the_wire) {
   for (const JobField& field : job_fields()) {
-    if (field.has(kComputed)) continue;
+    if (field.has(kComputed) && !field.has(kReadByNodes)) continue;
     const std::string entry = '"' + std::string(field.name) + "\":" + sample_of(field.type).json;
-    const Job job = parse_job('{' + entry + '}').value();
+    const Job job = parse_job('{' + entry + '}', true).value();
     const std::string json = job_as_json(job);
     EXPECT_TRUE(field.is_set(job)) << entry;
     EXPECT_NE(json.find(entry), json.npos) << entry;

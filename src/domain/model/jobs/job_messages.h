@@ -80,6 +80,7 @@ constexpr ProtoShape shape_of(FieldType type) {
 
 // `job` is a Job. Its type is deduced so that only the branch for a row's type has to compile.
 void encode_settings(const auto& job, auto* message) {
+  message->set_is_confined(job.is_confined);
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
     message->set_##field(job.field);                                                               \
@@ -94,6 +95,7 @@ void encode_settings(const auto& job, auto* message) {
 
 // `job` points to a Job that has no settings yet.
 void decode_settings(const auto& message, auto* job) {
+  job->is_confined = message.is_confined();
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
     job->field = message.field();                                                                  \

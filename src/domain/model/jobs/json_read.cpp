@@ -449,6 +449,7 @@ Result<Job> read_job(const JsonValue& value, bool take_computed,
     job.last_success = computed.last_success;
     job.last_error = computed.last_error;
     job.last_missed = computed.last_missed;
+    job.is_confined = computed.is_confined;
     if (computed.status.size() <= kNameLimitBytes) job.status = computed.status;
   }
   return job;

@@ -24,7 +24,7 @@ std::vector<Setting> docker_settings() {
       {"volumes", "Volumes", Text, Common,
        "Paths on the engine's host or volume names to mount, as SOURCE:/PATH or SOURCE:/PATH:ro, "
        "separated by commas.",
-       "", false, "mounts binds"},
+       "", false, "mounts binds", Setting::Files::Mounts},
       {"entrypoint", "Entry point", Text, Rare, "Replaces the image's entry point."},
       {"pull", "Pull the image", Text, Rare, "When to pull the image: missing, always or never.",
        "missing"},

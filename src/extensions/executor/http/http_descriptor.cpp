@@ -33,13 +33,14 @@ std::vector<Setting> http_settings() {
       {"password", "Password", Text, Rare, "The password for basic authentication.", "", true},
       {"timeout", "Timeout", Integer, Rare,
        "The time limit, in seconds or with a unit such as 10m. 0 means no limit.", "30"},
-      {"tlsRootCAsFile", "CA file", Text, Rare,
-       "A PEM file with the CA certificates used to verify the server. The default is the "
-       "system's."},
-      {"tlsCertificateFile", "Client certificate file", Text, Rare,
-       "A PEM file with a client certificate."},
-      {"tlsCertificateKeyFile", "Client key file", Text, Rare,
-       "A PEM file with the client certificate's unencrypted key."},
+      file_setting(
+          "tlsRootCAsFile", "CA file",
+          "A PEM file with the CA certificates used to verify the server. The default is the "
+          "system's."),
+      file_setting("tlsCertificateFile", "Client certificate file",
+                   "A PEM file with a client certificate."),
+      file_setting("tlsCertificateKeyFile", "Client key file",
+                   "A PEM file with the client certificate's unencrypted key."),
       {"tlsNoVerifyPeer", "Skip TLS verification", Boolean, Rare,
        "Do not verify the server's certificate.", "false", false, "insecure tlsSkipVerify"},
       {"debug", "Debug", Text, Rare,

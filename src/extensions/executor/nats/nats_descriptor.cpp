@@ -32,9 +32,9 @@ std::vector<Setting> nats_settings() {
        false, "user"},
       {"password", "Password", Text, Rare, "The user's password.", "", true},
       {"token", "Authentication token", Text, Rare, "A token, instead of a user name.", "", true},
-      {"credsFile", "Credentials file", Text, Rare, "A file with a user's JWT and NKey seed."},
+      file_setting("credsFile", "Credentials file", "A file with a user's JWT and NKey seed."),
       {"nkey", "Public NKey", Text, Rare, "The public key that belongs to nkeyFile."},
-      {"nkeyFile", "NKey seed file", Text, Rare, "A file with a user's NKey seed."},
+      file_setting("nkeyFile", "NKey seed file", "A file with a user's NKey seed."),
   };
 }
 

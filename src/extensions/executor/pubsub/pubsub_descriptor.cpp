@@ -25,9 +25,9 @@ std::vector<Setting> pubsub_settings() {
        false, "headers"},
       {"orderingKey", "Ordering key", Text, Rare,
        "A subscription with message ordering receives the messages of one key in order."},
-      {"credentialsFile", "Credentials file", Text, Rare,
-       "A file on the node with a service account key or a user's credentials. The default is the "
-       "node's Application Default Credentials."},
+      file_setting("credentialsFile", "Credentials file",
+                   "A file on the node with a service account key or a user's credentials. The "
+                   "default is the node's Application Default Credentials."),
       {"endpoint", "Endpoint", Text, Rare,
        "The API's address, such as us-east1-pubsub.googleapis.com. A host outside googleapis.com "
        "gets no credentials unless the node's environment names it."},

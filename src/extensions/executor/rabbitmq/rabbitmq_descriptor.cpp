@@ -18,7 +18,7 @@ std::vector<Setting> rabbitmq_settings() {
   return {
       {"url", "URL", Text, Required,
        "The server, as amqp://user:password@host:5672/vhost, or with amqps for TLS.", "", false,
-       "uri"},
+       "uri", Setting::Files::UrlQuery},
       {"queue.name", "Queue name", Text, Required,
        "The queue, which is also the routing key unless routing_key is set.", "", false, "queue"},
       {"message.body", "Message", MultilineText, Common, "The message as text.", "", false,

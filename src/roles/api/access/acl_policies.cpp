@@ -38,19 +38,24 @@ boost::json::object policy_json(const std::string& name, const std::string& rule
   return {{"Name", name}, {"Rules", rules}, {"Builtin", is_builtin}};
 }
 
+void list_acl_policies(const std::vector<auth::NamedPolicy>& policies,
+                       const ExchangePtr& exchange) {
+  boost::json::array body;
+  for (const auth::NamedPolicy& one : policies)
+    body.push_back(policy_json(one.name, one.policy->text, one.is_builtin));
+  exchange->add_header("X-Total-Count", std::to_string(body.size()));
+  exchange->json(200, boost::json::serialize(body));
+}
+
 }  // namespace
 
-void add_policy_routes(Router& router, state::AccessAdmin& admin) {
+void add_policy_routes(Router& router, const Services& services, state::AccessAdmin& admin) {
   using net::Method;
   const auth::AccessTable& table = router.guard().access().authenticator.table();
-  add_acl_route(
-      router, Method::Get, "/v1/acl/policies", auth::kAdmin, [&table](const ExchangePtr& e) {
-        boost::json::array body;
-        for (const std::string& name : table.policy_names())
-          body.push_back(policy_json(name, table.find_policy(name)->text, table.is_builtin(name)));
-        e->add_header("X-Total-Count", std::to_string(body.size()));
-        e->json(200, boost::json::serialize(body));
-      });
+  add_acl_route(router, Method::Get, "/v1/acl/policies", auth::kAdmin,
+                [&services, &table](const ExchangePtr& e) {
+                  on_worker(services, e, std::bind_front(list_acl_policies, table.policies()));
+                });
 
   add_acl_route(
       router, Method::Get, "/v1/acl/policies/:name", auth::kAdmin, [&table](const ExchangePtr& e) {
@@ -79,7 +84,6 @@ void add_policy_routes(Router& router, state::AccessAdmin& admin) {
 
   add_acl_route(router, Method::Delete, "/v1/acl/policies/:name", auth::kAdmin,
                 [&admin](const ExchangePtr& e) {
-                  e->audit().target = e->parameter(0);
                   admin.delete_policy(e->parameter(0), caller_options(*e), respond_when_done(e));
                 });
 }

@@ -48,16 +48,28 @@ const char* principal_kind_name(auth::Principal::Kind kind) {
   }
 }
 
+void list_acl_tokens(std::vector<auth::TokenPtr> tokens, Instant now, const ExchangePtr& exchange) {
+  auth::sort_oldest_first(&tokens);
+  const Page page = read_page(*exchange);
+  boost::json::array body;
+  for (std::uint64_t i = page.start; i < page.end && i < tokens.size(); ++i)
+    body.push_back(token_json(*tokens[i], now));
+  exchange->add_header("X-Total-Count", std::to_string(tokens.size()));
+  exchange->json(200, boost::json::serialize(body));
+}
+
+// On a worker thread: it matches every route and many names against all of the caller's policies.
 void answer_self(const Router& router, const ExchangePtr& exchange) {
   const auth::Principal& caller = exchange->grant().principal();
   boost::json::object jobs;
   for (const net::QueryParameter& parameter : exchange->request().query) {
-    if (parameter.name != "job") continue;
+    if (parameter.name != "job" || jobs.contains(parameter.value)) continue;
     if (jobs.size() >= kSelfJobsLimit) return exchange->error(400, "name at most 1000 jobs");
+    unsigned allowed = auth::capabilities_on(caller, parameter.value);
+    if ((allowed & bit(auth::Capability::Run)) != 0) allowed &= ~bit(auth::Capability::Trigger);
     boost::json::array& capabilities = jobs[parameter.value].emplace_array();
     for (std::size_t i = 0; i < auth::kCapabilityNames.size(); ++i) {
-      if (auth::may(caller, static_cast<auth::Capability>(i), parameter.value))
-        capabilities.emplace_back(auth::kCapabilityNames.at(i));
+      if ((allowed & auth::bit(i)) != 0) capabilities.emplace_back(auth::kCapabilityNames.at(i));
     }
   }
   const boost::json::object body{
@@ -92,7 +104,9 @@ void add_token_routes(Router& router, const Services& services, state::AccessAdm
   const auth::Authenticator& authenticator = router.guard().access().authenticator;
   const auth::AccessTable& table = authenticator.table();
   router.add(Method::Get, "/v1/acl/self", auth::kAuthenticated,
-             [&router](const ExchangePtr& e) { answer_self(router, e); });
+             [&services, &router](const ExchangePtr& e) {
+               on_worker(services, e, std::bind_front(answer_self, std::cref(router)));
+             });
 
   const auth::Rule to_bootstrap = authenticator.has_password() ? auth::kAdmin : auth::kOpen;
   add_acl_route(
@@ -118,20 +132,9 @@ void add_token_routes(Router& router, const Services& services, state::AccessAdm
 
   add_acl_route(router, Method::Get, "/v1/acl/tokens", auth::kAdmin,
                 [&services, &table](const ExchangePtr& e) {
-                  const std::vector<const auth::Token*> all = table.tokens();
-                  const Page page = read_page(*e);
-                  std::vector<auth::Token> tokens;
-                  for (std::uint64_t i = page.start; i < page.end && i < all.size(); ++i)
-                    tokens.push_back(*all[i]);
-                  e->add_header("X-Total-Count", std::to_string(all.size()));
-                  on_worker(services, e,
-                            [tokens = std::move(tokens),
-                             now = services.clock.wall()](const ExchangePtr& late) {
-                              boost::json::array body;
-                              for (const auth::Token& token : tokens)
-                                body.push_back(token_json(token, now));
-                              late->json(200, boost::json::serialize(body));
-                            });
+                  on_worker(
+                      services, e,
+                      std::bind_front(list_acl_tokens, table.tokens(), services.clock.wall()));
                 });
 
   add_acl_route(router, Method::Get, "/v1/acl/tokens/:accessor", auth::kAdmin,

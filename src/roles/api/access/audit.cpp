@@ -56,7 +56,7 @@ Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now
   query.matches = [kind = *kind, result = *result, caller = std::string(exchange.query("caller")),
                    target = std::string(exchange.query("target"))](const store::AuditRecord& one) {
     return (kind < 0 || one.kind() == kind) && (result < 0 || one.outcome() == result) &&
-           (target.empty() || one.target() == target) &&
+           (target.empty() || auth::is_about(one, target)) &&
            (one.caller().find(caller) != std::string::npos || one.accessor() == caller);
   };
   return query;

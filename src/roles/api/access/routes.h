@@ -14,7 +14,7 @@ void add_acl_route(Router& router, net::Method method, const std::string& patter
 
 void add_login_routes(Router& router, const Services& services, state::AccessAdmin& admin);
 void add_token_routes(Router& router, const Services& services, state::AccessAdmin& admin);
-void add_policy_routes(Router& router, state::AccessAdmin& admin);
+void add_policy_routes(Router& router, const Services& services, state::AccessAdmin& admin);
 void add_audit_route(Router& router, const Services& services);
 
 inline void add_access_routes(Router& router, const Services& services) {
@@ -22,7 +22,7 @@ inline void add_access_routes(Router& router, const Services& services) {
       services.control, router.guard().access().authenticator.table(), services.data_directory);
   add_login_routes(router, services, admin);
   add_token_routes(router, services, admin);
-  add_policy_routes(router, admin);
+  add_policy_routes(router, services, admin);
   add_audit_route(router, services);
 }
 

@@ -166,6 +166,11 @@ void preview_backfill(const Services& services, const ExchangePtr& exchange,
 void start_backfill(const Services& services, const ExchangePtr& exchange) {
   const auto body = read_backfill_body(exchange->request());
   if (!body) return exchange->error(body.error());
+  exchange->audit().detail = std::string(body->is_dry_run ? "dry run from " : "from ") +
+                             format_rfc3339(model::get_time(body->request.from())) + " to " +
+                             format_rfc3339(model::get_time(body->request.to())) +
+                             (body->request.missed_only() ? ", missed only" : "");
+  exchange->audit().set_changed(!body->is_dry_run);
   if (body->is_dry_run) return preview_backfill(services, exchange, body->request);
   store::StartBackfillCommand command;
   command.set_name(exchange->parameter(0));

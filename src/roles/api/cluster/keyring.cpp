@@ -65,6 +65,7 @@ void add_keyring_routes(Router& router, const Services& services) {
             auto read = read_gossip_key(exchange->request().body);
             if (!read) return exchange->error(read.error());
             key = std::move(*read);
+            exchange->audit().target = "key " + fingerprint_of(key);
           }
           services.cluster.manage_keys(
               action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {

@@ -43,6 +43,7 @@ void set_drained(const Services& services, const ExchangePtr& exchange, bool dra
       [exchange, name, is_member, not_found](const auto& answer) {
         // A drained node that no longer exists can still be undrained.
         if (!is_member && !answer.changed() && !answer.has_node()) return not_found();
+        exchange->audit().set_changed(answer.changed());
         exchange->json(200, drain_json(name, answer));
       });
 }

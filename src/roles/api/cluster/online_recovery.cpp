@@ -73,18 +73,21 @@ Coordinator::OnPlan respond_with_plan(const ExchangePtr& exchange) {
 Coordinator::OnServer respond_with_server(const ExchangePtr& exchange) {
   return [exchange](const Result<std::string>& server) {
     if (!server) return exchange->error(server.error());
+    exchange->audit().target = *server;
     exchange->json(200, boost::json::serialize(boost::json::object{{"server", *server}}));
   };
 }
 
 void post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
   if (auto fields = read_fields(*exchange, {}); !fields) return exchange->error(fields.error());
+  exchange->audit().set_changed(false);
   coordinator.plan(respond_with_plan(exchange));
 }
 
 void post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {
   auto confirmation = read_confirmation(*exchange);
   if (!confirmation) return exchange->error(confirmation.error());
+  exchange->audit().target = confirmation->plan_id;
   coordinator.apply(std::move(*confirmation), respond_with_plan(exchange));
 }
 
@@ -103,6 +106,8 @@ void post_merge(Coordinator& coordinator, const ExchangePtr& exchange) {
   if (!server) return exchange->error(server.error());
   auto ids = read_object_ids(*fields);
   if (!ids) return exchange->error(ids.error());
+  exchange->audit().detail = "objects to merge";
+  exchange->audit().names = *ids;
   coordinator.merge(*server, std::move(*ids), respond_with_server(exchange));
 }
 

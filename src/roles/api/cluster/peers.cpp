@@ -26,7 +26,8 @@ Result<void> check_only_parameter(const Exchange& exchange, const std::string& a
   return invalid("this request takes no body: pass " + allowed + " as a query parameter");
 }
 
-Result<bool> read_force(const Exchange& exchange) {
+Result<bool> read_force(Exchange& exchange) {
+  if (exchange.flag("force")) exchange.audit().detail = "forced";
   const std::string_view value = exchange.query("force");
   for (const std::string_view known : {"", "true", "1", "false", "0"}) {
     if (value == known) return exchange.flag("force");
@@ -34,7 +35,7 @@ Result<bool> read_force(const Exchange& exchange) {
   return invalid("invalid value " + go::quote(value) + " for force: use true or false");
 }
 
-Result<bool> read_only_force(const Exchange& exchange) {
+Result<bool> read_only_force(Exchange& exchange) {
   if (auto checked = check_only_parameter(exchange, "force"); !checked)
     return fail(checked.error());
   return read_force(exchange);
@@ -55,6 +56,7 @@ void remove_member(const Services& services, const ExchangePtr& exchange) {
 void transfer_leadership(const Services& services, const ExchangePtr& exchange) {
   if (auto checked = check_only_parameter(*exchange, "to"); !checked)
     return exchange->error(checked.error());
+  exchange->audit().target = exchange->query("to");
   services.cluster.transfer_leadership(std::string(exchange->query("to")),
                                        respond_when_done(exchange));
 }
@@ -68,6 +70,7 @@ void leave_cluster(const Services& services, const ExchangePtr& exchange) {
   }
   const auto force = read_force(*exchange);
   if (!force) return exchange->error(force.error());
+  exchange->audit().target = services.node_name;
   services.cluster.leave(*force, respond_when_done(exchange));
 }
 

@@ -96,6 +96,8 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
   submit_and_respond<store::SchedulerAnswer>(
       services, exchange, state::Kind::ResumeScheduler, command,
       [exchange, skips_missed, due_jobs = std::move(due_jobs)](const auto& answer) {
+        exchange->audit().detail = skips_missed ? "missed=skip" : "missed=policy";
+        exchange->audit().set_changed(answer.changed());
         std::string body = "{\"paused\":false" + changed_field(answer);
         model::append_json_member(&body, "missed", skips_missed ? "skip" : "policy");
         exchange->json(200, body + ",\"due_jobs\":" + (answer.changed() ? due_jobs : "[]") + "}");
@@ -128,6 +130,7 @@ void pause_scheduler(const Services& services, const ExchangePtr& exchange) {
   submit_and_respond<store::SchedulerAnswer>(
       services, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
       [exchange](const auto& answer) {
+        exchange->audit().set_changed(answer.changed());
         exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
       });
 }

@@ -23,6 +23,14 @@ void answer_refusal(const ExchangePtr& exchange, const Error& error) {
   }
 }
 
+// The response hides the dependent jobs that the caller may not read.
+void answer_written(const Services& services, const ExchangePtr& exchange, int status,
+                    const model::Job& job) {
+  if (job.dependent_jobs.empty()) return answer_stored(exchange, status, job);
+  respond_about_jobs(services, exchange, job.dependent_jobs.size(),
+                     [exchange, status, job] { answer_stored(exchange, status, job); });
+}
+
 // A caller who cannot read the executions still learns how the run that it waited for has ended.
 void add_run_result(Exchange& exchange, const store::Reader& reader, const model::Job& job,
                     std::int64_t group) {
@@ -54,7 +62,7 @@ void answer_created(const Services& services, const ExchangePtr& exchange, const
   log_warnings(job.name, warnings);
   add_warning_header(exchange, warnings);
   exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job.name));
-  answer_stored(exchange, 201, job);
+  answer_written(services, exchange, 201, job);
 }
 
 void save_job(const Services& services, const ExchangePtr& exchange, model::Job job,
@@ -71,16 +79,17 @@ void save_job(const Services& services, const ExchangePtr& exchange, model::Job 
       [&services, exchange, warnings = std::move(warnings),
        repeatable = options->repeatable](const Result<model::Job>& stored) {
         if (!stored) return answer_refusal(exchange, stored.error());
+        exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
         if (!exchange->flag("runoncreate") || stored->disabled)
           return answer_created(services, exchange, *stored, warnings);
         state::WriteOptions run_options = caller_options(*exchange);
         run_options.repeatable = continued(repeatable, 1);
-        exchange->audit().detail = "with runoncreate";
         // The answer waits for the launch, which a crash behind it would lose without a word.
         services.control.submit(
             state::RunJob{.name = stored->name, .options = run_options},
             [&services, exchange, warnings = warnings,
              job = *stored](const Result<state::StartedRun>& run) mutable {
+              exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
               if (!run) {
                 log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
                 warnings.push_back("runoncreate: " + run.error().message);
@@ -106,13 +115,14 @@ void set_job(const Services& services, const ExchangePtr& exchange,
   }
   exchange->audit().target = job->name;
   const auth::Grant& grant = exchange->grant();
-  state::set_default_owner(grant.principal(), &*job);
+  state::stamp_with_caller(grant, &*job);
   if (grant.principal().is_admin)
     return save_job(services, exchange, std::move(*job), std::move(warnings));
   if (auto allowed = check_may_create(*exchange, services.index, job->name); !allowed)
     return exchange->error(allowed.error());
-  if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Run, job->name))
-    return exchange->error(auth::deny(grant.principal(), auth::Capability::Run, job->name).value());
+  if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Trigger, job->name))
+    return exchange->error(
+        auth::deny(grant.principal(), auth::Capability::Trigger, job->name).value());
   const auto wanted = std::make_shared<model::Job>(std::move(*job));
   after_check(
       services, exchange, state::needs_store(grant, *wanted),
@@ -145,9 +155,10 @@ void start_run(const Services& services, const ExchangePtr& exchange,
                                     wait = request.wait](const Result<state::StartedRun>& started) {
     if (!started) return exchange->error(started.error());
     exchange->add_header("Location", exchange->request().target);
+    exchange->audit().detail = "group " + std::to_string(started->group);
     exchange->add_header("X-Dkron-Group", std::to_string(started->group));
     // As the original answers, even when the run is over.
-    if (!wait) return answer_stored(exchange, 200, started->job);
+    if (!wait) return answer_written(services, exchange, 200, started->job);
     on_worker(services, exchange,
               [&services, before = started->job, group = started->group](const ExchangePtr& e) {
                 if (!e->grant().allows(auth::Capability::Logs, before.name))
@@ -199,11 +210,18 @@ void toggle_job(const Services& services, const ExchangePtr& exchange) {
   if (exchange->has_query("disabled")) {
     wish = exchange->flag("disabled") ? state::ToggleWish::Disable : state::ToggleWish::Enable;
   }
+  // A toggle that changes the job gives it a new schedule revision.
+  state::JobSummary before;
+  if (state::JobRef ref; services.index.find(exchange->parameter(0), &ref))
+    services.index.find(ref.uid, &before);
+  const std::uint64_t revision = before.schedule_revision;
   services.control.submit(state::ToggleJob{exchange->parameter(0), wish, *options},
-                          [exchange](const Result<model::Job>& job) {
+                          [&services, exchange, revision](const Result<model::Job>& job) {
                             if (!job) return exchange->error(job.error());
+                            exchange->audit().detail = job->disabled ? "disabled" : "enabled";
+                            exchange->audit().set_changed(job->schedule_revision != revision);
                             exchange->add_header("Location", exchange->request().target);
-                            answer_stored(exchange, 200, *job);
+                            answer_written(services, exchange, 200, *job);
                           });
 }
 
@@ -222,9 +240,9 @@ void add_single_job_routes(Router& router, const Services& services) {
              [&services](const ExchangePtr& e) { answer_job(services, e, 200, e->parameter(0)); });
   router.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
              loop_handler(services, delete_job));
-  router.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Run),
+  router.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Trigger),
              loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
-  router.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Run),
+  router.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Trigger),
              loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
              auth::on_job(auth::Capability::Run), loop_handler(services, repeat_run),

@@ -133,9 +133,20 @@ void validate_job(const Services& services, const ExchangePtr& exchange) {
 void import_history(const Services& services, const ExchangePtr& exchange) {
   auto command = read_import_command(*exchange);
   if (!command) return exchange->error(command.error());
+  const auth::Grant& grant = exchange->grant();
+  if (command->has_enable_after() && !grant.allows(auth::Capability::Toggle, command->name()))
+    return exchange->error(
+        auth::deny(grant.principal(), auth::Capability::Toggle, command->name()).value());
   services.loop.post([&services, exchange, command = std::move(*command)] {
+    const bool enables = command.has_enable_after();
+    const bool has_more = enables || command.has_phase() || command.has_results();
     submit_and_respond<store::ImportHistoryAnswer>(
-        services, exchange, state::Kind::ImportHistory, command, [exchange](const auto& answer) {
+        services, exchange, state::Kind::ImportHistory, command,
+        [exchange, enables, has_more](const auto& answer) {
+          exchange->audit().detail = "executions added " +
+                                     std::to_string(answer.added_executions()) +
+                                     (enables ? ", enabled" : "");
+          exchange->audit().set_changed(has_more || answer.added_executions() > 0);
           exchange->json(
               200, "{\"added_executions\":" + std::to_string(answer.added_executions()) + "}");
         });

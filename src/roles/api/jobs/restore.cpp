@@ -30,6 +30,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       : services_(services),
         options_(std::move(options)),
         caller_(exchange->grant().shared_principal()),
+        is_confined_(exchange->grant().is_confined()),
         file_(std::move(file)),
         report_(exchange, file_.size()),
         is_malformed_(file_.source().find_malformed_character().has_value()) {}
@@ -73,6 +74,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
          ++next_) {
       if (file_.is_oversized(next_)) break;
       model::Job job = file_.job(next_);
+      job.is_confined = job.is_confined || is_confined_;
       const std::size_t size = model::to_definition(job).ByteSizeLong() + job.status.size();
       if (!jobs.empty() && write.size_bytes + size > state::RestoreJobs::kLimitBytes) break;
       write.size_bytes += size;
@@ -107,6 +109,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       for (std::size_t i = write.first; i < write.end; ++i) report_stored(i);
       return;
     }
+    if (write.result->error().code == ErrorCode::OutcomeUnknown) report_.set_outcome_unknown();
     std::string reason = write.result->error().message;
     if (write.end - write.first > 1)
       reason += " (this job was written together with its parents or dependent jobs)";
@@ -133,6 +136,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
   const Services& services_;
   const state::WriteOptions options_;
   const auth::PrincipalPtr caller_;
+  const bool is_confined_;
   const RestoreFile file_;  // Refers to the request, which report_ keeps alive.
   RestoreReport report_;
   const bool is_malformed_;

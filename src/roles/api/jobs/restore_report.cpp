@@ -33,15 +33,23 @@ void RestoreReport::add_file_warning(const std::string& warning) {
 
 void RestoreReport::add_success(std::string_view job, const std::vector<std::string>& warnings) {
   add_line(fmt::format("success create {}", job));
+  exchange_->audit().names.emplace_back(job);
   for (const std::string& warning : warnings) add_note(&warnings_, job, warning);
 }
 
 void RestoreReport::add_failure(std::string_view job, const std::string& reason) {
   add_line(fmt::format("fail create {}", job));
+  ++failures_;
   add_note(&reasons_, job, reason);
 }
 
 void RestoreReport::send() {
+  // The status is 200 whatever has become of the jobs.
+  auth::AuditEvent& audit = exchange_->audit();
+  audit.detail = fmt::format("stored {} of {}", audit.names.size(), audit.names.size() + failures_);
+  audit.set_changed(!audit.names.empty());
+  if (audit.names.empty() && failures_ > 0) audit.outcome = auth::AuditOutcome::Failed;
+  if (is_outcome_unknown_) audit.outcome = auth::AuditOutcome::Unknown;
   for (const Notes* notes : {&reasons_, &warnings_}) {
     if (is_list_ && notes->omitted > 0) {
       add_line(fmt::format("{}: {} more are omitted; see the server's log", notes->word,

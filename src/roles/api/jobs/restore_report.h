@@ -20,6 +20,7 @@ class RestoreReport {
   void add_file_warning(const std::string& warning);
   void add_success(std::string_view job, const std::vector<std::string>& warnings);
   void add_failure(std::string_view job, const std::string& reason);
+  void set_outcome_unknown() { is_outcome_unknown_ = true; }  // A failed job may be stored.
   void send();
 
  private:
@@ -38,6 +39,8 @@ class RestoreReport {
   bool is_list_;
   std::size_t notes_limit_bytes_;
   std::string body_;
+  std::size_t failures_ = 0;
+  bool is_outcome_unknown_ = false;
   Notes reasons_{"error"};
   Notes warnings_{"warning"};
 };

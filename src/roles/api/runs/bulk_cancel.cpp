@@ -51,10 +51,11 @@ struct Count {
   std::uint32_t runs = 0, jobs = 0;
   std::optional<Error> error;
 
-  void take(const Result<std::uint32_t>& ended) {
+  void take(const std::string& job, const Result<std::uint32_t>& ended) {
     if (ended) {
       runs += *ended;
       ++jobs;
+      exchange->audit().names.push_back(job);
     } else if (ended.error().code != ErrorCode::Conflict &&
                ended.error().code != ErrorCode::NotFound) {
       error = ended.error();
@@ -63,6 +64,8 @@ struct Count {
   }
 
   void answer() const {
+    exchange->audit().detail = "runs canceled " + std::to_string(runs);
+    exchange->audit().set_changed(runs > 0);
     if (error) return exchange->error(*error);
     exchange->json(
         202, "{\"cancelled\":" + std::to_string(runs) + ",\"jobs\":" + std::to_string(jobs) + "}");
@@ -77,7 +80,7 @@ void cancel_all(const Services& services, const ExchangePtr& exchange,
   const state::WriteOptions options = caller_options(*exchange);
   for (const std::string& job : jobs) {
     services.control.submit(state::CancelRuns{job, 0, node, options},
-                            [count](const auto& ended) { count->take(ended); });
+                            [count, job](const auto& ended) { count->take(job, ended); });
   }
 }
 

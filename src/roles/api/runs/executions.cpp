@@ -154,7 +154,11 @@ void add_execution_routes(Router& router, const Services& services) {
   router.add(
       net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),
       [&services](const ExchangePtr& exchange) {
-        services.runs.busy([exchange](Busy busy) { answer_busy(exchange, std::move(busy)); });
+        services.runs.busy([&services, exchange](Busy busy) {
+          const auto shared = std::make_shared<Busy>(std::move(busy));
+          respond_about_jobs(services, exchange, shared->executions.size(),
+                             [exchange, shared] { answer_busy(exchange, std::move(*shared)); });
+        });
       });
 }
 

@@ -168,6 +168,7 @@ void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int
                  const std::string& node) {
   const state::CancelRuns request{exchange->parameter(0), group, node, caller_options(*exchange)};
   const auto answer = [exchange](std::uint32_t count) {
+    exchange->audit().detail = "runs canceled " + std::to_string(count);
     exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
   };
   const bool is_whole_job = group == 0;

@@ -3,7 +3,9 @@
 #include <boost/json.hpp>
 
 #include "domain/model/rows.h"
+#include "domain/secrets/quota.h"
 #include "domain/secrets/vault.h"
+#include "lib/base/text/go_text.h"
 #include "lib/process/masker.h"
 #include "roles/api/routes.h"
 #include "roles/api/warnings.h"
@@ -36,14 +38,20 @@ void refuse_secret_read(const Services&, const ExchangePtr& exchange) {
                   "GET /v1/secrets lists the names");
 }
 
-void set_secret(const Services& services, const ExchangePtr& exchange) {
+void set_secret(secrets::Quota& quota, const Services& services, const ExchangePtr& exchange) {
   const std::string& value = exchange->request().body;
   const auto command = services.vault->seal(exchange->parameter(0), value);
   if (!command) return exchange->error(command.error());
-  const bool is_masked = !process::mask_patterns({value}).empty();
+  const auth::Principal& caller = exchange->grant().principal();
+  Result<secrets::Quota::Reservation> reserved;
+  if (!caller.is_admin)
+    reserved =
+        quota.reserve(services.vault->table(), caller.describe(), command->name(), value.size());
+  if (!reserved) return exchange->error(reserved.error());
+  const bool is_masked = go::trim_space(value).size() >= process::kShortestMaskedBytes;
   submit_and_respond<store::Secret>(
       services, exchange, state::Kind::SetSecret, *command,
-      [&services, exchange, is_masked](const store::Secret& stored) {
+      [&services, exchange, is_masked, reserved](const store::Secret& stored) {
         if (!is_masked)
           add_warning_header(exchange, {"a value shorter than 4 bytes is not masked in output"});
         exchange->json(200, boost::json::serialize(secret_json(exchange->parameter(0), stored,
@@ -73,6 +81,8 @@ void continue_rotation(const Services& services, const ExchangePtr& exchange,
   const auto command = vault.reencrypt_next(&rotation->last_name, &rotation->undecryptable);
   if (command.entries().empty()) {
     exchange->audit().target = "key " + vault.keys().first_id();
+    exchange->audit().detail = "secrets encrypted again " + std::to_string(rotation->rotated);
+    exchange->audit().set_changed(rotation->rotated > 0);
     const boost::json::object body{
         {"key_id", vault.keys().first_id()},
         {"rotated", rotation->rotated},
@@ -99,10 +109,8 @@ void rotate_secrets(const Services& services, const ExchangePtr& exchange) {
 
 void add_secret_routes(Router& router, const Services& services) {
   using net::Method;
-  const auto add = [&router, &services](Method method, const std::string& pattern,
-                                        Handler respond) {
+  const auto add = [&router, &services](Method method, const std::string& pattern, auto respond) {
     router.add(method, pattern, auth::kByPath, [&services, respond](const ExchangePtr& exchange) {
-      if (!exchange->parameters().empty()) exchange->audit().target = exchange->parameter(0);
       if (services.vault == nullptr)
         return exchange->error(503, "secrets are unavailable until this server has recovered");
       respond(services, exchange);
@@ -110,8 +118,9 @@ void add_secret_routes(Router& router, const Services& services) {
   };
   add(Method::Get, "/v1/secrets", list_secrets);
   add(Method::Get, "/v1/secrets/:secret", refuse_secret_read);
-  add(Method::Put, "/v1/secrets/:secret", set_secret);
-  add(Method::Post, "/v1/secrets/:secret", set_secret);
+  const auto set = std::bind_front(set_secret, std::ref(router.make_state<secrets::Quota>()));
+  add(Method::Put, "/v1/secrets/:secret", set);
+  add(Method::Post, "/v1/secrets/:secret", set);
   add(Method::Delete, "/v1/secrets/:secret", delete_secret);
   add(Method::Post, "/v1/secrets-key/rotate", rotate_secrets);
 }

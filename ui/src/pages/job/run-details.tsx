@@ -79,7 +79,7 @@ function Again({ job, execution }: { job: Job; execution: Execution }) {
         Replay
       </WriteButton>
       {execution.inputs && (
-        <WriteButton needs={['run', job.name]} onClick={() => askRun(job, execution.inputs)}>
+        <WriteButton needs={['trigger', job.name]} onClick={() => askRun(job, execution.inputs)}>
           Edit and run …
         </WriteButton>
       )}

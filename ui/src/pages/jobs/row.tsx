@@ -137,7 +137,7 @@ export const JobRow = memo(function JobRow({
       </div>
       <div role="cell" className="row-actions">
         <WriteButton
-          needs={['run', job.name]}
+          needs={['trigger', job.name]}
           className="quiet square"
           title="Run now"
           aria-label={`Run ${job.name} now`}

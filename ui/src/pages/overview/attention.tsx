@@ -66,7 +66,7 @@ function Trouble({ job, now }: { job: Job; now: number }) {
         )}
       </span>
       <WriteButton
-        needs={['run', job.name]}
+        needs={['trigger', job.name]}
         className="small"
         aria-label={`Run ${job.name} again`}
         onClick={() => start(job)}

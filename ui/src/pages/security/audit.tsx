@@ -18,7 +18,7 @@ interface AuditRecord {
 
 const PAGE = 100;
 const KINDS = ['write', 'run', 'login', 'recovery', 'export', 'read'];
-const RESULTS = ['ok', 'denied', 'failed', 'unknown'];
+const RESULTS = ['ok', 'unchanged', 'denied', 'failed', 'unknown'];
 const AGES: [string, string][] = [
   ['', 'Any time'],
   ['1h', 'Last hour'],
@@ -70,7 +70,12 @@ export function Audit() {
           ['From', (record) => record.address],
           ['Action', (record) => <code>{record.action}</code>],
           ['Target', (record) => record.target],
-          ['Result', ({ result }) => <span className={result === 'ok' ? '' : 'failures'}>{result}</span>],
+          [
+            'Result',
+            ({ result }) => (
+              <span className={['ok', 'unchanged'].includes(result) ? '' : 'failures'}>{result}</span>
+            ),
+          ],
           ['Detail', (record) => <span className="soft">{record.detail}</span>],
         ]}
       >
