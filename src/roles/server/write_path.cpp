@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "core/state/command_table.h"
+#include "extensions/executor/file_settings.h"
 
 namespace dkron::server {
 namespace {
@@ -21,6 +22,14 @@ state::Requirement requirement_of_request(const state::Request& request,
     for (const model::Job& job : restore->jobs) highest.raise_to(state::requirement_to_save(job));
   }
   return highest;
+}
+
+void drop_needless_confinement(const executor::Registry& executors, state::Request* request) {
+  if (auto* save = std::get_if<state::SaveJob>(request))
+    executor::drop_needless_confinement(executors, &save->job);
+  if (auto* restore = std::get_if<state::RestoreJobs>(request)) {
+    for (model::Job& job : restore->jobs) executor::drop_needless_confinement(executors, &job);
+  }
 }
 
 const telemetry::Timer* find_timer(const telemetry::Timings& timings,
@@ -63,6 +72,7 @@ void WritePath::on_forwarded_request(state::Request request, state::OnResponse d
 
 void WritePath::check_version(state::Control& next, state::Request request, int polls,
                               state::OnResponse done) {
+  drop_needless_confinement(services_.executors, &request);
   const cluster::VersionGate& gate = services_.gate;
   const Result<void> allowed = gate.check(requirement_of_request(request, gate.committed()));
   if (allowed) return next.handle(std::move(request), std::move(done));

@@ -191,8 +191,15 @@ void answer_backfill(const Services& services, const ExchangePtr& exchange, int 
   });
 }
 
+std::string describe_range(const store::BackfillRequest& request) {
+  return "from " + format_rfc3339(model::get_time(request.from())) + " to " +
+         format_rfc3339(model::get_time(request.to())) +
+         (request.missed_only() ? ", missed only" : "");
+}
+
 void submit_backfill(const Services& services, const ExchangePtr& exchange,
                      const store::BackfillRequest& request) {
+  exchange->audit().detail = describe_range(request);
   store::StartBackfillCommand command;
   command.set_name(exchange->parameter(0));
   *command.mutable_request() = request;
@@ -216,6 +223,8 @@ void start_backfill(const Services& services, const ExchangePtr& exchange) {
     if (!body.is_dry_run)
       return services.loop.post(
           [&services, e, request] { submit_backfill(services, e, *request); });
+    e->audit().detail = "dry run " + describe_range(*request);
+    e->audit().set_changed(false);
     auto preview = backfill_preview_json(*services.store.snapshot(), job->name, *request, now);
     if (!preview) return e->error(preview.error());
     e->json(200, std::move(*preview));

@@ -7,6 +7,7 @@
 #include "core/state/command_table.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "extensions/executor/file_settings.h"
 #include "lib/base/try.h"
 #include "roles/api/warnings.h"
 
@@ -69,11 +70,12 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
   return services.jobs.review(job);
 }
 
-void answer_dry_save(const Services& services, const ExchangePtr& exchange, const model::Job& job,
+void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
                      const model::JobReview& review, std::vector<std::string> warnings) {
   if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
   for (std::string& found : find_warnings(services, job, review))
     warnings.push_back(std::move(found));
+  executor::drop_needless_confinement(services.executors, &job);
   answer_dry_run(services, exchange, state::requirement_to_save(job), warnings);
 }
 

@@ -14,7 +14,7 @@ namespace dkron::api {
 // Reviews the job as a save would, or fails as the save would. On a worker thread.
 Result<model::JobReview> try_definition(const Services& services, model::Job job);
 // Takes the place of submitting a job that has passed the checks of POST /v1/jobs.
-void answer_dry_save(const Services& services, const ExchangePtr& exchange, const model::Job& job,
+void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
                      const model::JobReview& review, std::vector<std::string> warnings);
 // `save` makes the checks of POST /v1/jobs, and ends in answer_dry_save().
 void add_dry_run_routes(Router& router, const Services& services, const RouteHandler& save);

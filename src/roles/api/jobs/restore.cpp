@@ -31,6 +31,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       : services_(services),
         options_(std::move(options)),
         caller_(exchange->grant().shared_principal()),
+        is_confined_(exchange->grant().is_confined()),
         file_(std::move(file)),
         report_(exchange, file_.size()),
         is_malformed_(file_.source().find_malformed_character().has_value()) {}
@@ -104,7 +105,8 @@ class Restore : public std::enable_shared_from_this<Restore> {
   // On a worker thread.
   std::vector<model::Job> read_jobs(const Write& write) const {
     std::vector<model::Job> jobs;
-    for (std::size_t i = write.first; i < write.end; ++i) jobs.push_back(file_.job(i));
+    for (std::size_t i = write.first; i < write.end; ++i)
+      jobs.emplace_back(file_.job(i)).is_confined |= is_confined_;
     return jobs;
   }
 
@@ -156,6 +158,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       }
       return;
     }
+    if (write.result->error().code == ErrorCode::OutcomeUnknown) report_.set_outcome_unknown();
     std::string reason = write.result->error().message;
     if (write.end - write.first > 1)
       reason += " (this job was written together with its parents or dependent jobs)";
@@ -168,6 +171,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
   const Services& services_;
   const state::WriteOptions options_;
   const auth::PrincipalPtr caller_;
+  const bool is_confined_;
   const RestoreFile file_;  // Refers to the request, which report_ keeps alive.
   RestoreReport report_;
   const bool is_malformed_;
