@@ -41,10 +41,6 @@ Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant
 
 }  // namespace
 
-bool needs_store(const auth::Grant& grant, const model::Job&) {
-  return !grant.principal().is_admin;
-}
-
 Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
                             const model::Job& job) {
   DK_TRY(grant.check_definition(job));

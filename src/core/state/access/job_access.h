@@ -1,7 +1,6 @@
 // The permission checks on jobs that REST and gRPC share, beyond the rule of the route.
 //
-// Functions that take a Reader may block, unless the matching needs_store() is false. It is
-// also true for a check that may take too long for the main loop.
+// Functions that take a Reader may block, unless the matching needs_store() is false.
 #pragma once
 
 #include <optional>
@@ -17,7 +16,6 @@ namespace dkron::state {
 // so it needs `write` on them. Links that the stored job already has are kept.
 Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
                             const model::Job& job);
-bool needs_store(const auth::Grant& grant, const model::Job& job);
 
 // Variables, arguments or a payload can change what a job does. A caller who could not have written
 // the job may pass only the inputs that it declares.

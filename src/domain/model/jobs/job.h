@@ -107,7 +107,7 @@ struct Job {
   Duration expect_success_within{0};         // 0: no expectation.
   Duration wait_for_node{0};                 // 0: a run without a node fails at once.
 
-  // Saved by a caller with limited executors. Its runs may not read the credentials of their node.
+  // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
   // Given by the state machine.

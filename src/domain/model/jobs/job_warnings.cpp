@@ -38,9 +38,9 @@ struct Gap {
   Instant end;
 };
 
-// A time of at least `wanted` without a scheduled time. This runs on the main loop, so it samples:
-// the next few times, and then the start of the following hours, days and months.
-// It can miss a gap, but never invents one.
+// A time of at least `wanted` without a scheduled time. This can run on the main loop, so it
+// samples: the next few times, and then the start of the following hours, days and months. It can
+// miss a gap, but never invents one.
 std::optional<Gap> find_gap(const cron::Schedule& schedule, Instant first, Duration wanted) {
   static constexpr std::pair<std::int64_t, int> kStrideSecondsAndCounts[] = {
       {0, 8}, {600, 6}, {3'600, 24}, {86'400, 31}, {28 * 86'400, 13}};

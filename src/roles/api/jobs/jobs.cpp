@@ -153,7 +153,7 @@ void set_parsed_job(const Services& services, const ExchangePtr& exchange,
         auth::deny(grant.principal(), auth::Capability::Trigger, job->name).value());
   const auto wanted = std::make_shared<model::Job>(std::move(*job));
   after_check(
-      services, exchange, state::needs_store(grant, *wanted),
+      services, exchange, true,
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
       [&services, exchange, wanted, warnings, save] {
         save(services, exchange, std::move(*wanted), warnings);
@@ -170,7 +170,7 @@ void set_job(const Services& services, const ExchangePtr& exchange, const std::s
       services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
       [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
       [&services, exchange, name_in_path, save, warnings](Result<model::Job> job) {
-        set_parsed_job(services, exchange, name_in_path, save, std::move(job), std::move(*warnings));
+        set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
       });
 }
 
