@@ -214,7 +214,7 @@ TEST_F(RecoveryTest, the_outlook_includes_entries_that_are_not_known_to_be_commi
   write({"one", "two", "three"});
   lose_state();
   std::filesystem::remove(data_ / "raft" / "committed");
-  const auto report = report_on_directory(data_, clock_.now());
+  const auto report = report_on_directory(data_, clock_.wall());
   ASSERT_TRUE(report) << report.error().message;
   ASSERT_LT(report->certain_index, report->last_index);
   EXPECT_EQ(report->outlook.objects.at("jobs"), 3U);
