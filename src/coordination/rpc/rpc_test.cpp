@@ -180,6 +180,20 @@ TEST_F(Rpc, keeps_every_error_code) {
   }
 }
 
+TEST_F(Rpc, an_error_with_a_long_text_keeps_its_code_and_both_ends) {
+  for (const char filler : {'a', '%'}) {
+    const std::string text = "job " + std::string(9'000, filler) + " end";
+    services_.local.error = Error{ErrorCode::NotFound, text};
+    const auto result = ask<model::Job>([&](Client& c, auto d) {
+      c.submit(address_, state::ToggleJob{"j", state::ToggleWish::Disable}, d);
+    });
+    ASSERT_FALSE(result);
+    EXPECT_EQ(result.error().code, ErrorCode::NotFound);
+    EXPECT_TRUE(result.error().message.starts_with("job "));
+    EXPECT_TRUE(result.error().message.ends_with(" end"));
+  }
+}
+
 TEST_F(Rpc, runs_a_job) {
   const auto run = ask<state::StartedRun>([&](Client& c, auto d) {
     c.submit(address_, state::RunJob{"j", true, true}, d);

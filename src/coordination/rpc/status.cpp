@@ -1,8 +1,10 @@
 #include "coordination/rpc/status.h"
 
+#include <algorithm>
 #include <grpcpp/support/status.h>
 
 #include "coordination/rpc/calls.h"
+#include "domain/model/unicode.h"
 
 namespace dkron::rpc {
 namespace {
@@ -65,8 +67,18 @@ ErrorCode parse_error_code(std::string_view word) {
   return ErrorCode::Internal;
 }
 
+std::string fit_error_text(std::string_view text) {
+  // Percent-encoding triples the size of other bytes.
+  const bool is_plain =
+      std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
+  const std::size_t half_bytes = is_plain ? 1'200 : 400;
+  if (text.size() <= 2 * half_bytes) return std::string(text);
+  return std::string(model::whole_characters(text.substr(0, half_bytes))) + "..." +
+         std::string(model::tail_at_character(text, half_bytes));
+}
+
 grpc::Status to_status(const Error& error, std::string_view text) {
-  return {status_code(error), text.empty() ? error.message : std::string(text)};
+  return {status_code(error), fit_error_text(text.empty() ? error.message : text)};
 }
 
 Error to_error(const grpc::Status& status, const Failure& failure) {

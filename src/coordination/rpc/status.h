@@ -19,6 +19,10 @@ namespace dkron::rpc {
 // The word of to_string() back; Internal for unknown ones.
 ErrorCode parse_error_code(std::string_view word);
 
+// Drops the middle of a long text. gRPC 1.51 closes the whole connection, with all its
+// calls, if the metadata of one response exceeds 8 KiB.
+std::string fit_error_text(std::string_view text);
+
 // The status for others; `text` stands for the error's own when the original has another one.
 grpc::Status to_status(const Error& error, std::string_view text = {});
 

@@ -1,4 +1,5 @@
 #include "coordination/rpc/server/generic_service.h"
+#include "coordination/rpc/status.h"
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/generic/async_generic_service.h>
@@ -40,7 +41,8 @@ class UnknownCall final : public grpc::ServerGenericBidiReactor {
  private:
   void refuse() {
     if (!is_refused_.exchange(true))
-      Finish(grpc::Status(grpc::StatusCode::UNIMPLEMENTED, "unknown service " + service_));
+      Finish(grpc::Status(grpc::StatusCode::UNIMPLEMENTED,
+                          fit_error_text("unknown service " + service_)));
   }
 
   std::shared_ptr<UnknownCall> self_;  // Until gRPC is done with the call.

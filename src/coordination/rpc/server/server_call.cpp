@@ -23,7 +23,7 @@ CallInfo read_call_info(const grpc::CallbackServerContext& context) {
 
 void add_error(grpc::CallbackServerContext& context, const Error& error, bool has_other_text) {
   context.AddTrailingMetadata(kCodeKey, std::string(to_string(error.code)));
-  if (has_other_text) context.AddTrailingMetadata(kTextKey, error.message);
+  if (has_other_text) context.AddTrailingMetadata(kTextKey, fit_error_text(error.message));
 }
 
 Call::Call(std::shared_ptr<OpenSet<Call>> open, Parts parts, CallInfo info)
