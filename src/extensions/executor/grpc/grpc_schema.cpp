@@ -172,7 +172,12 @@ class PoolSchema final : public GrpcSchema, private protobuf::util::TypeResolver
 
   Result<std::string> encode(const std::string& type, const std::string& json) {
     std::string message;
-    const auto status = protobuf::util::JsonToBinaryString(this, type_url_of(type), json, &message);
+    protobuf::util::Status status;
+    try {
+      status = protobuf::util::JsonToBinaryString(this, type_url_of(type), json, &message);
+    } catch (const protobuf::FatalException&) {  // A failed assertion, which bad input can cause.
+      return invalid(R"(an Any of a well-known type must have only "@type" and "value")");
+    }
     // The converter accepts some values of the wrong type, and then writes a malformed message.
     if (status.ok()) return check_message(type, message, 1).map([&message] { return message; });
     std::string_view reason(status.message().data(), status.message().size());

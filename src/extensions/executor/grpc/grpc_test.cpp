@@ -162,6 +162,13 @@ TEST(GrpcSchema, packed_fields_and_encoded_requests_must_be_well_formed) {
   EXPECT_FALSE(schema->from_json("Note", R"({"map": {"a": {}}})"));
 }
 
+TEST(GrpcSchema, a_well_known_type_in_any_must_be_given_as_a_value) {
+  const auto message = note_schema()->from_json("Note", R"({"any": {
+      "@type": "type.googleapis.com/google.protobuf.Duration", "seconds": 1, "nanos": 2}})");
+  ASSERT_FALSE(message);
+  EXPECT_EQ(message.error().code, ErrorCode::InvalidArgument);
+}
+
 TEST(GrpcSchema, durations_may_have_the_syntax_of_go) {
   const auto schema = note_schema();
   EXPECT_EQ(
