@@ -170,7 +170,8 @@ Result<void> Delivery::failed() const {
     case CURLE_OPERATION_TIMEDOUT:
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
-    case CURLE_GOT_NOTHING: return fail(ErrorCode::Unavailable, text);
+    case CURLE_GOT_NOTHING:
+      return fail(source_.rest.empty() ? ErrorCode::OutcomeUnknown : ErrorCode::Unavailable, text);
     default: return fail(ErrorCode::Io, text);
   }
 }

@@ -2,7 +2,7 @@
 //
 // The connection is encrypted when the server offers it (STARTTLS), from the start on port 465, and
 // always before a password is sent to another machine. Errors are the server's words or curl's;
-// Unavailable means that another try may help.
+// Unavailable means that another try may help. After OutcomeUnknown, it may send a duplicate.
 #pragma once
 
 #include <atomic>

@@ -94,6 +94,11 @@ class ProProcessors(ServerTest):
         self.output_of("exit 1", email={"provider": "ops", "emails": "a@example.com"})
         self.assertEqual(mail.get()[0][1:], ["RCPT TO:<a@example.com>"])
 
+        mail.server.drops_after_data = True
+        self.output_of("exit 1", email={"provider": "ops", "emails": "a@example.com"})
+        self.s.wait_log("A processor failed")
+        self.assertEqual(len(mail.take_all()), 1)
+
     def test_elasticsearch_fails_over_and_keeps_credentials_from_a_jobs_url(self):
         web, other = open_web(self), open_web(self)
         self.write("elasticsearch", {"logs": {"url": f"http://{self.s.ip}:1, http://127.0.0.1:{web.port}/",

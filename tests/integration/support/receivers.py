@@ -108,4 +108,6 @@ class Smtp(socketserver.StreamRequestHandler):
                         break
                     lines.append(text.decode())
                 self.server.received.put((envelope, "".join(lines)))
+                if getattr(self.server, "drops_after_data", False):
+                    return
             self.wfile.write(b"250 fine\r\n")
