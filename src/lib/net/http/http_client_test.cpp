@@ -335,6 +335,10 @@ TEST_F(HttpClientTest, reports_broken_answers) {
   EXPECT_EQ(error_of_url(silent.url()), "Get \"" + silent.url() + "\": EOF");
   const FixedServer cut("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc");
   EXPECT_EQ(error_of_url(cut.url()), "unexpected EOF");
+  const FixedServer cut_head("HTTP/1.1 200 OK\r\nServer: x\r\nContent-Le");
+  EXPECT_EQ(error_of_url(cut_head.url()), "unexpected EOF");
+  const FixedServer lengths("HTTP/1.1 200 OK\r\nContent-Length: 3\r\nContent-Length: 1\r\n\r\nabc");
+  EXPECT_NE(error_of_url(lengths.url()), "");
   const FixedServer noise("hello\r\n\r\n");
   EXPECT_EQ(error_of_url(noise.url()),
             "Get \"" + noise.url() +

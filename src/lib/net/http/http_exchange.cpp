@@ -48,6 +48,14 @@ std::string show_peer(const sockaddr* address) {
   return fmt::format("[{}]:{}", text, ntohs(v6->sin6_port));
 }
 
+// libcurl would use the last one, and return a body that may be cut.
+bool has_conflicting_lengths(const Headers& headers) {
+  const std::string_view first = find_header(headers, "Content-Length");
+  return std::ranges::any_of(headers, [first](const auto& header) {
+    return is_same_header(header.first, "Content-Length") && header.second != first;
+  });
+}
+
 // Removes "." and ".." from the path. Go does that for the target of a redirect only.
 std::string without_dot_segments(const char* url) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
@@ -177,7 +185,11 @@ CURL* Exchange::Impl::go_on(CURLcode code) {
   if (is_refused_) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
   if (body_error_) return end(fail(*body_error_));
   if (was_resend_refused_) code = CURLE_GOT_NOTHING;
-  if (code == CURLE_OK && gzip_ && !gzip_->is_complete()) code = CURLE_PARTIAL_FILE;
+  // libcurl accepts a response that ends within its headers.
+  if (code == CURLE_OK && (!has_final_head_ || (gzip_ && !gzip_->is_complete())))
+    code = CURLE_PARTIAL_FILE;
+  if (code == CURLE_OK && has_conflicting_lengths(answer_.headers))
+    return end(failed(hop_, ErrorCode::Io, "the response has several different Content-Lengths"));
   if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && has_enough_)) {
     return end(transport_error(hop_, code));
   }
