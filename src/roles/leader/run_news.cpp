@@ -59,7 +59,8 @@ bool is_silent(const config::Notifications& settings) {
 std::optional<Duration> pause_after(const notify::SendError& error, std::size_t tries,
                                     Duration age) {
   const auto& pauses = RunNews::kPauses;
-  if (error.code != ErrorCode::Unavailable) return std::nullopt;
+  if (error.code != ErrorCode::Unavailable && error.code != ErrorCode::OutcomeUnknown)
+    return std::nullopt;
   if (!error.retry_after)
     return tries > pauses.size() ? std::nullopt : std::optional(pauses[tries - 1]);
   // The jitter spreads notifications that were throttled together.
@@ -74,20 +75,21 @@ std::optional<Duration> pause_after(const notify::SendError& error, std::size_t 
 // A piece of work on its way through queues, which may drop it anywhere: when they are full, and
 // when the server ends.
 struct RunNews::Errand {
-  Errand(notify::Notification one, std::string about, telemetry::Counter lost_counter)
+  Errand(notify::Notification one, std::string about, const LostCounter& lost_counter)
       : notification(std::move(one)), job_name(std::move(about)), lost(lost_counter) {}
   Errand(const Errand&) = delete;
   Errand& operator=(const Errand&) = delete;
   ~Errand() {
     if (is_over) return;
-    lost.add();
+    if (const LostCounter counter = lost.lock()) counter->add();
     log::error("notifier: Dropped an unsent notification",
                {{"notification", notification.what}, {"job_name", job_name}});
   }
 
   const notify::Notification notification;
   const std::string job_name;
-  const telemetry::Counter lost;
+  // A task in the loop's queue can hold this object after the metrics have been destroyed.
+  const LostCounter::weak_type lost;
   const Duration created_at = system_clock().steady();
   std::size_t tries = 0;
   bool is_over = false;
@@ -99,8 +101,9 @@ RunNews::RunNews(net::Loop& loop, const store::Store& store, const state::JobInd
       post_(loop.poster()),
       store_(store),
       index_(index),
-      lost_(metrics.counter("dkron.notifications_lost_total",
-                            "Notifications that were dropped, or given up after failed tries.")),
+      lost_(std::make_shared<telemetry::Counter>(
+          metrics.counter("dkron.notifications_lost_total",
+                          "Notifications that were dropped, or given up after failed tries."))),
       node_name_(std::move(node_name)) {
   set(std::move(settings));
 }
@@ -261,7 +264,7 @@ void RunNews::send(const ErrandPtr& errand) {
                 {"next_try", pause ? format_duration(*pause) : "none"}});
     if (!pause) {
       errand->is_over = true;
-      return lost_.add();
+      return lost_->add();
     }
     post_([self = self_, errand, pause] {
       if (*self != nullptr) (*self)->send_later(errand, *pause);

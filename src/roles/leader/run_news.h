@@ -59,6 +59,7 @@ class RunNews {
 
  private:
   using Settings = std::shared_ptr<const config::Notifications>;
+  using LostCounter = std::shared_ptr<const telemetry::Counter>;
   struct Errand;
   using ErrandPtr = std::shared_ptr<Errand>;
   // `report`: what the store does not have of it.
@@ -73,7 +74,7 @@ class RunNews {
   const Post post_;
   const store::Store& store_;
   const state::JobIndex& index_;
-  const telemetry::Counter lost_;
+  const LostCounter lost_;
   const std::string node_name_;
   Settings settings_;
   bool is_silent_ = true;  // But for webhooks of single jobs.
