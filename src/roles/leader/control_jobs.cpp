@@ -41,6 +41,11 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
   return overdue;
 }
 
+// Whether the main loop may handle these jobs itself.
+bool is_quick(const executor::Registry& executors, std::span<const model::Job> jobs) {
+  return jobs.size() == 1 && executor::is_quick_to_check(executors, jobs.front());
+}
+
 bool has_run_history(const model::Job& job) {
   return model::to_restored(job).ByteSizeLong() > 0;
 }
@@ -88,8 +93,7 @@ void LeaderControl::validate_all(std::span<const model::Job> jobs, OnDone done) 
     for (const model::Job& job : jobs) DK_TRY(validate(job));
     return {};
   };
-  if (jobs.size() == 1 && executor::is_quick_to_check(services_.executors, jobs.front()))
-    return done(check());
+  if (is_quick(services_.executors, jobs)) return done(check());
   Workers& workers =
       services_.check_workers != nullptr ? *services_.check_workers : services_.runner.workers;
   if (!run_on_worker(workers, services_.runner.loop, check, done))
@@ -183,25 +187,16 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
     if (services_.runner.index.find(job.name, &ref)) known.push_back(job.name);
     has_calendars = has_calendars || !job.only_on.empty() || !job.not_on.empty();
   }
-  if (known.empty() && !has_calendars) return callback(make(std::move(jobs), {}));
-  struct Found {
-    std::vector<model::Job> jobs;
-    StoredJobs stored;
-  };
-  look_up<Found>(
-      [jobs = std::move(jobs), known](const store::Reader& reader) -> Result<Found> {
-        Found found{jobs, {}};
-        for (model::Job& job : found.jobs) {
-          DK_TRY(state::read_days(reader, &job));
-        }
-        DK_ASSIGN(auto stored, find_jobs(reader, known));
-        found.stored = std::move(stored);
-        return found;
+  if (known.empty() && !has_calendars && is_quick(services_.executors, jobs))
+    return callback(make(std::move(jobs), {}));
+  look_up<Commands>(
+      [make, jobs = std::make_shared<std::vector<model::Job>>(std::move(jobs)),
+       known](const store::Reader& reader) -> Result<Commands> {
+        for (model::Job& job : *jobs) DK_TRY(state::read_days(reader, &job));
+        DK_ASSIGN(const auto stored, find_jobs(reader, known));
+        return make(std::move(*jobs), stored);
       },
-      [make, callback = std::move(callback)](Result<Found> found) {
-        if (!found) return callback(fail(found.error()));
-        callback(make(std::move(found->jobs), found->stored));
-      });
+      std::move(callback));
 }
 
 Result<raft::Command> LeaderControl::make_set_command(model::Job job, const model::Job* stored,

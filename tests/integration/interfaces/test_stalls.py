@@ -202,7 +202,12 @@ class Stalls(unittest.TestCase):
     def test_restores(self):
         many = [job(name=name, parent_job="root") for name in names(24_000, 4)]
         large = [job(name=f"large{number}", owner_email=filled("a,", JOB_BYTES)) for number in range(8)]
+        unknown = {"command": "true", **dict.fromkeys(names(400, 0), "a")}
+        doubtful = [{**child, "executor_config": unknown} for child in many[:800]]
+        schedule = "0 0 0 " + filled("1,", JOB_BYTES) + "1 2 *"
         for what, body in (("one tree", json.dumps([job(name="root"), *many])), ("large jobs", json.dumps(large)),
+                           ("many warnings", json.dumps([job(name="root"), *doubtful])),
+                           *[("long schedules", json.dumps([job(schedule=schedule)] * 3))] * 2,
                            ("padding", '[{"name": "job", "schedule": "@manually"' + " " * FILE_BYTES + "}]")):
             self.assertEqual(self.send(what, "POST", "/v1/restore", body).status, 200)
         self.send("not an archive", "POST", "/v1/snapshot/verify", b"a" * FILE_BYTES)

@@ -22,6 +22,8 @@ namespace {
 // The leader adds up to 200 bytes to each job, and a write must still fit one entry of the log.
 constexpr std::size_t kJobsPerWrite = 1'000;
 constexpr std::size_t kWritesAtOnce = 64;
+// Each is a line in the log and in the response.
+constexpr std::size_t kWarningsPerTurn = 1'000;
 
 // One request: its writes in progress, and the report of the finished ones.
 class Restore : public std::enable_shared_from_this<Restore> {
@@ -54,15 +56,26 @@ class Restore : public std::enable_shared_from_this<Restore> {
     std::size_t end = 0;
     std::size_t size_bytes = 0;
     std::optional<Result<std::vector<Stored>>> result{};
+    std::size_t reported = 0;  // Of the stored jobs.
   };
 
   void advance() {
-    for (; !writes_.empty() && writes_.front().result; writes_.pop_front()) {
-      report(writes_.front());
-      bytes_in_progress_ -= writes_.front().size_bytes;
+    if (is_sent_) return;
+    std::size_t warnings = 0;
+    while (!writes_.empty() && writes_.front().result) {
+      Write& write = writes_.front();
+      if (!*write.result) report_failure(write);
+      while (*write.result && write.reported < (*write.result)->size()) {
+        if (warnings > kWarningsPerTurn)
+          return services_.loop.post([self = shared_from_this()] { self->advance(); });
+        warnings += report_stored((**write.result)[write.reported++]);
+      }
+      bytes_in_progress_ -= write.size_bytes;
+      writes_.pop_front();
     }
     while (next_ < file_.size() && may_send()) send_next();
-    if (writes_.empty()) report_.send();
+    is_sent_ = writes_.empty();
+    if (is_sent_) report_.send();
   }
 
   // The rest of a tree waits for its first part.
@@ -148,16 +161,16 @@ class Restore : public std::enable_shared_from_this<Restore> {
     });
   }
 
-  void report(Write& write) {
-    if (*write.result) {
-      for (Stored& one : **write.result) {
-        for (std::string& found : find_warnings(services_, one.job, one.review))
-          one.warnings.push_back(std::move(found));
-        log_warnings(one.job.name, one.warnings);
-        report_.add_success(one.job.name, one.warnings);
-      }
-      return;
-    }
+  // Returns the number of its warnings.
+  std::size_t report_stored(Stored& one) {
+    for (std::string& found : find_warnings(services_, one.job, one.review))
+      one.warnings.push_back(std::move(found));
+    log_warnings(one.job.name, one.warnings);
+    report_.add_success(one.job.name, one.warnings);
+    return one.warnings.size();
+  }
+
+  void report_failure(const Write& write) {
     if (write.result->error().code == ErrorCode::OutcomeUnknown) report_.set_outcome_unknown();
     std::string reason = write.result->error().message;
     if (write.end - write.first > 1)
@@ -180,6 +193,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
   std::size_t bytes_in_progress_ = 0;
   std::uint64_t writes_sent_ = 0;
   std::optional<Error> unavailable_;
+  bool is_sent_ = false;  // The response.
 };
 
 }  // namespace
