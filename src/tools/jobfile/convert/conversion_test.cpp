@@ -150,6 +150,12 @@ TEST_F(Convert, a_percent_sign_is_reported_and_never_leaves_a_broken_command) {
               ElementsAre(HasSubstr("tab:6"), HasSubstr("tab:7"), HasSubstr("tab:8")));
 }
 
+TEST_F(Convert, a_quote_in_a_comment_opens_nothing) {
+  convert_crontab({"tab", "@daily /bin/echo a # don't\n@daily /bin/echo b;# don't\n"}, &conversion);
+  ASSERT_EQ(conversion.errors().size(), 0U);
+  EXPECT_EQ(run(0) + run(1), "a\n0b\n0");
+}
+
 TEST_F(Convert, says_once_per_file_which_time_zone_applies) {
   Conversion plain{{}, executors, kTestNow};
   convert_crontab({"tab", "@daily /a\n@daily /b\n"}, &plain);

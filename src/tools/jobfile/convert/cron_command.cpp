@@ -43,7 +43,8 @@ std::string_view find_open_construct(std::string_view text) {
     const char inner = closers.empty() ? '\0' : closers.back();
     const char before = i == 0 ? ' ' : text[i - 1];
     const bool is_quoted = inner == '"' || inner == '\'' || inner == '$';
-    if (c == '#' && closers.empty() && (before == ' ' || before == '\t')) break;
+    const bool starts_word = std::string_view(" \t;&|").find(before) != std::string_view::npos;
+    if (c == '#' && closers.empty() && starts_word) break;
     if (c != ' ' && c != '\t') is_piped = !is_quoted && (c == '|' || (c == '&' && before == '&'));
     if (c == '\\' && inner != '\'') {
       if (++i == text.size()) return "a backslash escape";
