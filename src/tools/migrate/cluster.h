@@ -43,6 +43,8 @@ class Target : public Cluster {
                                       Counting counting) = 0;
   // Enables a disabled job for all its scheduled times after `after`, even those that have passed.
   virtual Result<void> enable_after(const model::Job& job, Instant after) = 0;
+  // When the job's definition was last changed. Zero if that is not known.
+  virtual Result<Instant> changed_at(const std::string& name) = 0;
 };
 
 }  // namespace dkron::migrate

@@ -137,25 +137,33 @@ bool Handover::was_taken_elsewhere(const model::Job& job) const {
   return !taker.empty() && !session_.target_id.empty() && taker != session_.target_id;
 }
 
+Result<bool> Handover::shows_cutover(const model::Job& job, const model::Job& here) {
+  const Stage stage_here = mark_of(here).stage;
+  if (!here.disabled || stage_here == Stage::Leaving) return true;
+  // A job that has its mark here too was copied after the cutover.
+  if (was_taken_elsewhere(job) || stage_here != Stage::None) return false;
+  if (mark_of(job).stage != Stage::Moved) return true;
+  // Otherwise a snapshot from before the cutover has been restored.
+  DK_ASSIGN(const Instant changed_at, session_.target.changed_at(job.name));
+  return changed_at >= mark_of(job).at;
+}
+
 Result<void> Handover::check_taken_here(const model::Job& job) {
   const Stage stage = mark_of(job).stage;
   if (stage != Stage::Leaving && stage != Stage::Moved) return {};
   DK_ASSIGN(const auto here, session_.target.find_job(job.name));
-  const Stage stage_here = here ? mark_of(*here).stage : Stage::None;
-  if (here && (!here->disabled || stage_here == Stage::Leaving)) return {};
-  // A job that has its mark here too was copied after the cutover.
-  if (!was_taken_elsewhere(job) && stage_here == Stage::None) {
-    if (here || stage == Stage::Leaving || (job.ephemeral && !taker_of(job).empty())) return {};
-    DK_ASSIGN(const bool was_deleted, holds_moved_job());
-    if (was_deleted) return {};
+  const bool is_elsewhere = was_taken_elsewhere(job);
+  if (here || !is_elsewhere) {
+    if (!here && (stage == Stage::Leaving || (job.ephemeral && !taker_of(job).empty()))) return {};
+    DK_ASSIGN(const bool is_accounted_for, here ? shows_cutover(job, *here) : holds_moved_job());
+    if (is_accounted_for) return {};
   }
-  const std::string where = was_taken_elsewhere(job)
-                                ? "to cluster " + taker_of(job) + ", and this one, " +
-                                      session_.target_id + ", does not run it"
-                                : "but this cluster does not have it";
+  const std::string where = is_elsewhere ? " to cluster " + taker_of(job) + ", and this one, " +
+                                               session_.target_id + ", does not run it"
+                            : here ? ", but this cluster has only a copy that it never ran"
+                                   : ", but this cluster does not have it";
   return fail(ErrorCode::Conflict,
-              "job " + job.name + " was cut over" + (was_taken_elsewhere(job) ? " " : ", ") +
-                  where +
+              "job " + job.name + " was cut over" + where +
                   ", so it may run nowhere. Check --api-addr. If the cluster that took it is lost, "
                   "use --rollback --source-only");
 }
@@ -166,7 +174,8 @@ Result<bool> Handover::holds_moved_job() {
     for (const model::Job& job : tree) {
       if (holds_moved_job_ || mark_of(job).stage == Stage::None) continue;
       DK_ASSIGN(const auto here, session_.target.find_job(job.name));
-      if (here) holds_moved_job_ = true;
+      DK_ASSIGN(const bool is_held, here ? shows_cutover(job, *here) : Result<bool>(false));
+      if (is_held) holds_moved_job_ = true;
     }
   }
   holds_moved_job_ = holds_moved_job_.value_or(false);

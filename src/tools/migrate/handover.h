@@ -78,6 +78,8 @@ class Handover {
  private:
   struct Pending;
   void finish_all(std::vector<Pending> pending, Summary* summary);
+  // Whether the target's copy of a marked job runs, or was stopped there after the cutover.
+  Result<bool> shows_cutover(const model::Job& job, const model::Job& here);
   Result<bool> holds_moved_job();
 
   const Session& session_;

@@ -251,6 +251,17 @@ TEST(LostTarget, another_cluster_counts_only_if_it_runs_the_job) {
   EXPECT_EQ(world.run(roll_back)->unfinished, 0U);
 }
 
+TEST(LostTarget, a_copy_from_before_the_cutover_was_not_disabled_on_purpose) {
+  World world;
+  add_family(world);
+  world.run(cut_over);
+  for (auto& [name, job] : world.target.jobs) job.disabled = true;
+  world.target.last_change = kStart;
+  for (const auto command : {cut_over, roll_back}) EXPECT_EQ(world.run(command)->unfinished, 1U);
+  EXPECT_EQ(world.run(reclaim)->moved, 1U);
+  EXPECT_FALSE(world.source.jobs.at("root").disabled);
+}
+
 TEST(Cutover, reports_a_dependent_job_that_was_added_afterwards) {
   World world;
   add_family(world);

@@ -5,6 +5,7 @@
 
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/migrate/source_job.h"
 
@@ -230,6 +231,14 @@ Result<Verdict> RestCluster::validate(const model::Job& job) {
 
 Result<std::set<std::string>> RestCluster::executors() {
   return names_in(call("GET", "/v1/executors"), "name");
+}
+
+Result<Instant> RestCluster::changed_at(const std::string& name) {
+  const auto body = call("GET", path_of(name) + "/history?_start=0&_end=1");
+  DK_ASSIGN(const auto versions, json_of(body));
+  for (const auto& newest : versions)
+    return parse_rfc3339(field_of(newest.value, "changed_at").text()).value_or(Instant());
+  return Instant();
 }
 
 std::string RestCluster::cluster_id() {

@@ -59,6 +59,7 @@ class RestCluster final : public Target {
                               const std::vector<model::Execution>& executions,
                               Counting counting) override;
   Result<void> enable_after(const model::Job& job, Instant after) override;
+  Result<Instant> changed_at(const std::string& name) override;
   Result<Verdict> validate(const model::Job& job);
   Result<std::set<std::string>> executors();
   Result<bool> is_scheduler_paused();

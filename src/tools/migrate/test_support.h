@@ -70,6 +70,10 @@ class FakeCluster final : public Target {
     return {};
   }
 
+  Result<Instant> changed_at(const std::string&) override {
+    return last_change.is_zero() ? now() : last_change;
+  }
+
   void put(model::Job job) {
     const auto old = jobs.find(job.name);
     const bool is_known = old != jobs.end();
@@ -99,6 +103,7 @@ class FakeCluster final : public Target {
 
   std::map<std::string, model::Job> jobs;
   std::map<std::string, std::vector<model::Execution>> runs;
+  Instant last_change;  // Of all jobs. Zero: now.
   Duration skew{0};
   Duration run_length{0};
   Duration next_save_delay{0};
