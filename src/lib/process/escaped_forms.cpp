@@ -105,12 +105,36 @@ std::string as_ash_quoted(std::string_view text) {
   return form;
 }
 
-// An unquoted variable becomes several words, and a trace quotes each of them as it needs.
-std::string as_traced_words(std::string_view text) {
+// As a file name in the errors of GNU tools, which close the quotes around control characters.
+std::string as_gnu_quoted(std::string_view text) {
+  std::string form;
+  bool is_in_run = false;
+  for (const char c : text) {
+    const bool is_control = static_cast<unsigned char>(c) < ' ' || c == 127;
+    if (is_control != is_in_run && c != '\'') form += is_control ? "'$'" : "''";
+    is_in_run = is_control;
+    form += is_control ? as_ansi_c({&c, 1}, false) : as_bash_quoted({&c, 1});
+  }
+  return form;
+}
+
+// As bash traces the right side of a comparison in [[ ]].
+std::string as_traced_pattern(std::string_view text, bool is_ascii) {
+  std::string form;
+  for (std::size_t size = 1; !text.empty(); text.remove_prefix(size)) {
+    if (!is_ascii) go::decode_rune(text, &size);
+    form.append("\\").append(text.substr(0, size));
+  }
+  return form;
+}
+
+// An unquoted variable becomes several words. Bash quotes each of them as it needs, dash none.
+std::string as_traced_words(std::string_view text, bool may_quote) {
   std::string form;
   for (const std::string_view word : go::fields(text)) {
-    const bool is_quoted = word.find_first_of(kShellSpecials) != std::string_view::npos ||
-                           word.starts_with('#') || word.starts_with('~');
+    const bool is_quoted =
+        may_quote && (word.find_first_of(kShellSpecials) != std::string_view::npos ||
+                      word.starts_with('#') || word.starts_with('~'));
     if (!form.empty()) form += ' ';
     form += is_quoted ? "'" + as_bash_quoted(word) + "'" : std::string(word);
   }
@@ -123,18 +147,22 @@ std::vector<std::string> escaped_forms(std::string_view text) {
   const auto is_plain = [](char c) {
     return go::is_digit(c) || ((c | 32) >= 'a' && (c | 32) <= 'z') || c == '-' || c == '_';
   };
-  if (std::ranges::all_of(text, is_plain)) return {};
+  if (std::ranges::all_of(text, is_plain)) return {as_traced_pattern(text, true)};
   const std::string json = as_json(text, {});
   std::vector<std::string> forms{
       as_bash_quoted(text),
       as_ash_quoted(text),
+      as_gnu_quoted(text),
+      as_traced_pattern(text, false),
+      as_traced_pattern(text, true),
       as_ansi_c(text, false),
       as_ansi_c(text, true),
       with_backslashes(text, "\"$\\`"),                           // export -p
       with_backslashes(text, std::string(kShellSpecials) + ","),  // printf %q
       as_bash_quoted(json),                                       // The trace of curl --json
       as_json(json, {})};                                         // JSON within JSON
-  if (text.find_first_of(" \t\n") != std::string_view::npos) forms.push_back(as_traced_words(text));
+  if (text.find_first_of(" \t\n") != std::string_view::npos)
+    forms.insert(forms.end(), {as_traced_words(text, true), as_traced_words(text, false)});
   for (const JsonStyle& style : kJsonStyles) forms.push_back(as_json(text, style));
   return forms;
 }
