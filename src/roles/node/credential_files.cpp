@@ -133,7 +133,7 @@ Result<void> check_confined_files(const std::vector<CredentialFile>& credentials
       return fail(ErrorCode::Forbidden,
                   "the setting " + go::quote(file.setting) + " leads to " + found +
                       ", which a job that a confined token saved may not use. Give the job a file "
-                      "of its own, or have an administrator save it");
+                      "of its own, or have an administrator remove its is_confined mark");
     }
   }
   return {};

@@ -153,6 +153,11 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
   keep_server_fields(definition, &step);
   if (step.before)
     step.action = is_same_job(*step.before, *step.after) ? Action::Keep : Action::Update;
+  if (step.action == Action::Update && step.before->is_confined) {
+    report(&plan_.file_warnings, definition,
+           "a confined token saved it; unless yours is confined too, this update lets its file "
+           "settings name the node's credentials, so review them");
+  }
   DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
     report(&plan_.warnings, definition, warning);
@@ -175,7 +180,7 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
                        stored, kSetKey, wanted));
   }
   if (wanted.empty() && !written.empty() && written != stored && !step->may_exist) {
-    report(&plan_.set_warnings, definition,
+    report(&plan_.file_warnings, definition,
            fmt::format("metadata.{} adds it to the set {}, so a --prune of that set can delete it; "
                        "if it is a copy of another job, set that key to \"\"",
                        kSetKey, written));

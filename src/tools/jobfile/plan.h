@@ -62,7 +62,7 @@ struct Plan {
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
   // Unlike `warnings`, these have no counterpart in the server's responses.
-  std::vector<std::string> set_warnings;
+  std::vector<std::string> file_warnings;
 
   std::size_t count(Action action) const;
 };

@@ -137,10 +137,18 @@ TEST(Plan, files_without_a_job_prune_nothing_by_default) {
 TEST(Plan, warns_about_a_job_that_joins_a_set_through_its_metadata) {
   const std::string rest = ", schedule: '@daily', metadata: {dkron_set: s}}";
   FileCluster cluster("{name: a" + rest);
-  EXPECT_THAT(cluster.plan("{name: copy" + rest).set_warnings,
+  EXPECT_THAT(cluster.plan("{name: copy" + rest).file_warnings,
               ElementsAre(HasSubstr("job copy: metadata.dkron_set adds it to the set s")));
-  EXPECT_THAT(cluster.plan("{name: copy" + rest, "s").set_warnings, ElementsAre());
-  EXPECT_THAT(cluster.plan("{name: a" + rest).set_warnings, ElementsAre());
+  EXPECT_THAT(cluster.plan("{name: copy" + rest, "s").file_warnings, ElementsAre());
+  EXPECT_THAT(cluster.plan("{name: a" + rest).file_warnings, ElementsAre());
+}
+
+TEST(Plan, warns_when_an_update_may_remove_the_mark_of_a_confined_job) {
+  FileCluster cluster("{name: a, schedule: '@daily'}");
+  cluster.jobs["a"].value->is_confined = true;
+  EXPECT_THAT(cluster.plan("{name: a, schedule: '@daily'}").file_warnings, ElementsAre());
+  EXPECT_THAT(cluster.plan("{name: a, schedule: '@hourly'}").file_warnings,
+              ElementsAre(HasSubstr("job a: a confined token saved it")));
 }
 
 TEST(Plan, an_empty_set_name_leaves_the_set_and_is_not_stored) {

@@ -72,7 +72,7 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
                   ? jobfile::make_plan(*definitions, options, executors_for_checks(), store)
                   : jobfile::make_offline_plan(*definitions, now, executors_for_checks());
   if (!plan) return plan;
-  print_notes("warning: ", plan->set_warnings);
+  print_notes("warning: ", plan->file_warnings);
   print_notes("error: ", plan->errors);
   const std::size_t errors = definitions->errors.size() + plan->errors.size();
   if (errors == 0) return plan;
