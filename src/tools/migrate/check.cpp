@@ -7,6 +7,7 @@
 
 #include "domain/model/imported_history.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "tools/migrate/marks.h"
 
 namespace dkron::migrate {
@@ -17,6 +18,14 @@ Result<Finding> check_job(const model::Job& job, const std::set<std::string>& ex
   auto verdict = target.validate(job);
   if (!verdict) return fail(verdict.error());
   if (!verdict->error.empty()) return Finding{job.name, false, {with_advice(verdict->error)}};
+  for (const auto* names : {&job.only_on, &job.not_on}) {
+    if (names->empty()) continue;
+    DK_ASSIGN(const auto calendars, target.calendars());
+    for (const std::string& name : *names) {
+      if (!calendars.contains(name))
+        return Finding{job.name, false, {"calendar " + name + " not found; create it here first"}};
+    }
+  }
   Finding finding{job.name, verdict->runs, std::move(verdict->warnings)};
   if (finding.runs && !executors.contains(job.executor)) {
     finding.notes.push_back("the server does not list the executor " + job.executor +

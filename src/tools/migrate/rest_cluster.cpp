@@ -233,6 +233,10 @@ Result<std::set<std::string>> RestCluster::executors() {
   return names_in(call("GET", "/v1/executors"), "name");
 }
 
+Result<std::set<std::string>> RestCluster::calendars() {
+  return names_in(call("GET", "/v1/calendars"), "name");
+}
+
 Result<Instant> RestCluster::changed_at(const std::string& name) {
   const auto body = call("GET", path_of(name) + "/history?_start=0&_end=1");
   DK_ASSIGN(const auto versions, json_of(body));

@@ -80,6 +80,14 @@ class Migration(ServerTest):
         self.assertEqual([(job["name"], job["disabled"]) for job in self.new.get("/v1/jobs")], [("daily", True)])
         self.assertEqual(self.proxy.saved, [])
 
+    def test_check_names_a_calendar_that_is_missing_here(self):
+        export = self.new.directory / "jobs.json"
+        export.write_text(json.dumps([{"name": "a", "schedule": "@daily", "not_on": ["holidays"],
+                                       "executor": "shell", "executor_config": {"command": "true"}}]))
+        self.assertIn("calendar holidays not found", self.bring("--check", source=str(export), status=1))
+        self.new.call("PUT", "/v1/calendars/holidays", {"dates": ["2035-01-01"]})
+        self.assertIn("job a: will run", self.bring("--check", source=str(export)))
+
     def test_check_knows_executors_allow(self):
         self.new.stop()
         self.new.arguments.append("--executors-allow=http")
