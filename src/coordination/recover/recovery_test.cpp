@@ -74,6 +74,12 @@ class TestServer {
     loop_.run_until([&] { return done.has_value(); });
     return *done;
   }
+  Result<void> add_server(const std::string& name) {
+    std::optional<Result<void>> done;
+    node_->add_server(name, "127.0.0.1:2", [&done](const Result<void>& added) { done = added; });
+    loop_.run_until([&] { return done.has_value(); });
+    return done.value_or(fail(ErrorCode::Unavailable, "no answer"));
+  }
   std::vector<std::string> jobs() const {
     std::vector<std::string> names;
     const auto visited = state::visit_jobs(store_->reader(), [&names](const model::Job& job) {
@@ -211,12 +217,18 @@ TEST_F(RecoveryTest, drops_what_the_order_drops_and_never_what_was_applied) {
 }
 
 TEST_F(RecoveryTest, the_outlook_includes_entries_that_are_not_known_to_be_committed) {
-  write({"one", "two", "three"});
+  {
+    TestServer server(data_);
+    ASSERT_TRUE(server.start());
+    for (const char* name : {"one", "two", "three"}) ASSERT_TRUE(server.set_job(name));
+    // A sole voter's entries are all certain, unless the configuration changes after them.
+    ASSERT_TRUE(server.add_server("b"));
+  }
   lose_state();
   std::filesystem::remove(data_ / "raft" / "committed");
   const auto report = report_on_directory(data_, clock_.wall());
   ASSERT_TRUE(report) << report.error().message;
-  ASSERT_LT(report->certain_index, report->last_index);
+  ASSERT_LT(report->certain_index, report->last_index - 1);
   EXPECT_EQ(report->outlook.objects.at("jobs"), 3U);
 }
 
