@@ -3,8 +3,8 @@
 #include <string_view>
 #include <utility>
 
+#include "domain/model/jobs/job_size.h"
 #include "domain/model/jobs/job_warnings.h"
-#include "domain/model/rows.h"
 #include "extensions/executor/config_warnings.h"
 #include "extensions/executor/secret_settings.h"
 
@@ -15,9 +15,7 @@ Result<void> check_job(const model::Job& job, const executor::Registry& executor
     return executor::check_job_settings(executors, job);
   });
   if (!valid) return invalid(with_hint(valid.error().message));
-  if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
-    return invalid("the job is larger than 256 KiB");
-  return {};
+  return model::check_size(job);
 }
 
 std::vector<std::string> find_job_warnings(model::Job job, const executor::Registry& executors,

@@ -15,6 +15,7 @@ import unittest
 import urllib.parse
 
 import cases
+import golden_grpc
 from harness import DEADLINE_S, SEED, Server, eventually, run_dkron
 from receivers import open_web
 
@@ -22,6 +23,7 @@ LIMIT_MS = 50
 JOB_BYTES = 250_000
 BODY_BYTES = 1_000_000
 LINE_BYTES = 60_000
+GRPC_BYTES = 4_000_000
 FILE_BYTES = 63 << 20
 PATTERNS = ["a", " ", "a ", "a,", "1,", "a?", "${", "$(", "(", "[", "{", '"', "'", "\\", "a@b,", "<a> ", "a=b,", "%",
             "\n", "a/", "*", "1h", "{{", "é", "a: b\n", "- "]
@@ -40,6 +42,12 @@ def names(size, overhead):
 
 def job(**fields):
     return {"name": "job", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}, **fields}
+
+
+def field(number, value):
+    """A string or a nested message, encoded for gRPC."""
+    value = value.encode() if isinstance(value, str) else value
+    return golden_grpc.varint(number << 3 | 2) + golden_grpc.varint(len(value)) + value
 
 
 class AdministeredServer(Server):
@@ -89,14 +97,17 @@ class Stalls(unittest.TestCase):
             self.lines_read = len(self.s.lines)
         return max(map(int, re.findall(r"cpu_ms=(\d+)", text)), default=0)
 
-    def send(self, what, method, path, body=None, headers=None):
+    def measure(self, what, request):
         """A virtual machine can charge a pause of its host to any thread, so the least of three measurements counts."""
         for _ in range(3):
-            response = self.s.call(method, path, body, headers)
+            response = request()
             if (held_ms := self.longest_hold_ms()) < LIMIT_MS:
                 return response
-        self.stalls.append(f"{held_ms} ms: {what} ({method} {path[:40]}: status {response.status})")
+        self.stalls.append(f"{held_ms} ms: {what}")
         return response
+
+    def send(self, what, method, path, body=None, headers=None):
+        return self.measure(f"{what} ({method} {path[:40]})", lambda: self.s.call(method, path, body, headers))
 
     def save(self, what, definition, runs=False):
         """Also reads, and may run, what was accepted."""
@@ -211,6 +222,25 @@ class Stalls(unittest.TestCase):
                            ("padding", '[{"name": "job", "schedule": "@manually"' + " " * FILE_BYTES + "}]")):
             self.assertEqual(self.send(what, "POST", "/v1/restore", body).status, 200)
         self.send("not an archive", "POST", "/v1/snapshot/verify", b"a" * FILE_BYTES)
+
+    def test_grpc(self):
+        address = self.s.get("/v1/leader")["Tags"]["rpc_addr"]
+        options = ["-H", "authorization: " + self.s.credentials["Authorization"]]
+
+        def call(what, method, request):
+            return self.measure(f"{what} ({method})",
+                                lambda: golden_grpc.call(address, f"/types.v1.Dkron/{method}", request, options))
+
+        definition = field(1, "job") + field(3, "@manually")
+        for number in (12, 18, 20, 27):  # The maps of a job.
+            entries = b"".join(field(number, field(1, name)) for name in names(GRPC_BYTES, 8))
+            self.assertIn("larger than 256 KiB", call(f"field {number}", "SetJob", field(1, definition + entries))[1])
+        for pattern in self.patterns():
+            for number in (1, 2, 3, 7, 8, 15, 16, 17, 24):  # Its strings.
+                call(f"field {number}: {pattern!r}", "SetJob",
+                     field(1, definition + field(number, filled(pattern, JOB_BYTES))))
+            for method in ("GetJob", "RunJob", "ToggleJob", "DeleteJob", "DeleteExecutions", "RaftRemovePeerByID"):
+                call(repr(pattern), method, field(1, filled(pattern, GRPC_BYTES)))
 
     def test_the_delay_is_a_metric(self):
         def samples_above(bound):

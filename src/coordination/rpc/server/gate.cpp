@@ -172,6 +172,11 @@ bool Gate::admits_node(const MethodRow& method, const Peer& peer, const CallInfo
 
 void Gate::check(const MethodRow& method, const PeerPtr& peer, const CallPtr& call,
                  const grpc::ByteBuffer& request, Task proceed) const {
+  if (method.rule.check_size != nullptr) {
+    // The refusal waits until the caller is known, so that it is audited.
+    if (const auto fits = method.rule.check_size(request); !fits)
+      proceed = [call, error = fits.error()] { call->fail(error); };
+  }
   const MethodRule::ReadTarget read_target = method.rule.read_target;
   Checker::Request checked{method, peer, call, read_target == nullptr ? "" : read_target(request),
                            std::move(proceed)};

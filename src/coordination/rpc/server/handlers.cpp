@@ -14,6 +14,7 @@
 #include "coordination/rpc/run_messages.h"
 #include "coordination/rpc/server/handler_support.h"
 #include "coordination/rpc/standing.h"
+#include "coordination/rpc/status.h"
 #include "coordination/rpc/write_options.h"
 #include "core/state/access/job_access.h"
 #include "domain/model/twin_messages.h"
@@ -390,7 +391,9 @@ void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
       const bool is_missing = done.error().code == ErrorCode::NotFound;
       call->fail(
           done.error(),
-          is_missing ? "id " + go::quote(id) + " was not found in the Raft configuration" : "");
+          is_missing
+              ? "id " + go::quote(fit_error_text(id)) + " was not found in the Raft configuration"
+              : "");
     };
     server.remove_peer(id, is_forced, call->info().is_forwarded, answer);
   });

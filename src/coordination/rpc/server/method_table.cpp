@@ -4,8 +4,11 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 
 #include <array>
+#include <optional>
 
 #include "cluster.pb.h"
+#include "domain/model/jobs/job_size.h"
+#include "domain/model/wire.h"
 #include "types/v1/dkron.pb.h"
 #include "types/v1/pro.pb.h"
 
@@ -18,12 +21,20 @@ using auth::Capability;
 using auth::Verb;
 using Callers = MethodRule::Callers;
 
+template <class Request>
+std::optional<Request> decode(const grpc::ByteBuffer& bytes) {
+  grpc::ByteBuffer copy(bytes);  // Shares the memory.
+  Request request;
+  if (!grpc::SerializationTraits<Request>::Deserialize(&copy, &request).ok()) return std::nullopt;
+  return request;
+}
+
 // Follows the getters from the request to one of its strings.
 template <class Request, auto Getter, auto... Inner>
 std::string target_in(const grpc::ByteBuffer& bytes) {
-  grpc::ByteBuffer copy(bytes);  // Shares the memory.
-  Request request;
-  if (!grpc::SerializationTraits<Request>::Deserialize(&copy, &request).ok()) return {};
+  const auto decoded = decode<Request>(bytes);
+  if (!decoded) return {};
+  const Request& request = *decoded;
   if constexpr (sizeof...(Inner) == 0) {
     return (request.*Getter)();
   } else {
@@ -57,6 +68,20 @@ constexpr MethodRule like_job_route(Capability capability, Verb verb, std::strin
 
 constexpr auth::Rule kMembershipChange = auth::with_current_token(auth::kByPath);
 
+Result<void> check_job_size(const grpc::ByteBuffer& bytes) {
+  if (bytes.Length() <= model::kJobLimitBytes) return {};
+  const auto request = decode<wire::SetJobRequest>(bytes);
+  return request ? model::check_size(model::from_wire(request->job())) : Result<void>();
+}
+
+constexpr MethodRule set_job_rule() {
+  MethodRule rule =
+      like_route(auth::on_some_jobs(Capability::Write), Verb::Create, "/v1/jobs",
+                 &target_in<wire::SetJobRequest, &wire::SetJobRequest::job, &wire::Job::name>);
+  rule.check_size = &check_job_size;
+  return rule;
+}
+
 constexpr std::array kDkronMethods{
     MethodRow{"GetJob", &Handlers::get_job,
               like_job_route<wire::GetJobRequest>(Capability::Read, Verb::Read, "/v1/jobs/{}")},
@@ -71,10 +96,7 @@ constexpr std::array kDkronMethods{
               &Handlers::leave,
               {Callers::ClientsAndOwnAgent, nullptr, auth::kByPath, Verb::Create, "/v1/leave",
                AuditKind::Write}},
-    MethodRow{
-        "SetJob", &Handlers::set_job,
-        like_route(auth::on_some_jobs(Capability::Write), Verb::Create, "/v1/jobs",
-                   &target_in<wire::SetJobRequest, &wire::SetJobRequest::job, &wire::Job::name>)},
+    MethodRow{"SetJob", &Handlers::set_job, set_job_rule()},
     MethodRow{
         "DeleteJob", &Handlers::delete_job,
         like_job_route<wire::DeleteJobRequest>(Capability::Write, Verb::Delete, "/v1/jobs/{}")},

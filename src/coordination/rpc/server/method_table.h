@@ -33,6 +33,8 @@ struct MethodRule {
   std::string_view path{};                             // "{}" stands for the target.
   auth::AuditKind audit_kind = auth::AuditKind::Read;  // Reads are recorded only if denied.
   bool is_called_by_dkron4_agents = false;
+  // Finds, on gRPC's thread, a client's request that is too large for the main loop to decode.
+  Result<void> (*check_size)(const grpc::ByteBuffer& request) = nullptr;
 };
 
 struct MethodRow {

@@ -6,7 +6,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
 #include "domain/model/jobs/job_json.h"
-#include "domain/model/rows.h"
+#include "domain/model/jobs/job_size.h"
 #include "extensions/executor/file_settings.h"
 #include "lib/base/try.h"
 #include "roles/api/warnings.h"
@@ -63,8 +63,7 @@ void try_set_calendar(const Services& services, const ExchangePtr& exchange) {
 
 Result<model::JobReview> try_definition(const Services& services, model::Job job) {
   DK_TRY(services.jobs.validate(job));
-  if (model::to_definition(job).ByteSizeLong() > model::kJobLimitBytes)
-    return invalid("the job is larger than 256 KiB");
+  DK_TRY(model::check_size(job));
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
   return services.jobs.review(job);
