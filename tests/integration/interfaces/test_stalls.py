@@ -1,8 +1,8 @@
 """No request within the stated limits holds the main loop for 50 ms of CPU time.
 
 Every job field, executor setting, parameter and body is filled to its limit with repetitive text. Each gets one of
-the patterns, drawn by the seed; with STALL_PATTERNS=all it gets every one. The routes, fields and settings come from the
-server's own descriptions, so that new ones are covered.
+the patterns, drawn by the seed; with STALL_PATTERNS=all it gets every one. The routes, fields and settings come from
+the server's own descriptions, so that new ones are covered.
 """
 
 import itertools
@@ -41,7 +41,8 @@ def names(size, overhead):
 
 
 def job(**fields):
-    return {"name": "job", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}, **fields}
+    return {"name": "job", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"},
+            **fields}
 
 
 def field(number, value):
@@ -154,7 +155,8 @@ class Stalls(unittest.TestCase):
         usable = {"shell": {"command": "true"}, "http": {"method": "GET", "url": url}}
         for executor in self.s.get("/v1/executors"):
             name, settings = executor["name"], [setting["name"] for setting in executor["settings"]]
-            required = usable.get(name) or {one["name"]: "a" for one in executor["settings"] if one["use"] == "required"}
+            required = usable.get(name) or {
+                one["name"]: "a" for one in executor["settings"] if one["use"] == "required"}
             for setting in settings:
                 for pattern in self.patterns():
                     # A regular expression of the full size takes a worker a minute.

@@ -97,8 +97,8 @@ def after_restart(changes, firing, earlier=None):
     before = {**HEALTHY, **(earlier or {})}
     fresh = {key: 0 if "_total" in key[1] else RESTART * 60 if key[1] == START else value
              for key, value in HEALTHY.items()}
-    series = {key: (f"{before[key]:.0f}+0x{RESTART - 3} stale _ " if key in before else f"_x{RESTART} ") + samples(values)
-              for key, values in {**fresh, **changes}.items()}
+    series = {key: (f"{before[key]:.0f}+0x{RESTART - 3} stale _ " if key in before else f"_x{RESTART} ")
+              + samples(values) for key, values in {**fresh, **changes}.items()}
     return series, {RESTART + minute: alerts for minute, alerts in firing.items()}
 
 
