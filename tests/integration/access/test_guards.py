@@ -181,6 +181,19 @@ class AuditDetails(AccessTest):
         record = admin.ok("GET", "/v1/audit?limit=1")[0]
         self.assertEqual((record["target"], record["result"], record["detail"]), ("gone", "failed", "forced"))
 
+    def test_a_refused_grpc_save_is_not_described_as_saved(self):
+        secured = Secured(self.cluster(servers=1))
+        server = secured.start()
+
+        def recorded(name, schedule):
+            message = field(1, name) + field(3, schedule) + field(17, "shell")
+            secured.admin.grpc(server, "/types.v1.Dkron/SetJob", field(1, message))
+            records = eventually(lambda: secured.admin.ok(server, "GET", f"/v1/audit?target={name}"), "it is audited")
+            return records[0]["result"], records[0].get("detail")
+
+        self.assertEqual(recorded("good", "@manually"), ("ok", "saved as enabled"))
+        self.assertEqual(recorded("bad", "never"), ("failed", None))
+
 
 if __name__ == "__main__":
     cases.main()

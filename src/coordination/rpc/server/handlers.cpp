@@ -224,7 +224,6 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   state::SaveJob save{model::from_wire(request->job()), write_options_of(call),
                       call->info().is_server && call->metadata(kRestoreKey) == "true"};
   state::stamp_with_caller(call->grant(), &save.job);
-  note_in_audit(call, save.job.disabled ? "saved as disabled" : "saved as enabled");
   ServerService::StoreCheck check;
   if (!call->grant().principal().is_admin)
     check = [grant = call->grant(), job = save.job](auto& rows) {
@@ -234,6 +233,7 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
     server.control(call->info().is_forwarded)
         .submit(save, [call](const Result<model::Job>& stored) {
           if (stored) {
+            note_in_audit(call, stored->disabled ? "saved as disabled" : "saved as enabled");
             reply_job<types::v1::SetJobResponse>(call, *stored);
           } else {
             // Others see the reason only, as the reference's gRPC side gives it.
