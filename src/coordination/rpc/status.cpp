@@ -1,7 +1,8 @@
 #include "coordination/rpc/status.h"
 
-#include <algorithm>
 #include <grpcpp/support/status.h>
+
+#include <algorithm>
 
 #include "coordination/rpc/calls.h"
 #include "domain/model/unicode.h"

@@ -155,7 +155,8 @@ Result<void> Handover::check_taken_here(const model::Job& job) {
   const bool is_elsewhere = was_taken_elsewhere(job);
   if (here || !is_elsewhere) {
     if (!here && (stage == Stage::Leaving || (job.ephemeral && !taker_of(job).empty()))) return {};
-    DK_ASSIGN(const bool is_accounted_for, here ? shows_cutover(job, *here) : holds_moved_job());
+    DK_ASSIGN(const bool is_accounted_for,
+              here ? shows_cutover(job, *here) : was_deleted_here(job));
     if (is_accounted_for) return {};
   }
   const std::string where = is_elsewhere ? " to cluster " + taker_of(job) + ", and this one, " +
@@ -165,21 +166,30 @@ Result<void> Handover::check_taken_here(const model::Job& job) {
   return fail(ErrorCode::Conflict,
               "job " + job.name + " was cut over" + where +
                   ", so it may run nowhere. Check --api-addr. If the cluster that took it is lost, "
-                  "use --rollback --source-only");
+                  "use --rollback --source-only" +
+                  (here ? "" : ". If you deleted the job, delete it on the source too"));
 }
 
-// A target without any of the moved jobs has more likely lost them than deleted them.
-Result<bool> Handover::holds_moved_job() {
-  for (const Tree& tree : trees_) {
-    for (const model::Job& job : tree) {
-      if (holds_moved_job_ || mark_of(job).stage == Stage::None) continue;
+// Unless the target knows of this cutover or a later one, it may have been restored from before it.
+Result<bool> Handover::was_deleted_here(const model::Job& job) {
+  if (!latest_cutover_) {
+    DK_ASSIGN(latest_cutover_, find_latest_cutover());
+  }
+  return !latest_cutover_->is_zero() && *latest_cutover_ >= mark_of(job).at;
+}
+
+// The latest switch time of the moved jobs that the target has.
+Result<Instant> Handover::find_latest_cutover() {
+  Instant latest;
+  for (auto tree = trees_.rbegin(); tree != trees_.rend(); ++tree) {
+    for (const model::Job& job : *tree) {
+      if (mark_of(job).stage == Stage::None || mark_of(job).at <= latest) continue;
       DK_ASSIGN(const auto here, session_.target.find_job(job.name));
       DK_ASSIGN(const bool is_held, here ? shows_cutover(job, *here) : Result<bool>(false));
-      if (is_held) holds_moved_job_ = true;
+      if (is_held) latest = mark_of(job).at;
     }
   }
-  holds_moved_job_ = holds_moved_job_.value_or(false);
-  return *holds_moved_job_;
+  return latest;
 }
 
 Result<Handover::Waited> Handover::wait_for_idle(const Tree& tree) const {

@@ -80,12 +80,13 @@ class Handover {
   void finish_all(std::vector<Pending> pending, Summary* summary);
   // Whether the target's copy of a marked job runs, or was stopped there after the cutover.
   Result<bool> shows_cutover(const model::Job& job, const model::Job& here);
-  Result<bool> holds_moved_job();
+  Result<bool> was_deleted_here(const model::Job& job);
+  Result<Instant> find_latest_cutover();
 
   const Session& session_;
   Cluster& from_;
   std::span<const Tree> trees_;
-  std::optional<bool> holds_moved_job_;
+  std::optional<Instant> latest_cutover_;
 };
 
 // Whether a run in one cluster must keep the other from starting the job.

@@ -237,6 +237,20 @@ TEST(LostTarget, neither_command_succeeds_until_the_source_has_its_jobs_back) {
   }
 }
 
+TEST(LostTarget, a_restore_from_between_two_cutovers_has_not_deleted_the_later_job) {
+  World world;
+  world.add("early", kEverySecond);
+  world.run(cut_over);
+  world.add("late", kEverySecond);
+  world.run(cut_over);
+  world.target.jobs.at("late").disabled = true;
+  world.pass(seconds(1));
+  world.target.jobs.erase("late");
+  for (const auto command : {cut_over, roll_back}) EXPECT_EQ(world.run(command)->unfinished, 1U);
+  EXPECT_EQ(world.run(reclaim)->moved, 1U);
+  EXPECT_FALSE(world.source.jobs.at("late").disabled);
+}
+
 TEST(LostTarget, another_cluster_counts_only_if_it_runs_the_job) {
   World world;
   add_family(world);

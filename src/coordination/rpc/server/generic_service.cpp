@@ -1,5 +1,4 @@
 #include "coordination/rpc/server/generic_service.h"
-#include "coordination/rpc/status.h"
 
 #include <grpcpp/alarm.h>
 #include <grpcpp/generic/async_generic_service.h>
@@ -9,6 +8,8 @@
 #include <algorithm>
 #include <atomic>
 #include <string>
+
+#include "coordination/rpc/status.h"
 
 namespace dkron::rpc {
 namespace {

@@ -28,8 +28,8 @@ constexpr Option kSourceOnly{"source-only", Type::Bool, "",
                              "Roll back without the new cluster, if that is lost"};
 constexpr Option kImportTimeout{"timeout", Type::String, "10m",
                                 "How long --cutover and --rollback wait for a running job"};
-constexpr std::array kImportOptions{kApiAddr, kDisabled, kImportCheck,
-                                    kCutover, kRollback, kSourceOnly, kImportTimeout};
+constexpr std::array kImportOptions{kApiAddr,  kDisabled,   kImportCheck,  kCutover,
+                                    kRollback, kSourceOnly, kImportTimeout};
 constexpr Duration kImportTimeoutLimit = hours(24);
 constexpr Duration kClockSkewLimit = seconds(30);
 constexpr const char* kKeyAdvice =
@@ -197,14 +197,13 @@ Result<int> move_jobs(const Flags& flags, Duration timeout, migrate::Forest fore
             is_rollback ? report_stranded(forest) : prepare_cutover(&forest, target));
   const migrate::Sleep sleep = [](Duration length) { std::this_thread::sleep_for(length); };
   DK_TRY(has_target ? check_clocks(source, target, sleep) : source.measure_clock(sleep));
+  const std::string target_id = has_target ? target.cluster_id() : "";
+  if (has_target && target_id.empty())
+    print_line("warning: cannot read /v1/leader, so it is not checked which cluster has each job");
   defer_import_signals();
-  const migrate::Session session{source,
-                                 target,
-                                 sleep,
-                                 [] { return is_import_interrupted != 0; },
-                                 print_about_job,
-                                 timeout,
-                                 has_target ? target.cluster_id() : ""};
+  const migrate::Session session{
+      source,          target,  sleep,    [] { return is_import_interrupted != 0; },
+      print_about_job, timeout, target_id};
   const auto move = !is_rollback ? migrate::cut_over
                     : has_target ? migrate::roll_back
                                  : migrate::reclaim;
@@ -247,8 +246,7 @@ Result<int> import_jobs(const Flags& flags) {
   migrate::RestCluster target = cluster_behind("this cluster", client_of(flags));
   if (is_set(kImportCheck)) return check_jobs(migrate::arrange_trees(*list), target);
   if (!moves) return copy_jobs(flags, *source, *list, target);
-  return move_jobs(flags, *timeout, migrate::arrange_trees(*list), *source->cluster,
-                   target);
+  return move_jobs(flags, *timeout, migrate::arrange_trees(*list), *source->cluster, target);
 }
 
 }  // namespace
