@@ -10,6 +10,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/check.h"
 #include "tools/jobfile/tree.h"
@@ -74,6 +75,9 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
                 "no time zone is named, so the schedules use that of the cluster's leader, not "
                 "that of the original machine; to set one, use --timezone");
   }
+  if (times && !times->years.empty() &&
+      *times->years.rbegin() < leading_number<int>(format_rfc3339(now_)))
+    add_warning(source, "the years of the schedule are over, so the job never runs");
   for (const std::string& warning : find_job_warnings(job, executors_, now_))
     add_warning(source, warning);
   jobs_.push_back(std::move(entry));

@@ -364,6 +364,19 @@ TEST(OnCalendar, refuses_what_it_cannot_express) {
     EXPECT_FALSE(parse_on_calendar(bad)) << bad;
 }
 
+TEST_F(Convert, a_timer_whose_years_are_over_gets_a_warning) {
+  convert_systemd({{"-",
+                    "# /a.timer\n[Timer]\nOnCalendar=2020-01-01\n# /a.service\n[Service]\n"
+                    "ExecStart=/bin/true\n"}},
+                  &conversion);
+  EXPECT_THAT(warnings(), testing::Contains(testing::HasSubstr("never runs")));
+}
+
+TEST_F(Convert, a_cron_job_with_a_misspelled_kind_is_an_error) {
+  convert_cron_jobs({"k.yaml", "kind: Cronjob\nspec: {jobTemplate: {spec: {}}}\n"}, &conversion);
+  EXPECT_THAT(conversion.errors(), testing::ElementsAre(testing::HasSubstr("mean CronJob")));
+}
+
 TEST_F(Convert, a_list_of_cron_jobs_with_their_policies) {
   convert_cron_jobs({"k.yaml", R"(kind: CronJobList
 items:

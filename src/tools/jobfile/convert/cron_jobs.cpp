@@ -257,6 +257,8 @@ void convert_manifest(const std::string& file, const codec::Node& node, std::str
     for (const codec::Node& item : items->children) convert_manifest(file, item, kind, conversion);
   } else if (kind == "CronJob") {
     CronJobReader(file, conversion).convert(node);
+  } else if (find_field(find_field(&node, "spec"), "jobTemplate") != nullptr && !kind.empty()) {
+    conversion->add_error(source, "the kind is " + go::quote(kind) + "; did you mean CronJob?");
   } else if (kind.empty()) {
     conversion->add_error(source, "expected a manifest with the field kind");
   } else {
