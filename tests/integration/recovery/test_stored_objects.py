@@ -133,7 +133,8 @@ class StoredObjects(ClusterTest):
         survivor.wait_finished("tick")
         for node in (blocked, lost):
             node.kill()
-        blocked.arguments.append("--advertise-rpc-port=6999")
+        # It also leaves its old port, which the survivor dials until it learns of the new one.
+        blocked.arguments += ["--rpc-port=6998", "--advertise-rpc-port=6999"]
         blocked.start()
         eventually(lambda: survivor.members()[blocked.name]["Tags"]["rpc_addr"].endswith(":6999"), "it is back")
         wait_no_leader([survivor])
