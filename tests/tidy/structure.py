@@ -9,7 +9,7 @@ GROUPS = {
     "tools": "cli jobfile simulate migrate dkron4",
     "agent": "agent",
     "roles": "server api leader node",
-    "coordination": "cluster recover rpc gossip",
+    "coordination": "trust cluster recover rpc gossip",
     "core": "archive runner scheduler state",
     "extensions": "executor processor notify plugin discovery oidc",
     "storage": "raft store",

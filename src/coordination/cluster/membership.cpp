@@ -239,6 +239,8 @@ void Membership::manage_keys(gossip::KeyAction action, const std::string& key,
     done(fail(ErrorCode::Conflict, "gossip is not encrypted: start the nodes with --encrypt"));
     return;
   }
+  if (service_->keyring()->is_managed())
+    return done(fail(ErrorCode::Conflict, gossip::kManagedKeysText));
   const Result<> asked =
       serf().manage_keys(action, key, [done](const gossip::KeyReport& report) { done(report); });
   if (!asked) done(fail(asked.error()));

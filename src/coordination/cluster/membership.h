@@ -75,6 +75,7 @@ class Membership {
   // Asks all members; refused when nothing is encrypted.
   void manage_keys(gossip::KeyAction action, const std::string& key,
                    const std::function<void(Result<gossip::KeyReport>)>& done);
+  gossip::Service& gossip_service() { return *service_; }
   gossip::Serf& serf() { return service_->serf(); }
 
   // Whether as many are alive as this node knew in its earlier life.

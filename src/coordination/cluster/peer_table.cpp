@@ -62,6 +62,7 @@ gossip::Tags::const_iterator find_tag(const gossip::Tags& tags, const std::strin
 }
 
 bool matches(const Peer& peer, const Wish& wish) {
+  if (peer.is_unregistered) return false;
   return std::all_of(wish.tags.begin(), wish.tags.end(), [&peer](const auto& tag) {
     const auto own = find_tag(peer.tags, tag.first);
     return own != peer.tags.end() && own->second == tag.second;
@@ -74,6 +75,7 @@ bool is_listed(const std::string& list, std::string_view name) {
 
 std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
                          const ExecutorNeed& executor) {
+  if (peer.is_unregistered) return "is not registered";
   for (const auto& [name, wanted] : wish.tags) {
     const auto own = find_tag(peer.tags, name);
     if (own == peer.tags.end()) return "has no tag " + go::quote(name);
@@ -183,6 +185,12 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
 void PeerTable::apply(const gossip::Member& member) {
   on_change();
   gossip::Tags tags = reveal_server(member.tags());
+  const Admission admission = admit_ ? admit_(member.name, &tags) : Admission::Admitted;
+  if (admission == Admission::Removed) {
+    erase(member.name);
+    outsiders_[member.name] = "was removed";
+    return;
+  }
   // A name that is no text could not be stored with a run.
   if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
       !model::is_valid_utf8(member.name)) {
@@ -198,6 +206,7 @@ void PeerTable::apply(const gossip::Member& member) {
   }
   outsiders_.erase(member.name);
   Peer peer = to_peer(member, std::move(tags));
+  peer.is_unregistered = admission == Admission::Unregistered;
   const Peer* before = find(member.name);
   peer.first_seen = before != nullptr ? before->first_seen : clock_.steady();
   if (before != nullptr && before->told_address == peer.told_address)

@@ -48,6 +48,8 @@ inline constexpr std::string_view kExecutorsTag = "dkron:executors";
 inline constexpr std::string_view kPluginsTag = "dkron:plugins";
 // Present if the node requires authentication.
 inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
+// With managed credentials, the digest of the key set that the node uses.
+inline constexpr std::string_view kKeysTag = "dkron:keys";
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
@@ -71,6 +73,7 @@ struct Peer {
   bool leaves_for_good = false;
   bool is_draining = false;
   bool is_stalled = false;
+  bool is_unregistered = false;  // It gets no runs.
   int expect = 0;          // Its bootstrap-expect.
   std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
   std::string recovery_epoch;
@@ -90,6 +93,9 @@ struct Peer {
 // How soon a node would begin another run; the best first.
 enum class Fitness { Ready, Behind, Stuck };
 
+// What the node registry says about a member.
+enum class Admission { Admitted, Unregistered, Removed };
+
 class PeerTable {
  public:
   PeerTable(const Clock& clock, std::string region) : clock_(clock), region_(std::move(region)) {}
@@ -98,6 +104,9 @@ class PeerTable {
 
   void apply(const gossip::MemberEvent& event);
   void apply(const gossip::Member& member);
+  // apply() asks it about each member, and lets it replace the tags that the member claims.
+  using Admit = std::function<Admission(const std::string& name, gossip::Tags* tags)>;
+  void set_admit(Admit admit) { admit_ = std::move(admit); }
   // The node itself says where it answers. Holds until gossip has news: that may speak of the
   // address before a crash for as long as it takes to give that one up.
   void heard_from(const std::string& name, const std::string& rpc_address);
@@ -170,6 +179,7 @@ class PeerTable {
 
   const Clock& clock_;
   const std::string region_;
+  Admit admit_;
   std::map<std::string, Peer> peers_;
   std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
   mutable std::mutex hosts_mutex_;

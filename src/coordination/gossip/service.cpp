@@ -119,6 +119,13 @@ Result<> Service::open(Options options, Serf::Handlers handlers) {
   return {};
 }
 
+Result<> Service::set_managed_keys(std::vector<std::string> keys) {
+  return Keyring::make(std::move(keys)).map([this](Keyring keyring) {
+    keyring.set_managed();
+    keyring_.value() = std::move(keyring);
+  });
+}
+
 Serf& Service::serf() {
   timers_.move_to(clock_.steady());
   return *serf_;

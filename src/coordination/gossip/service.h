@@ -39,6 +39,8 @@ class Service {
 
   Serf& serf();  // With its time moved to now.
   Endpoint local() const { return transport_->local(); }
+  // Replaces the keys of an encrypted pool. They are not saved.
+  Result<> set_managed_keys(std::vector<std::string> keys);
   const Keyring* keyring() const { return keyring_ ? &*keyring_ : nullptr; }
 
  private:

@@ -222,6 +222,12 @@ struct SecretChanged {
   std::string row;  // A store::Secret, so the value is encrypted. Empty: deleted.
 };
 
+// A row of the node registry was saved or deleted; see nodes/registry.h.
+struct RegistryChanged {
+  std::string key;
+  std::string row;  // Empty: deleted.
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
@@ -230,7 +236,7 @@ using Change =
                  RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
-                 SecretChanged, StateReplaced>;
+                 SecretChanged, RegistryChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -67,6 +67,10 @@ enum class Kind : std::uint16_t {
   ReopenRuns = 50,
   RaiseFence = 51,
   AdoptRevocations = 52,
+  CreateJoinToken = 53,
+  DeleteJoinToken = 54,
+  RegisterNode = 55,
+  RemoveNode = 56,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

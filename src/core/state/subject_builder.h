@@ -19,6 +19,7 @@ Subject backup_subject();
 Subject calendars_subject();
 Subject cluster_subject();
 Subject jobs_subject();
+Subject nodes_subject();
 Subject runs_subject();
 Subject secrets_subject();
 

@@ -77,6 +77,7 @@ raft::Command RandomCommands::next() {
     return command;
   }
   if (version_ >= 9 && one_in(10)) return report_command();
+  if (version_ >= 9 && one_in(30)) return node_command();
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -296,6 +297,25 @@ raft::Command RandomCommands::access_command() {
       return from_text(Kind::SetToken,
                        "token <accessor: {} secret_hash: {} created_at {} expires_at {}>", id,
                        name("hash", 6), time(), time(300 - 86'400));
+  }
+}
+
+raft::Command RandomCommands::node_command() {
+  const std::string hash = name("hash", 2);
+  const std::string node = name("n", 3);
+  const std::string key = name("key", 20);
+  switch (below(6)) {
+    case 0:
+      return from_text(Kind::CreateJoinToken,
+                       "secret_hash: {} uses: 1 created_at: {} expires_at: {}", hash, now_s_,
+                       now_s_ + 500);
+    case 1: return from_text(Kind::DeleteJoinToken, "id: {}", hash);
+    case 2: return from_text(Kind::RemoveNode, "name: {} keys: {}", node, key);
+    default:
+      return from_text(
+          Kind::RegisterNode,
+          "node <identity <name: {}> keys: {} joined_at: {}> secret_hash: {} proof: {}", node, key,
+          now_s_, hash, below(3));
   }
 }
 

@@ -33,6 +33,7 @@ class RandomCommands {
   raft::Command calendar_command();
   raft::Command cluster_command();
   raft::Command access_command();
+  raft::Command node_command();
   raft::Command secret_command();
   raft::Command restore_command();
   raft::Command save_job();

@@ -44,9 +44,14 @@ constexpr std::array kOptions = {
            "Number of servers to wait for before bootstrapping a new cluster.\n"
            "With 1, a server with an empty data directory bootstraps a single-server\n"
            "cluster, unless retry-join finds an existing one within 5 seconds."},
+    Option{"ca-key-file", Type::String, "",
+           "Key of the CA in trusted-ca-file, which a server imports into credentials-dir"},
     Option{"cert-file", Type::String, "",
            "Certificate (PEM) that this node presents to other nodes and API clients.\n"
            "Set it together with key-file and trusted-ca-file to enable TLS."},
+    Option{"cert-lifetime", Type::Duration, "0s",
+           "Lifetime of the certificates that this server issues. Nodes renew at half of it.\n"
+           "0 keeps the current one, which is at first 2160h (90 days)."},
     Option{"check-config", Type::Bool, "", "Validate and summarize the configuration, then exit"},
     Option{"client-cert-auth", Type::Bool, "",
            "Require clients to present a certificate signed by a CA in trusted-ca-file"},
@@ -57,6 +62,9 @@ constexpr std::array kOptions = {
     Option{"cors-allowed-origins", Type::Strings, "",
            "Origin of web pages that may call the API, such as https://app.example.com.\n"
            "Use \"self\" to allow only the web UI, or \"*\" to allow all. Can be repeated."},
+    Option{"credentials-dir", Type::String, "",
+           "Writable directory for the certificates and keys that the cluster manages.\n"
+           "With a join token, the default is credentials in data-dir."},
     Option{"cronitor-endpoint", Type::String, "", "Cronitor telemetry URL to report runs to"},
     Option{"data-dir", Type::String, "dkron.data", "Directory in which the node stores its data"},
     Option{"datacenter", Type::String, "dc1", "Datacenter of this node, published as the tag dc"},
@@ -93,9 +101,16 @@ constexpr std::array kOptions = {
     Option{"http-allowed-hosts", Type::Strings, "",
            "Host name by which clients may reach the API, against DNS rebinding.\n"
            "IP addresses and localhost are always allowed. Can be repeated."},
+    Option{"http-cert-file", Type::String, "",
+           "Certificate (PEM) for the API port, instead of the node's own"},
+    Option{"http-key-file", Type::String, "", "Private key (PEM) for http-cert-file"},
     Option{"join", Type::Strings, "",
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
+    Option{"join-token", Type::String, "",
+           "Token from dkron join-token create, for a node that has not joined yet"},
+    Option{"join-token-file", Type::String, "",
+           "File with the join token. The node waits until it exists."},
     Option{"jwt-audience", Type::String, "", "Audience that the JWTs of jwt-issuer must name"},
     Option{"jwt-ca-file", Type::String, "",
            "CA certificates (PEM) used to verify jwt-issuer. Defaults to the system's."},
@@ -168,6 +183,9 @@ constexpr std::array kOptions = {
            "Header for pre-webhook requests, as Name:value. Can be repeated."},
     Option{"pre-webhook-payload", Type::String, "",
            "Template for the body of pre-webhook requests"},
+    Option{"preshared-join-tokens-file", Type::String, "",
+           "File with join tokens that this server always accepts, one per line,\n"
+           "each followed by its tags as KEY=VALUE"},
     Option{"profile", Type::String, "lan", "Gossip timing profile: lan, wan or local"},
     Option{"raft-duration", Type::Int, "1",
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},

@@ -9,6 +9,7 @@
 #include "domain/config/file.h"
 #include "domain/config/merge.h"
 #include "domain/config/mistakes.h"
+#include "domain/config/read_credentials.h"
 #include "domain/config/read_executors.h"
 #include "domain/config/read_login.h"
 #include "domain/config/read_security.h"
@@ -161,6 +162,7 @@ Result<void> read_times(const Settings& settings, Config* config,
       {"retry-interval", &config->retry_interval},
       {"serf-reconnect-timeout", &config->serf_reconnect_timeout},
       {"discovery-timeout", &config->discovery_timeout},
+      {"cert-lifetime", &config->credentials.lifetime},
       {"drain-timeout", &config->drain_timeout},
       {"dead-server-timeout", &config->dead_server_limit},
       {"lost-run-timeout", &config->lost_run_limit},
@@ -196,33 +198,6 @@ Result<void> read_run_retries(const Sources& sources, const FileValues& file,
   if (!retries) return fail(retries.error());
   const auto given = find_setting(sources, file, *find_option(kName));
   if (given && *given && !(*given)->back().empty()) offers->retries = *retries;
-  return {};
-}
-
-Result<void> read_tls(const Settings& settings, Config* config) {
-  const auto text = [&](std::string_view name) { return settings.at(name).back(); };
-  const auto flag = [&](std::string_view name) { return read_bool(settings.at(name).back()); };
-  if (flag("auto-tls"))
-    return invalid(
-        "config: 'auto-tls' is not supported: set cert-file, key-file and trusted-ca-file instead");
-  Tls& tls = config->tls;
-  tls.certificate = text("cert-file");
-  tls.key = text("key-file");
-  tls.trusted = text("trusted-ca-file");
-  tls.revoked = text("client-crl-file");
-  tls.verify_clients = flag("client-cert-auth");
-  tls.for_http = !flag("disable-http-tls");
-  // A node is also a client of others, and never without checking whom it talks to.
-  const bool some = tls.is_on() || !tls.key.empty() || !tls.trusted.empty();
-  const bool all = tls.is_on() && !tls.key.empty() && !tls.trusted.empty();
-  if (some && !all)
-    return invalid("config: cert-file, key-file and trusted-ca-file must be set together");
-  if (tls.verify_clients && !all)
-    return invalid("config: client-cert-auth requires cert-file, key-file and trusted-ca-file");
-  const bool sees_certificates =
-      tls.verify_clients || (all && config->security.requires_authentication());
-  if (!tls.revoked.empty() && !sees_certificates)
-    return invalid("config: client-crl-file requires client-cert-auth");
   return {};
 }
 
@@ -401,7 +376,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   auto security = read_security(sources, file, *settings);
   if (!security) return fail(security.error());
   config.security = std::move(*security);
-  if (auto read = read_tls(*settings, &config); !read) return fail(read.error());
+  if (auto read = read_credentials(*settings, &config); !read) return fail(read.error());
   auto login = read_login(*settings, config.security.acl_enabled);
   if (!login) return fail(login.error());
   config.login = std::move(*login);

@@ -37,6 +37,26 @@ struct Tls {
   bool is_on() const { return !certificate.empty(); }
 };
 
+// See docs/internals/credentials.md.
+struct ManagedCredentials {
+  static constexpr const char* kCertificateFile = "node.pem";
+  static constexpr const char* kKeyFile = "node-key.pem";
+  static constexpr const char* kTrustedFile = "ca.pem";
+  static constexpr const char* kRevokedFile = "revoked";
+  static constexpr const char* kSecretsKeyFile = "secrets.key";
+
+  Path directory;  // Empty: credentials are not managed.
+  std::string join_token;
+  Path join_token_file;
+  Duration lifetime{0};  // 0: unchanged.
+  Path preshared_tokens_file;
+  // What an existing node adopts. Config::tls names the files in `directory` instead.
+  Tls manual;
+  Path ca_key_file;
+
+  bool is_on() const { return !directory.empty(); }
+};
+
 // What the leader saves by itself.
 struct Snapshots {
   Duration interval{0};  // 0: nothing.
@@ -112,6 +132,9 @@ struct Config {
   std::string profile;
   std::string encrypt;
   Tls tls;
+  Path http_certificate;  // Empty: the API uses `tls`.
+  Path http_key;
+  ManagedCredentials credentials;
   Security security;
   Login login;
   Path secrets_key_file;                                      // Empty: none.
@@ -145,6 +168,9 @@ struct Config {
   log::Format log_format = log::Format::Text;
   Duration drain_timeout{0};  // 0: without end.
   int leave_exit_status = 0;
+
+  bool has_https() const { return !http_certificate.empty() || (tls.is_on() && tls.for_http); }
+  bool encrypts_gossip() const { return !encrypt.empty() || credentials.is_on(); }
 };
 
 struct Sources {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "domain/config/read_credentials.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
@@ -64,7 +65,10 @@ Result<void> check_basic_credentials(const Security& security) {
 bool read_acl_enabled(const Sources& sources, const FileValues& file, const Settings& settings) {
   const auto flag = find_setting(sources, file,
                                  *std::ranges::find(agent_options(), "acl-enabled", &Option::name));
-  return read_bool(settings.at(flag && *flag ? "acl-enabled" : "acl.enabled").back());
+  if (flag && *flag) return read_bool(settings.at("acl-enabled").back());
+  // A node that joins with only a token must not be the open one in a secured cluster.
+  return read_bool(settings.at("acl.enabled").back()) ||
+         (has_managed_credentials(settings) && settings.at("username").back().empty());
 }
 
 }  // namespace

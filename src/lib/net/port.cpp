@@ -62,7 +62,7 @@ class SharedPort final : public Port {
     }
     const bool asks = options_.asks_for_certificates || options_.tls->has_role();
     pending.handshake =
-        start_tls(loop_, *options_.tls, std::move(fd), {true, "h2", {}, asks},
+        start_tls(loop_, *options_.tls, std::move(fd), {true, "h2", {}, asks, options_.enrollment},
                   [this, id](Result<UniqueFd> plain) { on_handshake(id, std::move(plain)); });
   }
 
@@ -108,6 +108,8 @@ class SharedPort final : public Port {
     UniqueFd connection = std::move(pending.connection);
     PeerIdentity peer = std::move(pending.peer);
     drop(id);
+    if (!peer.enrolling.empty())
+      return handlers_.enrollment(std::move(connection), std::move(peer));
     if ((byte == 'P' || byte == 'D') && handler != nullptr) {
       handler(std::move(connection), std::move(peer));
       return;

@@ -31,6 +31,7 @@ class Port {
     Duration first_byte_limit = kFirstByteLimit;  // Shorter in tests.
     // Verifies the certificates of clients that have one. Implied if this node's has a role.
     bool asks_for_certificates = false;
+    EnrollmentChain enrollment{};  // Null: no enrollments.
   };
   // Takes a connection whose first byte is not yet read; non-blocking, close-on-exec, TCP_NODELAY.
   // Null: nobody is there for such connections (an agent has no raft).
@@ -38,6 +39,7 @@ class Port {
   struct Handlers {
     Handler grpc;  // First byte 'P' (HTTP/2 preface).
     Handler raft;  // First byte 'D' (raft/hello.h).
+    Handler enrollment{};  // See tls/enrollment.h. These connections reach no other handler.
   };
   static Result<std::unique_ptr<Port>> listen(Loop& loop, Options options, Handlers handlers);
   virtual ~Port() = default;

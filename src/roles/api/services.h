@@ -31,6 +31,10 @@ namespace dkron::secrets {
 class Vault;
 }
 
+namespace dkron::trust {
+class Authority;
+}
+
 namespace dkron::api {
 
 struct Services {
@@ -54,6 +58,7 @@ struct Services {
   recover::Coordinator* recovery = nullptr;  // Null while a peers.json recovery is in progress.
   const secrets::Vault* vault = nullptr;     // Null then too. Main loop's thread.
   const plugin::Host* plugins = nullptr;     // Null then too.
+  trust::Authority* authority = nullptr;     // Also null without managed credentials.
 };
 
 }  // namespace dkron::api

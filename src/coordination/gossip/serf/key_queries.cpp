@@ -66,6 +66,7 @@ KeyResponse KeyKeeper::answer(KeyAction action, std::string_view request, std::s
     return failed(is_list ? "Keyring is empty (encryption not enabled)"
                           : "No keyring to modify (encryption not enabled)");
   }
+  if (keyring_->is_managed()) return failed(kManagedKeysText);
   const Result<KeyRequest> decoded = decode_key_request(request);
   if (!decoded) return failed(decoded.error().message);
   if (is_list) return list(limit_bytes);

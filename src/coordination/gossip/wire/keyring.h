@@ -25,6 +25,10 @@ class Keyring {
   Result<> use(std::string_view key);     // Moves it to the front. NotFound when it is not there.
   Result<> remove(std::string_view key);  // The primary cannot go; an absent key is no error.
 
+  // Managed keys are neither shown nor changed by queries, which any holder of an old key can send.
+  bool is_managed() const { return is_managed_; }
+  void set_managed() { is_managed_ = true; }
+
   // With version 1, additional data `associated`.
   std::string seal(std::string_view plain, std::string_view associated) const;
   // Tries each key. Corrupt when none fits, or the envelope is malformed.
@@ -34,7 +38,11 @@ class Keyring {
 
  private:
   std::vector<std::string> keys_;
+  bool is_managed_ = false;
 };
+
+inline constexpr const char* kManagedKeysText =
+    "the cluster manages its gossip keys: use `dkron rotate gossip-key` or `dkron rotate status`";
 
 // The keyring file of Serf: a JSON array of Base64 texts, primary first. TooLarge beyond
 // kMaxKeyringFileBytes.

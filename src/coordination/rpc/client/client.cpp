@@ -88,6 +88,7 @@ class GrpcClient final : public Client {
   RecoveryClient& recovery() override { return *recovery_; }
   void set_tls(Options::Tls tls) override { core_->channels().set_tls(std::move(tls)); }
   void renew_connections(const std::string& address) override { core_->channels().renew(address); }
+  void disconnect(const std::string& address) override { core_->disconnect(address); }
   std::uint64_t answered_index() const override { return core_->answered_index(); }
 
   void send(const std::string& address, state::Request request, state::OnResponse done) override {

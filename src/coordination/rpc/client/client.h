@@ -89,6 +89,8 @@ class Client : public RunClient {
   // Later calls to this address use a new connection. After an outage, the present one may be dead
   // or in backoff.
   virtual void renew_connections(const std::string& address) = 0;
+  // The same, and it cancels the calls and streams that are open to this address.
+  virtual void disconnect(const std::string& address) = 0;
   // Inside a callback: up to where the server that answered had applied the log; 0: it did not say.
   virtual std::uint64_t answered_index() const = 0;
 

@@ -53,6 +53,7 @@ class UnaryCall final : public Activity, public std::enable_shared_from_this<Una
                    });
   }
 
+  const Channels::Lease& lease() const override { return lease_; }
   void cancel() override { context_.TryCancel(); }
 
  private:
@@ -159,15 +160,25 @@ void ClientCore::end(Activity* activity, Task task) {
   idle_.notify_all();
 }
 
+std::vector<std::shared_ptr<Activity>> ClientCore::activities() {
+  std::vector<std::shared_ptr<Activity>> all;
+  const std::lock_guard lock(mutex_);
+  for (const auto& [key, weak] : activities_) {
+    if (auto activity = weak.lock()) all.push_back(std::move(activity));
+  }
+  return all;
+}
+
+void ClientCore::disconnect(const std::string& address) {
+  channels_.renew(address);
+  for (const auto& activity : activities()) {
+    if (activity->lease().target().ends_with("/" + address)) activity->cancel();
+  }
+}
+
 void ClientCore::close() {
   is_closed_ = true;
-  std::vector<std::shared_ptr<Activity>> all;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& [key, weak] : activities_) {
-      if (auto activity = weak.lock()) all.push_back(std::move(activity));
-    }
-  }
+  const auto all = activities();
   for (const auto& activity : all) activity->cancel();
   std::unique_lock lock(mutex_);
   idle_.wait(lock, [this] { return busy_ == 0; });

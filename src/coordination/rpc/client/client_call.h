@@ -43,6 +43,7 @@ class Activity {
  public:
   virtual ~Activity() = default;
   virtual void cancel() = 0;  // Thread-safe; it ends soon after.
+  virtual const Channels::Lease& lease() const = 0;
 };
 
 class ClientCore {
@@ -64,8 +65,11 @@ class ClientCore {
   void post(Task task) const { post_(std::move(task)); }
   // Cancels everything and waits until gRPC let go of it, which no peer can delay.
   void close();
+  void disconnect(const std::string& address);  // Main loop.
 
  private:
+  std::vector<std::shared_ptr<Activity>> activities();
+
   const Post post_;
   const std::string node_name_;
   const std::string authorization_;

@@ -63,6 +63,7 @@ class Attempt final : public Activity,
     StartCall();
   }
 
+  const Channels::Lease& lease() const override { return lease_; }
   void cancel() override {
     context_.TryCancel();
     read_on();

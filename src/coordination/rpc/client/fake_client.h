@@ -73,6 +73,7 @@ class FakeClient : public Client {
                 google::protobuf::Message*, OnDone) override {}
   void set_tls(Options::Tls) override {}
   void renew_connections(const std::string&) override {}
+  void disconnect(const std::string&) override {}
   void send(const std::string& to, state::Request request, state::OnResponse done) override {
     state::visit_request(std::move(request), std::move(done),
                          [&]<class R>(const R& one, const auto& respond) {

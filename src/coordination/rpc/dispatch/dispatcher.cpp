@@ -45,6 +45,7 @@ class LeaderPipe final
 
   bool uses(const Channels::Lease& lease) const { return lease_.channel() == lease.channel(); }
 
+  const Channels::Lease& lease() const override { return lease_; }
   void cancel() override {
     context_.TryCancel();
     close();

@@ -8,17 +8,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "lib/net/tls/certificate_pem.h"
 
 namespace dkron::net {
 namespace {
 
-// A certificate is valid at once on a machine whose clock is a little slow.
-constexpr long kBackdateSeconds = 3'600;
+constexpr long kBackdateSeconds = kCertificateBackdating.count();
 constexpr std::size_t kDnsNameLimitBytes = 253;
 
 using Extensions = std::vector<std::pair<int, std::string>>;
@@ -27,15 +29,6 @@ struct Signer {
   X509* certificate = nullptr;  // Null: the new certificate signs itself.
   EVP_PKEY* key = nullptr;
 };
-
-template <class Write>
-std::string write_pem(const Write& write) {
-  const pem::BioPtr bio(::BIO_new(::BIO_s_mem()), &::BIO_free);
-  if (write(bio.get()) != 1) return {};
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &data);
-  return {data, static_cast<std::size_t>(size)};
-}
 
 bool add_extensions(X509* certificate, X509* issuer, const Extensions& extensions) {
   X509V3_CTX context{};
@@ -49,23 +42,20 @@ bool add_extensions(X509* certificate, X509* issuer, const Extensions& extension
   });
 }
 
-Result<KeyPair> sign_new_key(const std::string& name, std::int64_t days, Extensions extensions,
-                             Signer signer) {
-  if (days < 1 || days > kCertificateDaysLimit)
-    return invalid("the number of days must be between 1 and 36500");
-  const pem::KeyPtr key(EVP_EC_gen("P-256"), &::EVP_PKEY_free);
+Result<std::string> sign_key(EVP_PKEY* key, const std::string& name, Instant now, Instant expiry,
+                             Extensions extensions, Signer signer) {
   const pem::CertificatePtr owner(::X509_new(), &::X509_free);
   X509* made = owner.get();
-  if (signer.certificate == nullptr) signer = {made, key.get()};
+  if (signer.certificate == nullptr) signer = {made, key};
   extensions.emplace_back(NID_subject_key_identifier, "hash");
   extensions.emplace_back(NID_authority_key_identifier, "keyid,issuer");
   const bool is_signed =
       key != nullptr && made != nullptr && ::X509_set_version(made, X509_VERSION_3) == 1 &&
       ::ASN1_INTEGER_set_uint64(::X509_get_serialNumber(made), system_random().next() | 1U) == 1 &&
-      ::X509_gmtime_adj(::X509_getm_notBefore(made), -kBackdateSeconds) != nullptr &&
-      ::X509_time_adj_ex(::X509_getm_notAfter(made), static_cast<int>(days), 0, nullptr) !=
+      ::ASN1_TIME_set(::X509_getm_notBefore(made), now.unix_seconds() - kBackdateSeconds) !=
           nullptr &&
-      ::X509_set_pubkey(made, key.get()) == 1 &&
+      ::ASN1_TIME_set(::X509_getm_notAfter(made), expiry.unix_seconds()) != nullptr &&
+      ::X509_set_pubkey(made, key) == 1 &&
       ::X509_NAME_add_entry_by_NID(::X509_get_subject_name(made), NID_commonName, V_ASN1_UTF8STRING,
                                    reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1,
                                    0) == 1 &&
@@ -73,14 +63,34 @@ Result<KeyPair> sign_new_key(const std::string& name, std::int64_t days, Extensi
       add_extensions(made, signer.certificate, extensions) &&
       ::X509_sign(made, signer.key, ::EVP_sha256()) > 0;
   if (!is_signed) return fail(ErrorCode::Internal, "OpenSSL could not create the certificate");
-  KeyPair pair{write_pem([made](BIO* bio) { return ::PEM_write_bio_X509(bio, made); }),
-               write_pem([&key](BIO* bio) {
-                 return ::PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr,
-                                                   nullptr);
-               })};
-  if (pair.certificate.empty() || pair.key.empty())
-    return fail(ErrorCode::Internal, "OpenSSL could not encode the certificate");
-  return pair;
+  return to_pem(made);
+}
+
+Result<KeyPair> sign_new_key(const std::string& name, std::int64_t days, Extensions extensions,
+                             Signer signer) {
+  if (days < 1 || days > kCertificateDaysLimit)
+    return invalid("the number of days must be between 1 and 36500");
+  DK_ASSIGN(std::string key, create_private_key());
+  const Instant now = system_clock().wall();
+  DK_ASSIGN(std::string certificate,
+            sign_key(pem::read_key(key).get(), name, now, now + hours(24 * days),
+                     std::move(extensions), signer));
+  return KeyPair{std::move(certificate), std::move(key)};
+}
+
+Extensions leaf_extensions(CertificateRole role, std::string names) {
+  return {
+      {NID_basic_constraints, "critical,CA:FALSE"},
+      {NID_key_usage, "critical,digitalSignature"},
+      {NID_ext_key_usage, role == CertificateRole::Cli ? "clientAuth" : "serverAuth,clientAuth"},
+      {NID_subject_alt_name, std::move(names)}};
+}
+
+Result<void> check_holder_name(const std::string& name) {
+  if (name.empty() || name.size() > kCertificateNameLimitBytes ||
+      escape_control_characters(name) != name)
+    return invalid("the name must be 1 to 200 bytes of UTF-8 without control characters");
+  return {};
 }
 
 bool is_ip_address(const std::string& text) {
@@ -136,12 +146,6 @@ Result<void> check_signer(const Signer& signer, std::int64_t days) {
                  " days, before the certificate would; request fewer days, or create a new CA");
 }
 
-pem::KeyPtr read_authority_key(const std::string& text) {
-  const auto no_passphrase = [](char*, int, int, void*) { return -1; };
-  return {::PEM_read_bio_PrivateKey(pem::open_text(text).get(), nullptr, no_passphrase, nullptr),
-          &::EVP_PKEY_free};
-}
-
 // Takes the entries of the previous list, if that is the signer's only.
 Result<void> copy_revocations(const std::string& previous, const Signer& signer, X509_CRL* list) {
   if (previous.empty()) return {};
@@ -180,28 +184,59 @@ Result<KeyPair> create_authority(std::int64_t days) {
 
 Result<KeyPair> issue_certificate(const KeyPair& authority, const CertificateRequest& request) {
   const std::string& name = request.holder.name;
-  if (name.empty() || name.size() > kCertificateNameLimitBytes ||
-      escape_control_characters(name) != name)
-    return invalid("the name must be 1 to 200 bytes of UTF-8 without control characters");
+  DK_TRY(check_holder_name(name));
   auto names = alternative_names(request);
   if (!names) return fail(names.error());
   const pem::CertificatePtr certificate = pem::read_certificate(authority.certificate);
-  const pem::KeyPtr key = read_authority_key(authority.key);
+  const pem::KeyPtr key = pem::read_key(authority.key);
   const Signer signer{certificate.get(), key.get()};
   if (auto usable = check_signer(signer, request.days); !usable) return fail(usable.error());
-  const bool is_node = request.holder.role != CertificateRole::Cli;
-  return sign_new_key(name, request.days,
-                      {{NID_basic_constraints, "critical,CA:FALSE"},
-                       {NID_key_usage, "critical,digitalSignature"},
-                       {NID_ext_key_usage, is_node ? "serverAuth,clientAuth" : "clientAuth"},
-                       {NID_subject_alt_name, std::move(*names)}},
+  return sign_new_key(name, request.days, leaf_extensions(request.holder.role, std::move(*names)),
                       signer);
+}
+
+Result<std::string> create_private_key() {
+  const pem::KeyPtr key(EVP_EC_gen("P-256"), &::EVP_PKEY_free);
+  if (key == nullptr) return fail(ErrorCode::Internal, "OpenSSL could not create a key");
+  return pem::write([&key](BIO* bio) {
+    return ::PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  });
+}
+
+Result<std::string> self_sign(const std::string& key) {
+  const Instant now = system_clock().wall();
+  return sign_key(pem::read_key(key).get(), "new node", now, now + hours(24), {}, {});
+}
+
+bool is_certificate_host(const std::string& host) {
+  return is_ip_address(host) || check_dns_name(host);
+}
+
+Result<std::string> certify(const KeyPair& authority, const std::string& key_holder,
+                            const CertificateInfo& content) {
+  DK_TRY(check_holder_name(content.holder.name));
+  const pem::CertificatePtr issuer = pem::read_certificate(authority.certificate);
+  const pem::KeyPtr key = pem::read_key(authority.key);
+  const Signer signer{issuer.get(), key.get()};
+  DK_TRY(check_signer(signer, 0));
+  const pem::CertificatePtr holder = pem::read_certificate(key_holder);
+  if (holder == nullptr) return invalid("the node's certificate is damaged");
+  std::string names = "DNS:";
+  names.append(to_string(content.holder.role)).append(kRoleDomain);
+  names.append(",URI:").append(kAttributesPrefix) += encode_base64(content.attributes.value_or(""));
+  for (const std::string& host : content.hosts) {
+    if (!is_certificate_host(host)) return invalid(go::quote(host) + " is not a host name");
+    names.append(is_ip_address(host) ? ",IP:" : ",DNS:").append(host);
+  }
+  return sign_key(::X509_get0_pubkey(holder.get()), content.holder.name, content.issued_at,
+                  content.expires_at, leaf_extensions(content.holder.role, std::move(names)),
+                  signer);
 }
 
 Result<std::string> revoke_certificate(const KeyPair& authority, const std::string& previous_list,
                                        const std::string& certificate) {
   const pem::CertificatePtr issuer = pem::read_certificate(authority.certificate);
-  const pem::KeyPtr key = read_authority_key(authority.key);
+  const pem::KeyPtr key = pem::read_key(authority.key);
   const Signer signer{issuer.get(), key.get()};
   if (auto usable = check_signer(signer, 0); !usable) return fail(usable.error());
   const pem::CertificatePtr revoked = pem::read_certificate(certificate);
@@ -223,7 +258,7 @@ Result<std::string> revoke_certificate(const KeyPair& authority, const std::stri
       add_revocation(revoked.get(), now.get(), list) && ::X509_CRL_sort(list) == 1 &&
       ::X509_CRL_sign(list, signer.key, ::EVP_sha256()) > 0;
   std::string text =
-      is_signed ? write_pem([list](BIO* bio) { return ::PEM_write_bio_X509_CRL(bio, list); }) : "";
+      is_signed ? pem::write([list](BIO* bio) { return ::PEM_write_bio_X509_CRL(bio, list); }) : "";
   if (text.empty()) return fail(failure);
   return text;
 }

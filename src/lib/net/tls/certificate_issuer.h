@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "lib/net/tls/certificate_info.h"
 #include "lib/net/tls/certificate_role.h"
 
 namespace dkron::net {
@@ -32,6 +33,17 @@ struct CertificateRequest {
 };
 // Refuses a certificate that would outlive its authority.
 Result<KeyPair> issue_certificate(const KeyPair& authority, const CertificateRequest& request);
+
+Result<std::string> create_private_key();
+// A certificate that nobody trusts. It lets a TLS handshake prove the possession of the key.
+Result<std::string> self_sign(const std::string& key);
+
+bool is_certificate_host(const std::string& host);
+
+// A certificate with this content, except its fingerprints, for the key in the certificate
+// `key_holder`.
+Result<std::string> certify(const KeyPair& authority, const std::string& key_holder,
+                            const CertificateInfo& content);
 
 // A revocation list (PEM) with the certificate and the entries of `previous_list`, which may be
 // empty. It is valid for as long as the authority.

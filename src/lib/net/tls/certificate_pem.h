@@ -1,6 +1,7 @@
 // Owners of OpenSSL's objects, for the files of net/ that read or write certificates.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -20,6 +21,12 @@ using RevocationListPtr = std::unique_ptr<X509_crl_st, void (*)(X509_crl_st*)>;
 BioPtr open_text(const std::string& text);
 // The first one; null if there is none.
 CertificatePtr read_certificate(const std::string& text);
+// Null if there is none, or if it is encrypted.
+KeyPtr read_key(const std::string& text);
+
+// What `to_bio` writes; empty unless it returns 1.
+std::string write(const std::function<int(bio_st*)>& to_bio);
+
 // The next one; null if there is none.
 RevocationListPtr read_revocation_list(bio_st* text);
 

@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 
 #include "lib/base/text/go_text.h"
+#include "lib/net/tls/certificate_info.h"
 #include "lib/net/tls/certificate_pem.h"
 
 namespace dkron::net {
@@ -33,15 +34,6 @@ Result<void> check_certificate_host(X509* certificate, const std::string& host) 
   if (has_ip != kNotAnIpAddress) return reject_certificate("IP address mismatch");
   if (::X509_check_host(certificate, host.data(), host.size(), 0, nullptr) == 1) return {};
   return reject_certificate("hostname mismatch");
-}
-
-bool is_revoked(X509* certificate, const std::string& lists) {
-  const pem::BioPtr text = pem::open_text(lists);
-  while (const pem::RevocationListPtr list = pem::read_revocation_list(text.get())) {
-    X509_REVOKED* entry = nullptr;
-    if (::X509_CRL_get0_by_cert(list.get(), &entry, certificate) == 1) return true;
-  }
-  return false;
 }
 
 }  // namespace
@@ -81,7 +73,14 @@ Result<void> check_node(X509* certificate, const ExpectedNode& expected) {
     if (!expected.needs_role) return check_certificate_host(certificate, expected.host);
     return reject_certificate("it has no role; create one with `dkron tls cert create`");
   }
-  if (holder.role == CertificateRole::Server) return {};
+  if (holder.role == CertificateRole::Server) {
+    // Servers may share a manual certificate.
+    if (expected.name.empty() || holder.name == expected.name ||
+        !inspect_certificate(certificate).attributes)
+      return {};
+    return reject_certificate("it is for the server " + go::quote(holder.name) + ", not for " +
+                              go::quote(expected.name));
+  }
   if (holder.role == CertificateRole::Agent && !expected.is_server) {
     if (expected.name.empty() || holder.name == expected.name) return {};
     return reject_certificate("it is for the agent " + go::quote(holder.name) + ", not for " +

@@ -36,6 +36,8 @@ struct PeerIdentity {
   // socket's peer. Unlike a descriptor number, it is never reused. Empty without TLS.
   std::string socket_name{};
   std::weak_ptr<void> connection{};  // With TLS; expires after the connection has closed.
+  // On an enrollment connection, the client's certificate (PEM), which has not been verified.
+  std::string enrolling{};
 };
 inline constexpr std::string_view kSocketNamePrefix = "dkron-peer-";
 
@@ -46,7 +48,7 @@ struct ExpectedNode {
   bool is_server = false;
   bool needs_role = false;
   std::string name{};     // An agent's certificate must have it, unless it is empty.
-  std::string revoked{};  // Revocation lists (PEM), which are trusted as they are.
+  std::string revoked{};  // See is_revoked(). The lists are trusted as they are.
 };
 Result<void> check_node(x509_st* certificate, const ExpectedNode& expected);
 Result<void> check_node(const std::string& pem, const ExpectedNode& expected);

@@ -182,7 +182,7 @@ Result<Loaded> load(const TlsFiles& files) {
   ::SSL_CTX_set_session_id_context(server, kSessions.data(), kSessions.size());
   if (files.verify_clients)
     ::SSL_CTX_set_verify(server, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-  if (!files.revoked.empty()) {
+  if (!files.revoked.empty() && !files.is_managed) {
     if (auto done = revoke(server, files.revoked, *revoked); !done) return fail(done.error());
   }
   loaded.has_role = holder_of(loaded.texts.certificate).role != CertificateRole::None;
@@ -219,8 +219,13 @@ class FileTls final : public Tls {
     return loaded_.client;
   }
 
+  std::vector<std::weak_ptr<void>>* connections() const override {
+    return files_.is_managed ? &connections_ : nullptr;
+  }
+
  private:
   const TlsFiles files_;
+  mutable std::vector<std::weak_ptr<void>> connections_;
   mutable std::mutex mutex_;
   Loaded loaded_;
 };

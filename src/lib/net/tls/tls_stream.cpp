@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -16,6 +17,8 @@
 #include <cstddef>
 
 #include "lib/base/random.h"
+#include "lib/net/tls/certificate_info.h"
+#include "lib/net/tls/enrollment.h"
 
 namespace dkron::net {
 namespace {
@@ -47,20 +50,6 @@ int write_socket(BIO* bio, const char* data, int size) {
 
 long control_socket(BIO*, int command, long, void*) {
   return command == BIO_CTRL_FLUSH ? 1 : 0;
-}
-
-BIO* make_socket_bio(int fd) {
-  static BIO_METHOD* const kMethod = [] {
-    BIO_METHOD* method = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "dkron");
-    ::BIO_meth_set_read(method, &read_socket);
-    ::BIO_meth_set_write(method, &write_socket);
-    ::BIO_meth_set_ctrl(method, &control_socket);
-    return method;
-  }();
-  BIO* bio = ::BIO_new(kMethod);
-  ::BIO_set_data(bio, reinterpret_cast<void*>(static_cast<std::intptr_t>(fd)));
-  ::BIO_set_init(bio, 1);
-  return bio;
 }
 
 // HTTP, gRPC and Raft all begin with a capital letter, and no TLS record does.
@@ -101,6 +90,12 @@ class TlsStream final : public std::enable_shared_from_this<TlsStream> {
     asio::post(loop_.context(), [self = shared_from_this()] { self->go_on(); });
   }
   Result<void> identify(PeerIdentity* peer);
+  void close();
+  // Checks the peer against the revocations that `tls` has at the end of the handshake.
+  void check_revocations(std::shared_ptr<const Tls> tls) { managed_ = std::move(tls); }
+  X509* trusted_peer() {
+    return is_open_ && !is_enrollment_ ? ::SSL_get0_peer_certificate(session()) : nullptr;
+  }
   void abandon() {
     if (done_ == nullptr) return;
     done_ = nullptr;
@@ -137,13 +132,16 @@ class TlsStream final : public std::enable_shared_from_this<TlsStream> {
   void await_hangup();
   void fail_handshake();
   void give_up(const std::string& cause);
-  void close();
+  bool begin_enrollment();
   int inner_fd() { return inner_.descriptor.native_handle(); }
 
   Loop& loop_;
   std::shared_ptr<ssl_ctx_st> context_;
   std::unique_ptr<SSL, decltype(&::SSL_free)> session_;
   std::optional<ExpectedNode> expected_;  // Of a client.
+  std::shared_ptr<const Tls> managed_;
+  EnrollmentChain enrollment_;
+  bool is_enrollment_ = false;
   Side outer_;
   Side inner_;
   UniqueFd given_;  // The end for the others, until the handshake is done.
@@ -174,6 +172,11 @@ Result<void> TlsStream::open(UniqueFd connection, const TlsRole& role) {
     SSL_set_app_data(session(), const_cast<char*>(role.protocol));
     if (role.asks_for_certificate)
       ::SSL_set_verify(session(), ::SSL_get_verify_mode(session()) | SSL_VERIFY_PEER, nullptr);
+    enrollment_ = role.enrollment;
+    const auto on_hello = [](SSL*, void* self) {
+      return static_cast<TlsStream*>(self)->begin_enrollment() ? 1 : 0;
+    };
+    if (enrollment_) ::SSL_set_cert_cb(session(), on_hello, this);
     ::SSL_set_accept_state(session());
     return {};
   }
@@ -190,8 +193,30 @@ Result<void> TlsStream::open(UniqueFd connection, const TlsRole& role) {
   return {};
 }
 
+// If the client asks to enroll, any certificate will do. It gets no session ticket, with which it
+// could return as an ordinary client. False ends the handshake.
+bool TlsStream::begin_enrollment() {
+  const char* wanted = ::SSL_get_servername(session(), TLSEXT_NAMETYPE_host_name);
+  const std::string_view name = wanted == nullptr ? "" : wanted;
+  if (!name.ends_with(kEnrollmentDomain)) return true;
+  is_enrollment_ = true;
+  const auto chain = split_certificates(enrollment_(name.substr(0, name.find('.'))));
+  if (chain.size() != 2 || ::SSL_version(session()) < TLS1_3_VERSION) return false;
+  ::SSL_set_verify(session(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                   [](int, X509_STORE_CTX*) { return 1; });
+  return ::SSL_set_num_tickets(session(), 0) == 1 &&
+         ::SSL_use_certificate(session(), pem::read_certificate(chain[0]).get()) == 1 &&
+         SSL_clear_chain_certs(session()) == 1 &&
+         SSL_add1_chain_cert(session(), pem::read_certificate(chain[1]).get()) == 1;
+}
+
 Result<void> TlsStream::identify(PeerIdentity* peer) {
   X509* certificate = ::SSL_get0_peer_certificate(session());
+  if (is_enrollment_) {
+    if (certificate == nullptr) return invalid("tls: the client sent no certificate");
+    peer->enrolling = to_pem(certificate);
+    return {};
+  }
   if (certificate != nullptr && ::SSL_get_verify_result(session()) == X509_V_OK)
     peer->certificate = holder_of(certificate);
   peer->connection = weak_from_this();
@@ -256,6 +281,12 @@ void TlsStream::finish_handshake() {
     if (!checked) return give_up(checked.error().message);
   }
   is_open_ = true;
+  if (managed_ != nullptr && trusted_peer() != nullptr) {
+    if (is_revoked(trusted_peer(), managed_->texts().revoked))
+      return give_up("certificate rejected: it is revoked");
+    std::erase_if(*managed_->connections(), [](const auto& other) { return other.expired(); });
+    managed_->connections()->push_back(weak_from_this());
+  }
   const Done done = std::exchange(done_, nullptr);
   UniqueFd given = std::move(given_);
   // The other side may go on as soon as it has its end.
@@ -467,6 +498,36 @@ class Handshake final : public TlsHandshake {
 
 }  // namespace
 
+BIO* make_socket_bio(int fd) {
+  static BIO_METHOD* const kMethod = [] {
+    BIO_METHOD* method = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "dkron");
+    ::BIO_meth_set_read(method, &read_socket);
+    ::BIO_meth_set_write(method, &write_socket);
+    ::BIO_meth_set_ctrl(method, &control_socket);
+    return method;
+  }();
+  BIO* bio = ::BIO_new(kMethod);
+  ::BIO_set_data(bio, reinterpret_cast<void*>(static_cast<std::intptr_t>(fd)));
+  ::BIO_set_init(bio, 1);
+  return bio;
+}
+
+void close_untrusted_connections(const Tls& tls, const std::string& retired) {
+  std::vector<pem::CertificatePtr> authorities;
+  for (const std::string& one : split_certificates(retired))
+    authorities.push_back(pem::read_certificate(one));
+  const std::string revoked = tls.texts().revoked;
+  for (const std::weak_ptr<void>& connection : *tls.connections()) {
+    const auto stream = std::static_pointer_cast<TlsStream>(connection.lock());
+    X509* peer = stream == nullptr ? nullptr : stream->trusted_peer();
+    if (peer == nullptr) continue;
+    const auto has_issued = [peer](const pem::CertificatePtr& authority) {
+      return ::X509_check_issued(authority.get(), peer) == X509_V_OK;
+    };
+    if (is_revoked(peer, revoked) || std::ranges::any_of(authorities, has_issued)) stream->close();
+  }
+}
+
 std::unique_ptr<TlsHandshake> start_tls(Loop& loop, const Tls& tls, UniqueFd connection,
                                         TlsRole role, std::function<void(Result<UniqueFd>)> done) {
   auto stream = std::make_shared<TlsStream>(
@@ -476,6 +537,7 @@ std::unique_ptr<TlsHandshake> start_tls(Loop& loop, const Tls& tls, UniqueFd con
                [done = std::move(done), error = opened.error()] { done(fail(error)); });
     return std::make_unique<Handshake>(stream);
   }
+  if (tls.connections() != nullptr) stream->check_revocations(tls.shared_from_this());
   stream->start(std::move(done));
   return std::make_unique<Handshake>(stream);
 }

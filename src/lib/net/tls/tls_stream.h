@@ -12,6 +12,7 @@
 
 #include "lib/base/file.h"
 #include "lib/net/loop.h"
+#include "lib/net/tls/certificate_pem.h"
 #include "lib/net/tls/tls.h"
 
 namespace dkron::net {
@@ -30,6 +31,7 @@ struct TlsRole {
   const char* protocol = nullptr;
   ExpectedNode node{};                // Client: whom it wants to reach.
   bool asks_for_certificate = false;  // Server: verifies one, if the client has one.
+  EnrollmentChain enrollment{};       // Server; null: it accepts no enrollments.
 };
 
 class TlsHandshake {
@@ -43,5 +45,12 @@ class TlsHandshake {
 // side closed before its first byte.
 std::unique_ptr<TlsHandshake> start_tls(Loop& loop, const Tls& tls, UniqueFd connection,
                                         TlsRole role, std::function<void(Result<UniqueFd>)> done);
+
+// With managed credentials, closes the connections of peers whose certificates are revoked, or come
+// from one of the `retired` CAs (PEM).
+void close_untrusted_connections(const Tls& tls, const std::string& retired);
+
+// The socket as OpenSSL sees it. Unlike OpenSSL's own, it raises no SIGPIPE.
+bio_st* make_socket_bio(int fd);
 
 }  // namespace dkron::net

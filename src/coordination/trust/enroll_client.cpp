@@ -1,0 +1,125 @@
+#include "coordination/trust/enroll_client.h"
+
+#include <algorithm>
+
+#include "extensions/discovery/discovery.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
+#include "lib/net/tls/enrollment.h"
+
+namespace dkron::trust {
+namespace {
+
+using Response = store::EnrollResponse;
+
+constexpr int kKnownServersLimit = 16;
+constexpr Duration kLookupTimeout = seconds(3);
+
+}  // namespace
+
+Result<Response> call_server(const std::string& address, const Credentials& own,
+                             const store::EnrollRequest& request,
+                             const std::atomic<bool>* is_canceled, const JoinToken* token) {
+  const KeySet& keys = own.state.keys();
+  net::EnrollmentCall call{.own = {own.state.certificate(), own.private_key},
+                           .revoked = revoked_text(keys),
+                           .is_canceled = is_canceled};
+  for (const Key* authority : keys_of(keys, Key::CA)) {
+    if (!is_retired(keys, *authority)) call.authorities.push_back(authority->id());
+  }
+  if (token != nullptr) call.authorities = {token->authority};
+  DK_ASSIGN(const auto endpoints,
+            discovery::discover(address, JoinToken::kDefaultPort, kLookupTimeout));
+  Error error;
+  for (const config::HostPort& endpoint : endpoints) {
+    call.host = endpoint.host;
+    call.port = endpoint.port;
+    const auto bytes = net::call_enrollment(call, request.SerializeAsString());
+    Response response;
+    if (!bytes || !response.ParseFromString(*bytes)) {
+      error = bytes ? Error{ErrorCode::Corrupt, "its response is malformed"} : bytes.error();
+      continue;
+    }
+    response.set_reason(escape_control_characters(response.reason()));
+    if (response.refusal() != Response::TRY_AGAIN) return response;
+    error = {ErrorCode::Unavailable, response.reason()};
+  }
+  return fail(error.code, address + ": " + error.message);
+}
+
+void remember_server(const store::ServerAddress& server, store::NodeCredentials* own) {
+  store::NodeCredentials next;
+  *next.add_servers() = server;
+  for (const store::ServerAddress& known : own->servers()) {
+    if (known.key() != server.key() && known.rpc() != server.rpc() &&
+        !is_revoked(own->keys(), known.key()) && next.servers_size() < kKnownServersLimit)
+      *next.add_servers() = known;
+  }
+  *own->mutable_servers() = next.servers();
+}
+
+void take_response(const Response& response, Credentials* own) {
+  store::NodeCredentials& state = own->state;
+  if (response.refusal() == Response::REMOVED)
+    return revoke(own->fingerprint, state.mutable_keys());
+  if (response.keys().lineage() < state.keys().lineage()) return;
+  const bool is_new = primary_key(state.keys(), Key::CA).secret().empty();
+  if (is_new) state.set_lifetime_s(response.lifetime_s());
+  // Servers never learn of the keys that only an adopted agent has.
+  if (!response.identity().is_server()) {
+    auto& keys = *state.mutable_keys()->mutable_keys();
+    const auto is_adopted = [](const Key& key) { return key.serial() <= kAdoptedSerial; };
+    keys.erase(std::remove_if(keys.begin(), keys.end(), is_adopted), keys.end());
+    state.mutable_keys()->clear_revocation_lists();
+  }
+  merge(response.keys(), state.mutable_keys());
+  *state.mutable_identity() = response.identity();
+  if (!response.certificate().empty()) state.set_certificate(response.certificate());
+  // A server keeps its own list, to which each other server adds itself.
+  if (is_new) *state.mutable_servers() = response.servers();
+  if (!response.servers().empty()) remember_server(response.servers(0), &state);
+}
+
+Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
+                         const std::string& name, const std::atomic<bool>* is_canceled) {
+  // The key is on disk before a server learns of it.
+  DK_ASSIGN(const Credentials own, store.update([](Credentials*) { return Result<void>(); }));
+  const Error removed{ErrorCode::Conflict, "this node was removed from the cluster"};
+  if (own.is_removed()) return fail(removed);
+  const store::NodeIdentity& identity = own.state.identity();
+  if (own.has_joined() && (identity.name() != name || identity.is_server() != token.is_server)) {
+    return invalid(std::string("this node has joined as the ") +
+                   (identity.is_server() ? "server " : "agent ") + identity.name() +
+                   ". To change its name or role, first run `dkron node remove`");
+  }
+  store::EnrollRequest request;
+  request.set_token_secret(token.secret);
+  request.mutable_identity()->set_name(name);
+  request.mutable_identity()->set_is_server(token.is_server);
+  std::vector<Error> errors;
+  for (const std::string& address : token.addresses) {
+    const auto response = call_server(address, own, request, is_canceled, &token);
+    if (!response) {
+      errors.push_back(response.error());
+      continue;
+    }
+    if (response->refusal() == Response::REMOVED) return fail(removed);
+    if (response->refusal() != Response::NONE)
+      return fail(ErrorCode::Forbidden, response->reason());
+    return store.update([&response](Credentials* credentials) {
+      // The operator's token decides, even for a cluster of an earlier lineage.
+      if (credentials->state.keys().lineage() != response->keys().lineage())
+        credentials->state.clear_keys();
+      take_response(*response, credentials);
+      return Result<void>();
+    });
+  }
+  const bool is_foreign = std::ranges::all_of(
+      errors, [](const Error& error) { return error.code == ErrorCode::Unauthenticated; });
+  return fail(
+      is_foreign ? ErrorCode::Unauthenticated : ErrorCode::Unavailable,
+      "cannot join through any server of the token: " + joined(errors, "; ", &Error::message));
+}
+
+}  // namespace dkron::trust

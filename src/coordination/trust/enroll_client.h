@@ -1,0 +1,30 @@
+// A node's side of the enrollment protocol (docs/internals/credentials.md). Blocks; thread-safe.
+#pragma once
+
+#include <atomic>
+#include <string>
+
+#include "coordination/trust/credential_store.h"
+#include "coordination/trust/join_token.h"
+
+namespace dkron::trust {
+
+// Tries each IP address that `address` stands for. A refusal is a response, not an error.
+Result<store::EnrollResponse> call_server(const std::string& address, const Credentials& own,
+                                          const store::EnrollRequest& request,
+                                          const std::atomic<bool>* is_canceled,
+                                          const JoinToken* token = nullptr);
+
+// Pure. The response is not a refusal, unless it says that the node was removed.
+void take_response(const store::EnrollResponse& response, Credentials* own);
+
+// Makes this server the first of the known ones.
+void remember_server(const store::ServerAddress& server, store::NodeCredentials* own);
+
+// Joins, or joins again with the same key, through the first of the token's servers that responds.
+// It can be repeated after any interruption. Unavailable: try again. Conflict: the node was
+// removed, and needs CredentialStore::forget() first.
+Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
+                         const std::string& name, const std::atomic<bool>* is_canceled = nullptr);
+
+}  // namespace dkron::trust

@@ -1,0 +1,95 @@
+#include "coordination/trust/join_token.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+
+#include "domain/auth/token.h"
+#include "domain/config/address.h"
+#include "domain/config/config.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
+
+namespace dkron::trust {
+namespace {
+
+constexpr std::size_t kTokenTagsLimitBytes = 180;
+
+Result<store::NodeIdentity> read_grant(const std::vector<std::string>& words, std::string* secret) {
+  DK_ASSIGN(const JoinToken token, parse_join_token(words.front()));
+  *secret = token.secret;
+  store::NodeIdentity grant;
+  grant.set_is_server(token.is_server);
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    const std::size_t equals = words[i].find('=');
+    if (equals == std::string::npos) return invalid("a tag must have the form KEY=VALUE");
+    (*grant.mutable_tags())[words[i].substr(0, equals)] = words[i].substr(equals + 1);
+  }
+  DK_TRY(check_token_tags(grant));
+  return grant;
+}
+
+}  // namespace
+
+std::string JoinToken::text() const {
+  return fmt::format("dkron1.{}.{}.{}@{}", is_server ? "server" : "agent", authority, secret,
+                     joined(addresses, ","));
+}
+
+Result<JoinToken> parse_join_token(std::string saved) {
+  static const RE2 kToken(
+      R"(\s*dkron1\.(server|agent)\.([0-9a-f]{64})\.([[:alnum:]]{32,128})@([\w.:,\[\]-]+)\s*)");
+  if (saved.size() > JoinToken::kLimitBytes) return invalid("the join token is longer than 8 KiB");
+  DK_ASSIGN(const std::string text, decode_saved_text(std::move(saved)));
+  JoinToken token;
+  std::string role;
+  std::string addresses;
+  if (!RE2::FullMatch(text, kToken, &role, &token.authority, &token.secret, &addresses))
+    return invalid(
+        "the join token is malformed; copy the whole output of `dkron join-token create`");
+  token.is_server = role == "server";
+  token.addresses = split_nonempty(addresses, ',');
+  const auto is_address = [](const std::string& one) {
+    const auto split = config::split_host_port(one, JoinToken::kDefaultPort);
+    return split && !split->host.empty();
+  };
+  if (token.addresses.empty() || token.addresses.size() > JoinToken::kAddressesLimit ||
+      !std::ranges::all_of(token.addresses, is_address))
+    return invalid("a join token must have 1 to 16 addresses of the form HOST:PORT");
+  return token;
+}
+
+Result<void> check_token_tags(const store::NodeIdentity& grant) {
+  std::size_t size_bytes = 0;
+  for (const auto& [key, value] : grant.tags()) {
+    size_bytes += key.size() + value.size() + 2;
+    if (size_bytes > kTokenTagsLimitBytes) return invalid("the tags are longer than 180 bytes");
+    if (key.empty() || escape_control_characters(key + value) != key + value)
+      return invalid("a tag needs a name, and cannot contain control characters");
+    if (config::is_reserved_tag(key) || key.starts_with("dkron:"))
+      return invalid("the tag " + go::quote(key) + " is reserved by dkron; use another name");
+  }
+  return {};
+}
+
+Result<std::optional<store::NodeIdentity>> find_preshared(std::string file,
+                                                          std::string_view secret) {
+  DK_ASSIGN(std::string text, decode_saved_text(std::move(file)));
+  std::ranges::replace(text, '\t', ' ');
+  std::optional<store::NodeIdentity> found;
+  int number = 0;
+  for (const std::string_view line : split_at(text, '\n')) {
+    ++number;
+    const auto words = split_trimmed(line, ' ');
+    if (words.empty() || words.front().starts_with('#')) continue;
+    std::string listed;
+    auto grant = read_grant(words, &listed);
+    if (!grant) return invalid(fmt::format("line {}: {}", number, grant.error().message));
+    if (auth::is_same_secret(listed, secret)) found = std::move(*grant);
+  }
+  return found;
+}
+
+}  // namespace dkron::trust

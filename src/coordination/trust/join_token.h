@@ -1,0 +1,38 @@
+// The text of a join token: dkron1.ROLE.CA.SECRET@ADDRESS,ADDRESS. Pure functions, whose errors
+// never quote a token.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/error.h"
+#include "trust.pb.h"
+
+namespace dkron::trust {
+
+struct JoinToken {
+  static constexpr std::size_t kLimitBytes = 8'192;
+  static constexpr std::size_t kAddressesLimit = 16;
+  static constexpr std::uint16_t kDefaultPort = 6868;
+
+  bool is_server = false;
+  std::string authority{};  // The CA's fingerprint.
+  std::string secret{};
+  std::vector<std::string> addresses{};  // Of servers' RPC ports.
+
+  std::string text() const;
+};
+
+// It accepts the text as editors save it.
+Result<JoinToken> parse_join_token(std::string saved);
+
+// The tags must leave room for dkron's own in gossip.
+Result<void> check_token_tags(const store::NodeIdentity& grant);
+
+// The role and tags that the text of a preshared-join-tokens-file grants to this secret.
+Result<std::optional<store::NodeIdentity>> find_preshared(std::string file,
+                                                          std::string_view secret);
+
+}  // namespace dkron::trust

@@ -1,0 +1,183 @@
+#include "coordination/trust/syncer.h"
+
+#include <algorithm>
+#include <set>
+
+#include "extensions/discovery/discovery.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/base/run_on_worker.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
+
+namespace dkron::trust {
+namespace {
+
+constexpr Duration kSyncTick = milliseconds(250);
+constexpr Duration kLongestSyncBackoff = seconds(10);
+constexpr Duration kLongestSyncInterval = minutes(5);
+constexpr std::size_t kGuessedAddressesLimit = 16;
+
+// Join addresses name gossip ports. Gossip needs the current key, so the RPC ports are guessed.
+std::set<std::string> guess_addresses(const config::Config& config) {
+  std::set<std::string> addresses;
+  for (const std::string& text : config.retry_join.empty() ? config.join : config.retry_join) {
+    const auto found = discovery::discover(text, JoinToken::kDefaultPort, seconds(2));
+    if (!found) continue;
+    for (const config::HostPort& one : *found) {
+      if (addresses.size() < kGuessedAddressesLimit)
+        addresses.insert(
+            config::join_host_port(one.host, static_cast<std::uint16_t>(config.rpc_port)));
+    }
+  }
+  return addresses;
+}
+
+}  // namespace
+
+Result<JoinToken> read_configured_token(const config::ManagedCredentials& settings) {
+  std::string text = settings.join_token;
+  if (!settings.join_token_file.empty()) {
+    DK_ASSIGN(text, read_file(settings.join_token_file, JoinToken::kLimitBytes));
+  }
+  if (go::trim_space(text).empty()) return fail(ErrorCode::NotFound, "the join token is empty");
+  return parse_join_token(std::move(text));
+}
+
+std::vector<std::string> unbound_tags(const config::Config& config,
+                                      const store::NodeIdentity& identity) {
+  std::vector<std::string> names;
+  for (const auto& [name, value] : config.tags) {
+    const auto bound = identity.tags().find(name);
+    if (bound == identity.tags().end() ? !identity.is_server() : bound->second != value)
+      names.push_back(name);
+  }
+  return names;
+}
+
+struct Syncer::Round {
+  ViewPtr view;
+  config::Config config;
+  store::EnrollRequest request{};
+  std::vector<std::string> live{};  // Addresses.
+  std::vector<store::EnrollResponse> responses{};
+  std::string error{};
+  std::string refusal{};
+};
+
+Syncer::Syncer(Services services)
+    : services_(std::move(services)), timer_(services_.loop.make_timer()) {
+  timer_->start(Duration(0), [this] { tick(); });
+}
+
+bool Syncer::has_confirmed(const std::string& server) const {
+  const auto found = confirmed_.find(server);
+  return found != confirmed_.end() && found->second == services_.keeper.view()->digest;
+}
+
+bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
+  const View& view = *services_.keeper.view();
+  if (!is_registered_ || servers.empty() || !error_.empty()) return true;
+  if (!view.is_server() && system_clock().wall() >= renewal_time(view.certificate)) return true;
+  return std::ranges::any_of(servers, [&](const cluster::Peer* server) {
+    return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest ||
+           (view.is_server() && !has_confirmed(server->name));
+  });
+}
+
+void Syncer::tick() {
+  const View& view = *services_.keeper.view();
+  std::vector<const cluster::Peer*> servers;
+  std::string situation = view.digest;
+  for (const cluster::Peer* server : services_.peers.alive_servers()) {
+    const std::string digest = cluster::tag_of(server->tags, cluster::kKeysTag);
+    if (digest.empty() || server->name == services_.config.node_name) continue;
+    servers.push_back(server);
+    situation.append(server->name)
+        .append(digest)
+        .append(server->cluster_id)
+        .append(server->recovery_epoch);
+  }
+  const bool has_changed = std::exchange(situation_, situation) != situation;
+  const bool is_needed = is_urgent(servers);
+  if (has_changed || !is_needed) backoff_ = Duration(0);
+  const Duration wait = is_needed ? backoff_ : std::min(view.lifetime() / 2, kLongestSyncInterval);
+  if (has_changed || system_clock().steady() - synced_at_ >= wait)
+    return start_round(std::move(servers));
+  timer_->start(kSyncTick, [this] { tick(); });
+}
+
+void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
+  const auto round = std::make_shared<Round>(Round{services_.keeper.view(), services_.config});
+  const View& view = *round->view;
+  *round->request.mutable_identity() = view.state.identity();
+  if (view.is_server()) {
+    *round->request.mutable_keys() = view.keys();
+    *round->request.mutable_address() = services_.own_address();
+  }
+  std::ranges::shuffle(servers, std::mt19937_64(system_random().next()));
+  std::ranges::stable_partition(servers, [&view](const cluster::Peer* server) {
+    return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest;
+  });
+  for (const cluster::Peer* server : servers) round->live.push_back(server->rpc_address);
+  const auto take = [round](Credentials* own) {
+    // `dkron join` may have given the node another key meanwhile.
+    if (own->fingerprint != round->view->fingerprint) return Result<void>();
+    for (const auto& response : round->responses) take_response(response, own);
+    return Result<void>();
+  };
+  calls_.try_post([this, round, take, post = services_.loop.poster()] {
+    run(round.get());
+    post([this, round, take] {
+      services_.keeper.update(
+          take, [this, round](const Result<void>& stored) { finish(*round, stored); });
+    });
+  });
+}
+
+// An agent needs one response. A server syncs with every live server.
+void Syncer::run(Round* round) const {
+  const View& view = *round->view;
+  std::set<std::string> tried{round->request.address().rpc()};
+  const auto call = [&](const std::string& address, bool is_required = false) {
+    if (is_canceled_ || !(is_required || round->responses.empty()) || !tried.insert(address).second)
+      return;
+    auto response = call_server(address, view, round->request, &is_canceled_);
+    if (!response) {
+      if (round->error.empty()) round->error = response.error().message;
+    } else if (response->refusal() == store::EnrollResponse::REFUSED) {
+      round->refusal = response->reason();
+    } else if (response->server_name() != round->config.node_name) {
+      round->responses.push_back(std::move(*response));
+    }
+  };
+  for (const std::string& address : round->live) call(address, view.is_server());
+  for (const store::ServerAddress& server : view.state.servers()) call(server.rpc());
+  if (round->responses.empty() && round->live.empty() && !is_canceled_) {
+    for (const std::string& address : guess_addresses(round->config)) call(address);
+  }
+  const bool is_refused = round->responses.empty() && !round->refusal.empty();
+  if (!is_refused && unbound_tags(round->config, view.state.identity()).empty()) return;
+  const auto token = read_configured_token(round->config.credentials);
+  if (token && join(services_.keeper.store(), *token, round->config.node_name, &is_canceled_))
+    *round = {round->view, round->config};
+}
+
+void Syncer::finish(const Round& round, const Result<void>& stored) {
+  const bool has_synced = stored && !round.responses.empty();
+  const std::string error = has_synced ? "" : round.refusal.empty() ? round.error : round.refusal;
+  if (std::exchange(error_, error) != error && !error.empty())
+    log::warning("credentials: Could not sync with a server", {{"error", error}});
+  is_registered_ = has_synced && round.responses.front().is_registered();
+  for (const store::EnrollResponse& response : round.responses) {
+    if (response.servers().empty()) continue;
+    confirmed_[response.server_name()] = digest_of(response.keys());
+    if (!services_.peers.is_alive(response.server_name()))
+      services_.on_found(response.servers(0).gossip());
+  }
+  synced_at_ = system_clock().steady();
+  backoff_ = std::min({2 * backoff_ + kSyncTick, round.view->lifetime() / 10, kLongestSyncBackoff});
+  timer_->start(kSyncTick, [this] { tick(); });
+}
+
+}  // namespace dkron::trust

@@ -1,0 +1,63 @@
+// Syncer: decides when and with which servers a node syncs its credentials. It needs neither a
+// leader nor gossip. Main loop's thread; it has its own for the calls.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "coordination/cluster/peer_table.h"
+#include "coordination/trust/enroll_client.h"
+#include "coordination/trust/keeper.h"
+#include "domain/config/config.h"
+
+namespace dkron::trust {
+
+// The token of the settings. NotFound if there is none, or if its file is missing or empty. Blocks.
+Result<JoinToken> read_configured_token(const config::ManagedCredentials& settings);
+
+// The names of an agent's configured tags that are not bound to it.
+std::vector<std::string> unbound_tags(const config::Config& config,
+                                      const store::NodeIdentity& identity);
+
+class Syncer {
+ public:
+  struct Services {
+    TaskLoop& loop;
+    Keeper& keeper;
+    const cluster::PeerTable& peers;
+    const config::Config& config;
+    std::function<store::ServerAddress()> own_address;
+    // A server has responded that gossip does not show as alive.
+    std::function<void(const std::string& gossip_address)> on_found;
+  };
+  explicit Syncer(Services services);
+  ~Syncer() { is_canceled_ = true; }
+
+  // Why the latest sync failed, or empty.
+  const std::string& error() const { return error_; }
+  // Whether that server has said over TLS that it has stored this node's key set.
+  bool has_confirmed(const std::string& server) const;
+
+ private:
+  struct Round;
+  void tick();
+  bool is_urgent(const std::vector<const cluster::Peer*>& servers) const;
+  void start_round(std::vector<const cluster::Peer*> servers);
+  void run(Round* round) const;
+  void finish(const Round& round, const Result<void>& stored);
+
+  const Services services_;
+  std::string situation_;  // Whatever should cause a sync when it changes.
+  Duration synced_at_{0};
+  Duration backoff_{0};
+  bool is_registered_ = false;
+  std::string error_;
+  std::map<std::string, std::string> confirmed_;  // Digests, by server.
+  std::unique_ptr<Timer> timer_;
+  std::atomic<bool> is_canceled_ = false;
+  net::WorkerPool calls_{1};
+};
+
+}  // namespace dkron::trust
