@@ -140,6 +140,7 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
     tags[std::string(key)] = number;
   for (const std::string_view key : {cluster::kDrainingTag, cluster::kStalledTag})
     tags[std::string(key)] = "true";
+  if (config.credentials.is_on()) tags[std::string(cluster::kKeysTag)] = "123456789012";
   if (config.server) {
     tags[std::string(cluster::kRecoveryEpochTag)] = number;
     tags[std::string(cluster::kLeavingTag)] = "true";

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "agent/addresses.h"
+#include "agent/credentials/startup.h"
 #include "agent/daemon.h"
 #include "agent/launcher.h"
 #include "agent/plugins/plugins.h"
@@ -28,6 +29,7 @@
 #include "lib/base/open_files.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/process/init.h"
 #include "lib/process/launch.h"
 
@@ -109,9 +111,11 @@ Result<void> check_config_and_addresses(const config::Config& config) {
 // The first attempt drops a malformed address that earlier releases did not read. Any other one is
 // reported where it is used.
 Result<config::Loaded> load_checked(const config::Sources& sources) {
-  auto loaded = load_node_settings(sources, check_config_and_addresses);
-  if (loaded) return loaded;
-  return load_node_settings(sources, check_config);
+  return load_with_credentials(sources, [](const config::Sources& given) {
+    auto loaded = load_node_settings(given, check_config_and_addresses);
+    if (loaded) return loaded;
+    return load_node_settings(given, check_config);
+  });
 }
 
 Result<log::Level> read_level(const std::map<std::string, std::string>& values) {
@@ -177,6 +181,13 @@ Result<int> Agent::run() {
 
   ::prctl(PR_SET_NAME, program_invocation_short_name);  // It is "exe" behind begin_anew().
   process::leave_init_behind();
+  if (config.credentials.is_on()) {
+    DK_TRY(obtain_credentials(config));
+    DK_ASSIGN(config::Loaded joined, load_checked(sources_));
+    joined.config.data_dir = config.data_dir;
+    loaded->config = std::move(joined.config);
+    values_ = std::move(joined.values);
+  }
   auto reaper = process::Reaper::start();
   if (!reaper) return fail(reaper.error());
   // Behind the reaper, whose jobs have the limit that we were given.

@@ -10,7 +10,7 @@ Result<std::unique_ptr<net::HttpServer>> listen_for_api(Core& core, api::Api& ap
   const config::HostPort& address = core.addresses().http;
   options.host = address.host;
   options.port = address.port;
-  if (core.config().tls.for_http) options.tls = core.tls();
+  options.tls = core.http_tls();
   options.body_limit = [&api](net::Method method, std::string_view path) {
     return api.body_limit(method, path);
   };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/credentials/managed_node.h"
 #include "agent/executors.h"
 #include "agent/metrics/node_gauges.h"
 #include "agent/node_credentials.h"
@@ -12,6 +13,7 @@
 #include "coordination/cluster/server_tags.h"
 #include "coordination/recover/online/survey.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "lib/net/tls/certificate_check.h"
 
 namespace dkron::agent {
@@ -82,6 +84,10 @@ Result<void> Core::open_local(RunHooks hooks) {
   }
   lock_ = std::move(*lock);
   if (auto opened = security_.open(); !opened) return opened;
+  if (config().credentials.is_on()) {
+    managed_ = std::make_unique<ManagedNode>(*this);
+    DK_TRY(managed_->open());
+  }
   if (auto loaded = security_.secrets().load_keys(config()); !loaded) return loaded;
   if (auto opened = open_executors(); !opened) return opened;
   if (auto opened = open_traces(); !opened) return opened;
@@ -152,13 +158,39 @@ Result<void> Core::open_traces() {
 
 Result<void> Core::open_tls() {
   const config::Tls& files = config().tls;
-  if (!files.is_on()) return {};
-  auto tls = net::Tls::open(
-      {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
-  if (!tls) return fail(tls.error());
-  tls_ = std::move(*tls);
-  certificate_expiry_ = show_certificate_expiry(metrics_, *tls_);
-  if (const auto fault = net::find_certificate_fault(tls_->texts())) log::warning("tls: " + *fault);
+  if (files.is_on()) {
+    DK_ASSIGN(tls_, net::Tls::open(node_tls_files(config())));
+    if (const auto fault = net::find_certificate_fault(tls_->texts()))
+      log::warning("tls: " + *fault);
+    if (files.for_http) http_tls_ = tls_;
+  }
+  if (config().server && !config().http_certificate.empty()) {
+    DK_ASSIGN(http_tls_, net::Tls::open(http_tls_files(config())));
+  }
+  note_expiry();
+  return {};
+}
+
+// Of the certificates that the operator must replace.
+void Core::note_expiry() {
+  certificate_expiry_ = tls_ == nullptr ? std::nullopt : show_certificate_expiry(metrics_, *tls_);
+  if (managed_ != nullptr) certificate_expiry_.reset();
+  if (http_tls_ == nullptr || http_tls_ == tls_) return;
+  const Instant expiry = Instant::nearest(net::certificate_expiry(http_tls_->texts()), 0);
+  certificate_expiry_ = std::min(certificate_expiry_.value_or(expiry), expiry);
+}
+
+Result<void> Core::reload_tls() {
+  if (http_tls_ != nullptr && http_tls_ != tls_) {
+    if (const auto reloaded = http_tls_->reload(); !reloaded)
+      log::error("agent: The new http-cert-file is invalid; keeping the current one",
+                 {{"error", reloaded.error()}});
+  }
+  if (tls_ != nullptr) {
+    DK_TRY(tls_->reload());
+    client_->set_tls(client_tls());
+  }
+  note_expiry();
   return {};
 }
 
@@ -178,6 +210,12 @@ Result<void> Core::open_port() {
   handlers.raft = [this](UniqueFd connection, const net::PeerIdentity& peer) {
     accept_raft(std::move(connection), {peer, rpc::trust_of(peer, trust_settings())});
   };
+  if (managed_ != nullptr) {
+    options.enrollment = [this](std::string_view authority) {
+      return managed_->enrollment_chain ? managed_->enrollment_chain(authority) : "";
+    };
+    handlers.enrollment = std::ref(managed_->accept_enrollment);
+  }
   auto port = net::Port::listen(loop_, std::move(options), std::move(handlers));
   if (!port) {
     return fail(port.error().code,
@@ -236,11 +274,17 @@ Result<void> Core::join(std::set<std::string> lost) {
                                        options_.on_fatal, network_.on_later_recovery,
                                        network_.cluster_version};
   membership->lost = std::move(lost);
+  if (managed_ != nullptr) {
+    membership->gossip.keys = managed_->gossip_keys();
+    membership->gossip.keyring_file.clear();
+  }
   membership->gossip.observer = &gossip_instruments_;
   auto started = cluster::Membership::start(loop_, *workers_, system_clock(),
                                             std::move(*membership), std::move(events));
   if (!started) return fail(started.error());
   membership_ = std::move(*started);
+  if (managed_ != nullptr)
+    DK_TRY(membership_->gossip_service().set_managed_keys(managed_->gossip_keys()));
   for (const gossip::Member& member : membership_->serf().members()) peers_.apply(member);
   // The news that this node is there comes later; it may lead, and launch, before.
   gossip::Member self = membership_->serf().local();
@@ -260,10 +304,12 @@ state::ClusterVersion Core::max_cluster_version() const {
 }
 
 cluster::Findings Core::own_findings() {
-  return cluster::check_node(
-      {config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
-       security_.secrets().count_undecryptable(), security_.warnings(peers_)},
-      system_clock().wall());
+  cluster::Findings found =
+      cluster::check_node({config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
+                           security_.secrets().count_undecryptable(), security_.warnings(peers_)},
+                          system_clock().wall());
+  if (managed_ != nullptr) add_findings(&found, managed_->findings());
+  return found;
 }
 
 void Core::refresh_metrics() {
@@ -299,6 +345,13 @@ void Core::on_member_event(const gossip::MemberEvent& event) {
   if (is_change && cluster::has_renamed_tag(config().tags)) refresh_tags();
 }
 
+void Core::review_member(const std::string& name) {
+  const gossip::Member* member = membership_->serf().find(name);
+  if (member == nullptr || name == config().node_name) return;
+  peers_.apply(*member);
+  network_.on_peer_change(name);
+}
+
 // ---- Calls to others
 
 // Raft is the first to notice that a partition has ended, so it spares gRPC and gossip their
@@ -329,6 +382,7 @@ void Core::dial(const std::string& node_name, const std::string& known_address,
 
 std::map<std::string, std::string> Core::tags() const {
   auto tags = network_.tags();
+  if (managed_ != nullptr) managed_->bind_tags(&tags);
   tags[std::string(cluster::kLedgerTag)] = std::to_string(own_runs_->runs().journal_id());
   if (is_draining_) tags[std::string(cluster::kDrainingTag)] = "true";
   tags[std::string(cluster::kMaxVersionTag)] = std::to_string(max_cluster_version());
@@ -358,16 +412,13 @@ Result<void> Core::reload(const config::Config& config) {
   options_.config.tags = config.tags;
   if (push_ != nullptr) push_->set_dog_tags(config.statsd.dog_tags);
   refresh_tags();
-  if (tls_ == nullptr) return {};
+  if (managed_ != nullptr) managed_->reload(config);
   const auto reloaded =
-      check_node_security(options_.config, addresses_).and_then([this] { return tls_->reload(); });
+      check_node_security(options_.config, addresses_).and_then([this] { return reload_tls(); });
   if (!reloaded) {
     log::error("agent: The new certificates are invalid; keeping the current ones",
                {{"error", reloaded.error()}});
-    return {};
   }
-  client_->set_tls(client_tls());
-  certificate_expiry_ = show_certificate_expiry(metrics_, *tls_);
   return {};
 }
 

@@ -41,6 +41,8 @@
 
 namespace dkron::agent {
 
+class ManagedNode;
+
 class Core {
  public:
   // Until all others know that this node takes no more runs, it takes them: what the leader has
@@ -109,8 +111,15 @@ class Core {
   rpc::Client& client() { return *client_; }
   rpc::TraceExporter* traces() { return traces_.get(); }  // Null: nobody wants them.
   cluster::Membership& membership() { return *membership_; }
+  bool is_member() const { return membership_ != nullptr; }
+  void set_admit(cluster::PeerTable::Admit admit) { peers_.set_admit(std::move(admit)); }
+  // For when the result of that function may have changed.
+  void review_member(const std::string& name);
   Security& security() { return security_; }
   const net::TlsPtr& tls() const { return tls_; }
+  const net::TlsPtr& http_tls() const { return http_tls_; }  // Null: plain HTTP.
+  Result<void> reload_tls();
+  ManagedNode* managed() { return managed_.get(); }  // Null without managed credentials.
   rpc::Client::Options::Tls client_tls() const;  // As the certificates are now.
   const executor::Registry& executors() const { return executors_; }
   const plugin::Host& plugins() const { return plugins_; }
@@ -127,6 +136,7 @@ class Core {
   Result<void> open_executors();
   Result<void> open_traces();
   Result<void> open_tls();
+  void note_expiry();
   Result<void> open_port();
   rpc::TrustSettings trust_settings() const;
   void accept_raft(UniqueFd connection, const rpc::Peer& peer);
@@ -153,6 +163,8 @@ class Core {
   executor::Registry executors_;
   cluster::PeerTable peers_;
   net::TlsPtr tls_;
+  net::TlsPtr http_tls_;
+  std::unique_ptr<ManagedNode> managed_;
   std::optional<Instant> certificate_expiry_;
   Sampled<std::optional<cluster::DiskSpace>> disk_;
   net::LogLimit refusal_log_limit_;

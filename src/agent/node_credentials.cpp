@@ -11,6 +11,13 @@ std::vector<node::CredentialFile> list_credential_files(const config::Config& co
   std::vector<node::CredentialFile> files{
       {config.tls.key, "TLS key"},
       {config.tls.certificate, "TLS certificate"},
+      {config.http_key, "TLS key"},
+      {config.credentials.manual.key, "TLS key"},
+      {config.credentials.ca_key_file, "CA key"},
+      {config.credentials.directory, "credentials directory"},
+      {config.credentials.join_token_file, "join token"},
+      {config.credentials.preshared_tokens_file, "join tokens"},
+      {config.config_dir / "recovery-kit", "recovery kit"},
       {config.secrets_key_file, "secrets key"},
       {config_file, "configuration file"},
       {"/etc/default/dkron", "configuration file"},

@@ -13,6 +13,9 @@ constexpr std::size_t kCertificateFileLimitBytes = std::size_t{1024} * 1024;
 // Nullopt without TLS. An unreadable file is reported when TLS is set up.
 std::optional<net::CertificateHolder> own_certificate(const config::Config& config) {
   if (!config.tls.is_on()) return std::nullopt;
+  if (config.credentials.is_on())
+    return {{config.server ? net::CertificateRole::Server : net::CertificateRole::Agent,
+             config.node_name}};
   const auto text = read_file(config.tls.certificate, kCertificateFileLimitBytes);
   if (!text) return std::nullopt;
   return net::holder_of(*text);
@@ -31,7 +34,7 @@ std::vector<Exposure> find_exposures(const config::Config& config, const Address
     found.push_back({"the RPC port has no TLS, so anyone who can reach it can run commands",
                      "Set cert-file, key-file and trusted-ca-file (see `dkron tls --help`)"});
   }
-  if (config.encrypt.empty()) {
+  if (!config.encrypts_gossip()) {
     found.push_back({"gossip is not encrypted, so anyone who can reach it can join the cluster",
                      "Set encrypt to the same output of `dkron keygen` on every node"});
   }
@@ -57,6 +60,19 @@ Result<void> check_own_role(const config::Config& config) {
 }
 
 }  // namespace
+
+net::TlsFiles node_tls_files(const config::Config& config) {
+  const config::Tls& tls = config.tls;
+  return {tls.certificate,           tls.key, tls.trusted, tls.revoked, tls.verify_clients,
+          config.credentials.is_on()};
+}
+
+net::TlsFiles http_tls_files(const config::Config& config) {
+  net::TlsFiles files = config.tls.verify_clients ? node_tls_files(config) : net::TlsFiles();
+  files.certificate = config.http_certificate;
+  files.key = config.http_key;
+  return files;
+}
 
 Result<void> check_node_security(const config::Config& config, const Addresses& addresses) {
   const std::vector<Exposure> exposures = find_exposures(config, addresses);

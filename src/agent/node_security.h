@@ -1,14 +1,19 @@
 // The checks that keep the RPC and gossip ports from being a way around authentication.
 //
-// Both read the node's certificate file, so they block.
+// The checks read the node's certificate file, so they block.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "agent/addresses.h"
+#include "lib/net/tls/tls.h"
 
 namespace dkron::agent {
+
+net::TlsFiles node_tls_files(const config::Config& config);
+// With http-cert-file. Clients' certificates are still checked against the cluster's CA.
+net::TlsFiles http_tls_files(const config::Config& config);
 
 // Fails if the node must not start with these settings, or with its certificate.
 Result<void> check_node_security(const config::Config& config, const Addresses& addresses);

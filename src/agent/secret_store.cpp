@@ -7,6 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
 #include "lib/base/text/base64.h"
+#include "lib/base/try.h"
 
 namespace dkron::agent {
 namespace {
@@ -61,7 +62,14 @@ Result<void> SecretStore::load_keys(const config::Config& config) {
   if (!keys) return fail(keys.error());
   for (const std::string& warning : warnings) log::warning("config: " + warning);
   if (!keys->is_empty()) log::info("secrets: Loaded the keys", {{"first_key", keys->first_id()}});
-  vault_.set_keys(std::move(*keys));
+  file_keys_ = std::move(*keys);
+  vault_.set_keys(managed_keys_.followed_by(file_keys_));
+  return {};
+}
+
+Result<void> SecretStore::set_managed_keys(std::string text) {
+  DK_ASSIGN(managed_keys_, secrets::Keyring::parse(std::move(text)));
+  vault_.set_keys(managed_keys_.followed_by(file_keys_));
   return {};
 }
 

@@ -22,6 +22,8 @@ class SecretStore {
 
   // At a start and a reload. After an error, the earlier keys stay in use.
   Result<void> load_keys(const config::Config& config);
+  // In the format of a key file. They come before the keys of secrets-key-file.
+  Result<void> set_managed_keys(std::string text);
   Result<void> follow(server::Replica& replica);
 
   const secrets::Vault& vault() const { return vault_; }
@@ -31,6 +33,8 @@ class SecretStore {
   Result<void> load_table(const store::Reader& reader);
 
   secrets::Vault vault_;
+  secrets::Keyring managed_keys_;
+  secrets::Keyring file_keys_;
 };
 
 }  // namespace dkron::agent

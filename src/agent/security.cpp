@@ -18,7 +18,7 @@ auth::AuditLog::Options audit_options(const config::Config& config) {
 
 std::vector<std::string> api_warnings(const config::Config& config, const Addresses& addresses) {
   if (!config.server || is_loopback_host(addresses.http.host)) return {};
-  const bool has_https = config.tls.is_on() && config.tls.for_http;
+  const bool has_https = config.has_https();
   const std::string api = "the API of " + config.node_name;
   if (!config.security.requires_authentication()) {
     if (has_https && config.tls.verify_clients) return {};
@@ -49,7 +49,7 @@ void warn_of_open_nodes(const cluster::PeerTable& peers, std::vector<std::string
 std::string describe_security(const config::Config& config) {
   const auto state = [](bool is_on) { return std::string(is_on ? "on" : "off"); };
   return "authentication " + state(config.security.requires_authentication()) + ", TLS " +
-         state(config.tls.is_on()) + ", gossip encryption " + state(!config.encrypt.empty()) +
+         state(config.tls.is_on()) + ", gossip encryption " + state(config.encrypts_gossip()) +
          ", executors-allow " + state(config.allowed_executors.has_value());
 }
 
@@ -70,7 +70,7 @@ Security::Security(TaskLoop& loop, const config::Config& config, const Addresses
                                       config.security.acl_enabled}),
       oidc_(loop, config.login, authenticator_),
       login_{oidc_.code_flow(), config.login.redirect_url, config.login.session_ttl,
-             config.tls.is_on() && config.tls.for_http},
+             config.has_https()},
       audit_(loop, system_clock(), audit_options(config)),
       secrets_(config.node_name) {}
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "agent/api_listener.h"
+#include "agent/credentials/managed_server.h"
 #include "agent/health/server_health.h"
 #include "agent/leader_parts.h"
 #include "agent/metrics/http_watch.h"
@@ -16,6 +17,7 @@
 #include "coordination/recover/online/live_group.h"
 #include "coordination/recover/recovery.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "roles/node/node_calls.h"
 #include "roles/server/api_backend.h"
 #include "roles/server/write_path.h"
@@ -116,8 +118,9 @@ class ServerDaemon final : public Daemon {
             parts_->notifications.on_no_leader(std::move(why));
         },
         [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
-    health_.emplace(ServerHealth::Services{core_, *replica_, *parts_, *leaderless_,
-                                           recovery_->online.coordinator()});
+    health_.emplace(ServerHealth::Services{
+        core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
+        [this] { return managed_ ? managed_->authority().findings() : cluster::Findings(); }});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },
@@ -156,6 +159,11 @@ class ServerDaemon final : public Daemon {
         [this] { return !shutdown_->is_stopping() && leaderless_->is_leader_near(); },
         [this] { return !locator_->is_stalled() && leaderless_->is_leader_near(); },
         core_.security().authenticator().table(), core_.executors()});
+    if (core_.managed() != nullptr) {
+      managed_.emplace(core_, *replica_, writes_->for_clients(),
+                       [this](const auto& done) { parts_->hand_over.start("", done); });
+      DK_TRY(managed_->open());
+    }
     node_calls_.emplace(core_.own_runs(), std::bind_front(&ServerShutdown::leave, &*shutdown_));
     rpc_.emplace(server::RpcService::Services{
         config().node_name, raft, core_.peers(), core_.client(), *locator_, parts_->leader,
@@ -223,7 +231,8 @@ class ServerDaemon final : public Daemon {
                                config().data_dir,
                                &recovery_->online.coordinator(),
                                &core_.security().secrets().vault(),
-                               &core_.plugins()},
+                               &core_.plugins(),
+                               managed_ ? &managed_->authority() : nullptr},
                  core_.security().api_access());
     const auto followed = core_.security().follow(*replica_, writes_->for_clients(), *backend_);
     auto http = followed.and_then([this] { return listen_for_api(core_, *api_); });
@@ -290,6 +299,7 @@ class ServerDaemon final : public Daemon {
   std::optional<ServerShutdown> shutdown_;
   std::optional<server::AppliedLog> log_;
   std::optional<server::WritePath> writes_;
+  std::optional<ManagedServer> managed_;
   std::optional<node::NodeCalls> node_calls_;
   std::optional<server::RpcService> rpc_;
   std::optional<ServerMetrics> metrics_;

@@ -6,12 +6,14 @@
 #include <filesystem>
 #include <utility>
 
+#include "agent/credentials/startup.h"
 #include "agent/node_security.h"
 #include "agent/recovery/stored_node.h"
 #include "agent/secret_store.h"
 #include "coordination/recover/formats.h"
 #include "coordination/rpc/trace_exporter.h"
 #include "domain/config/interfaces.h"
+#include "lib/base/try.h"
 #include "lib/net/loop.h"
 #include "lib/net/tls/certificate_check.h"
 #include "lib/net/tls/tls.h"
@@ -21,10 +23,13 @@
 namespace dkron::agent {
 namespace {
 
-Result<void> check_certificate_files(const config::Tls& files, std::vector<std::string>* warnings) {
-  if (!files.is_on()) return {};
-  const auto tls = net::Tls::open(
-      {files.certificate, files.key, files.trusted, files.revoked, files.verify_clients});
+Result<void> check_certificate_files(const config::Config& config,
+                                     std::vector<std::string>* warnings) {
+  if (!config.http_certificate.empty())
+    DK_TRY(net::Tls::open({config.http_certificate, config.http_key, {}, {}}));
+  if (config.credentials.is_on()) return check_credentials(config);
+  if (!config.tls.is_on()) return {};
+  const auto tls = net::Tls::open(node_tls_files(config));
   if (!tls) return fail(tls.error());
   if (auto fault = net::find_certificate_fault((*tls)->texts()))
     warnings->push_back(std::move(*fault));
@@ -110,7 +115,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
                          std::vector<std::string>* warnings) {
   check_listener_host("bind-addr", addresses.bind.host, warnings);
   if (config.server) check_listener_host("http-addr", addresses.http.host, warnings);
-  auto checked = check_certificate_files(config.tls, warnings);
+  auto checked = check_certificate_files(config, warnings);
   if (checked) checked = check_node_security(config, addresses);
   if (checked) checked = read_secrets_keys(config, warnings).map([](const auto&) {});
   if (checked && config.server) checked = check_security_files(config);

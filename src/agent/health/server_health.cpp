@@ -68,6 +68,7 @@ cluster::Findings ServerHealth::own_findings() const {
   if (services_.replica.store().is_out_of_space())
     found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
   if (!services_.parts.leader.is_established()) return found;
+  add_findings(&found, services_.credential_findings());
   const cluster::BackupFacts backups{.leader = name,
                                      .leading_for = now - leading_since_,
                                      .interval = config.snapshots.interval,

@@ -27,6 +27,7 @@ class ServerHealth {
     LeaderParts& parts;
     const cluster::Leaderless& leaderless;
     const recover::Coordinator& recovery;
+    std::function<cluster::Findings()> credential_findings;
   };
   explicit ServerHealth(const Services& services);
 

@@ -75,7 +75,8 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
 }
 
 std::optional<GroupStep> admission(const GroupView& view, const Peer& peer) {
-  if (peer.name == view.own_name || !peer.has_journal()) return std::nullopt;
+  if (peer.name == view.own_name || !peer.has_journal() || peer.is_unregistered)
+    return std::nullopt;
   if (peer.max_version < view.required_version) return std::nullopt;
   if (peer.is_draining || peer.leaves_for_good) return std::nullopt;  // It is about to go.
   // Otherwise one machine would count as two voters.

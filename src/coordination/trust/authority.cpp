@@ -205,7 +205,6 @@ cluster::Findings Authority::findings() const {
             (waiting.empty() ? "" : ", and waits for " + waiting),
         is_held ? "Run `dkron rotate` again without --prepare" : ""));
   }
-  if (!services_.control.is_leader()) return found;
   for (const auto& [name, peer] : services_.peers.all()) {
     if (!peer.is_alive() || services_.registry.find(name) != nullptr ||
         system_clock().steady() - peer.first_seen < kRegistrationGrace)

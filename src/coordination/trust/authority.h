@@ -50,7 +50,7 @@ class Authority {
 
   // The Raft servers and live agents that do not use this server's key set yet.
   std::vector<std::string> waiting_for() const;
-  cluster::Findings findings() const;
+  cluster::Findings findings() const;  // The leader reports them.
 
  private:
   Result<void> check_removal(const std::string& name) const;

@@ -79,6 +79,14 @@ Result<Keyring> Keyring::parse(std::string file) {
   return keyring;
 }
 
+Keyring Keyring::followed_by(const Keyring& other) const {
+  Keyring both = *this;
+  for (const Key& key : other.keys_) {
+    if (!has_id(key.id)) both.keys_.push_back(key);
+  }
+  return both;
+}
+
 std::vector<std::string> Keyring::ids() const {
   std::vector<std::string> all;
   all.reserve(keys_.size());

@@ -27,6 +27,8 @@ class Keyring {
   // quote the file.
   static Result<Keyring> parse(std::string file);
 
+  Keyring followed_by(const Keyring& other) const;
+
   bool is_empty() const { return keys_.empty(); }
   // The ID of a key is derived from it, and reveals nothing about it.
   const std::string& first_id() const { return keys_.front().id; }

@@ -58,6 +58,7 @@ Api::Api(Services services, Access access)
   add_backfill_routes(router_, services_);
   add_calendar_routes(router_, services_);
   add_secret_routes(router_, services_);
+  add_credential_routes(router_, services_);
   add_cluster_routes(router_, services_);
   add_backup_routes(router_, services_);
   add_access_routes(router_, services_);

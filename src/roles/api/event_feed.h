@@ -101,6 +101,7 @@ class EventFeed {
   void tell(std::uint64_t, const state::TokenChanged&) {}
   void tell(std::uint64_t, const state::PolicyChanged&) {}
   void tell(std::uint64_t, const state::SecretChanged&) {}
+  void tell(std::uint64_t, const state::RegistryChanged&) {}
   void tell(std::uint64_t index, const state::StateReplaced& change);
 
   std::deque<Event> events_;

@@ -8,6 +8,7 @@ namespace dkron::api {
 void add_backfill_routes(Router& router, const Services& services);
 void add_backup_routes(Router& router, const Services& services);
 void add_calendar_routes(Router& router, const Services& services);
+void add_credential_routes(Router& router, const Services& services);
 void add_openapi_route(Router& router);
 void add_secret_routes(Router& router, const Services& services);
 void add_ui_routes(Router& router);

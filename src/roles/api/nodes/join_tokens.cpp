@@ -1,0 +1,111 @@
+// /v1/join-tokens.
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/nodes/routes.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::uint32_t kJoinTokenUsesLimit = 100'000;
+constexpr std::size_t kJoinTokenBodyLimitBytes = 8'192;
+
+boost::json::object join_token_json(const Services& services, const store::JoinToken& token) {
+  boost::json::object json = grant_json(token.grant());
+  json["id"] = state::join_token_id(token.secret_hash());
+  json["uses"] = token.uses();
+  json["used"] = token.used();
+  json["created_at"] = unix_time_text(token.created_at());
+  json["created_by"] = token.created_by();
+  json["expires_at"] = unix_time_text(token.expires_at());
+  json["state"] = state::join_token_state(token, services.clock.wall().unix_seconds(),
+                                          services.authority->recovery_epoch());
+  return json;
+}
+
+// Reads a map or a list of strings, if the field is present.
+template <class Strings>
+Result<Strings> read_strings_field(const JsonFields& fields, const std::string& name,
+                                   const char* expected) {
+  if (!fields.contains(name)) return Strings();
+  boost::json::error_code error;
+  auto strings =
+      boost::json::try_value_to<Strings>(boost::json::parse(fields.at(name).raw(), error));
+  if (error || !strings) return invalid(name + " must be " + expected);
+  return std::move(*strings);
+}
+
+Result<trust::JoinToken> read_join_token(const Services& services, const std::string& body,
+                                         store::JoinToken* row) {
+  if (body.size() > kJoinTokenBodyLimitBytes)
+    return fail(ErrorCode::TooLarge, "the body is larger than 8 KiB");
+  DK_ASSIGN(const auto fields,
+            read_json_fields(body, {"role", "tags", "ttl", "uses", "addresses"}));
+  DK_ASSIGN(const std::string role, string_field(fields, "role"));
+  if (role != "server" && role != "agent") return invalid("role must be server or agent");
+  row->mutable_grant()->set_is_server(role == "server");
+  DK_ASSIGN(const auto tags, read_strings_field<std::map<std::string, std::string>>(
+                                 fields, "tags", "an object of strings"));
+  row->mutable_grant()->mutable_tags()->insert(tags.begin(), tags.end());
+
+  DK_ASSIGN(const std::string ttl_text, string_field(fields, "ttl"));
+  const Duration ttl = parse_duration(ttl_text.empty() ? "1h" : ttl_text).value_or(Duration(0));
+  if (ttl < seconds(1) || ttl > hours(8'760))
+    return invalid("ttl must be a duration between 1s and 8760h");
+  row->set_expires_at(ttl / seconds(1));  // The leader adds the time.
+  row->set_uses(fields.contains("uses")
+                    ? whole_number<std::uint32_t>(fields.at("uses").raw()).value_or(0)
+                    : 1);
+  if (row->uses() == 0 || row->uses() > kJoinTokenUsesLimit)
+    return invalid("uses must be between 1 and 100000");
+
+  DK_ASSIGN(auto addresses,
+            read_strings_field<std::vector<std::string>>(fields, "addresses", "a list of strings"));
+  return services.authority->make_token(std::move(addresses), row);
+}
+
+void create_join_token(const Services& services, const ExchangePtr& exchange) {
+  store::JoinToken row;
+  const auto token = read_join_token(services, exchange->request().body, &row);
+  if (!token) return exchange->error(token.error());
+  submit_and_respond<store::JoinToken>(
+      services, exchange, state::Kind::CreateJoinToken, row,
+      [&services, exchange, text = token->text()](const store::JoinToken& stored) {
+        boost::json::object json = join_token_json(services, stored);
+        exchange->audit().target = state::join_token_id(stored.secret_hash());
+        exchange->audit().detail = std::string("role ") + state::role_of(stored.grant()) +
+                                   ", uses " + std::to_string(stored.uses()) + ", tags " +
+                                   boost::json::serialize(json["tags"]);
+        json["token"] = text;
+        exchange->add_header("Cache-Control", "no-store");
+        exchange->json(201, boost::json::serialize(json));
+      });
+}
+
+void list_join_tokens(const Services& services, const ExchangePtr& exchange) {
+  boost::json::array body;
+  for (const auto& [id, token] : services.authority->services().registry.tokens)
+    body.push_back(join_token_json(services, token));
+  exchange->json(200, boost::json::serialize(body));
+}
+
+void revoke_join_token(const Services& services, const ExchangePtr& exchange) {
+  const std::string& id = exchange->parameter(0);
+  if (id != state::join_token_id(id) || id.find_first_not_of("0123456789abcdef") != id.npos)
+    return exchange->error(404, "join token not found; use an ID from `dkron join-token list`");
+  store::DeleteJoinTokenCommand command;
+  command.set_id(id);
+  submit_and_respond<store::JoinToken>(services, exchange, state::Kind::DeleteJoinToken, command,
+                                       [exchange](const auto&) { exchange->json(200, "{}"); });
+}
+
+}  // namespace
+
+void add_join_token_routes(Router& router, const Services& services) {
+  add_managed_route(router, services, net::Method::Get, "/v1/join-tokens", list_join_tokens);
+  add_managed_route(router, services, net::Method::Post, "/v1/join-tokens", create_join_token);
+  add_managed_route(router, services, net::Method::Delete, "/v1/join-tokens/:id",
+                    revoke_join_token);
+}
+
+}  // namespace dkron::api
