@@ -34,6 +34,8 @@ REST = {
         GET /v1/agent/keyring, POST /v1/agent/keyring, PUT /v1/agent/keyring, DELETE /v1/agent/keyring,
         GET /v1/secrets, GET /v1/secrets/:secret, PUT /v1/secrets/:secret, POST /v1/secrets/:secret,
         DELETE /v1/secrets/:secret, POST /v1/secrets-key/rotate,
+        GET /v1/join-tokens, POST /v1/join-tokens, DELETE /v1/join-tokens/:id, GET /v1/nodes, DELETE /v1/nodes/:name,
+        GET /v1/credentials, POST /v1/credentials/rotate/:kind, POST /v1/credentials/recovery-kit,
         GET /v1/recovery, GET /v1/recovery/report, GET /v1/recovery/diff, POST /v1/recovery/plan,
         POST /v1/recovery/apply, POST /v1/recovery/merge, POST /v1/recovery/rejoin, DELETE /v1/recovery/fenced/:name,
         GET /v1/snapshot, POST /v1/snapshot/verify, POST /v1/snapshot/restore/:id, PUT /v1/snapshot/restore/:id/:page,
