@@ -2,6 +2,7 @@
 
 #include "agent/core.h"
 #include "agent/credentials/startup.h"
+#include "agent/metrics/node_gauges.h"
 #include "coordination/cluster/health/checks.h"
 #include "coordination/trust/setup.h"
 #include "lib/base/log.h"
@@ -115,6 +116,7 @@ void ManagedNode::on_change(const trust::View& before) {
 void ManagedNode::check() {
   timer_->start(seconds(1), [this] { check(); });
   if (!error_.empty() && apply()) error_.clear();
+  certificate_lifetime_gauge(core_.metrics()).set(to_seconds(keeper_.view()->lifetime()));
   const bool has_expired = keeper_.view()->certificate.expires_at <= system_clock().wall();
   if (std::exchange(has_expired_, has_expired) != has_expired) core_.refresh_tags();
 }

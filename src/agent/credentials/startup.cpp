@@ -91,7 +91,7 @@ Result<config::Loaded> load_with_credentials(const config::Sources& sources,
   pinned.flags.given["node-name"] = {identity.name()};
   if (identity.is_server()) pinned.flags.given["server"] = {"true"};
   DK_ASSIGN(loaded, load(pinned));
-  if (config.retry_join.empty() && !config.join.empty()) return loaded;
+  config.retry_join.insert(config.retry_join.end(), config.join.begin(), config.join.end());
   for (const store::ServerAddress& server : state.servers()) {
     if (std::ranges::count(config.retry_join, server.gossip()) == 0)
       config.retry_join.push_back(server.gossip());

@@ -33,11 +33,18 @@ std::vector<telemetry::Series> read_disk_series(const Path& directory) {
 void add_node_gauges(telemetry::Metrics& metrics, const config::Config& config) {
   metrics.add_series([directory = config.data_dir] { return read_disk_series(directory); });
   certificate_expiry_gauge(metrics).set(0);
+  certificate_lifetime_gauge(metrics).set(0);
   if (!config.server) return;
   metrics
       .gauge("dkron.snapshot_interval_seconds",
              "Time between automatic snapshots, or 0 if they are off.")
       .set(to_seconds(config.snapshots.interval));
+}
+
+telemetry::Gauge certificate_lifetime_gauge(telemetry::Metrics& metrics) {
+  return metrics.gauge(
+      "dkron.certificate_lifetime_seconds",
+      "Lifetime of this node's certificate if it is renewed automatically, otherwise 0.");
 }
 
 std::optional<Instant> show_certificate_expiry(telemetry::Metrics& metrics, const net::Tls& tls) {

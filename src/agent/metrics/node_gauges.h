@@ -22,4 +22,6 @@ std::optional<cluster::DiskSpace> read_disk_space(const Path& directory);
 
 void show_findings(telemetry::Metrics& metrics, const cluster::Findings& findings);
 
+telemetry::Gauge certificate_lifetime_gauge(telemetry::Metrics& metrics);
+
 }  // namespace dkron::agent

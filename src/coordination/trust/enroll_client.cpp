@@ -74,6 +74,7 @@ void take_response(const Response& response, Credentials* own) {
     state.mutable_keys()->clear_revocation_lists();
   }
   merge(response.keys(), state.mutable_keys());
+  if (!response.identity().is_server()) state.set_synced_digest(digest_of(response.keys()));
   *state.mutable_identity() = response.identity();
   if (!response.certificate().empty()) state.set_certificate(response.certificate());
   // A server keeps its own list, to which each other server adds itself.
@@ -109,8 +110,8 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
       return fail(ErrorCode::Forbidden, response->reason());
     return store.update([&response](Credentials* credentials) {
       // The operator's token decides, even for a cluster of an earlier lineage.
-      if (credentials->state.keys().lineage() != response->keys().lineage())
-        credentials->state.clear_keys();
+      credentials->state.mutable_keys()->set_lineage(response->keys().lineage());
+      if (!response->identity().is_server()) credentials->state.clear_keys();
       take_response(*response, credentials);
       return Result<void>();
     });

@@ -34,8 +34,11 @@ const Key* find_issuer(const KeySet& keys, const std::string& certificate) {
 }
 
 Result<std::string> issue(const store::NodeCredentials& server, const Issue& request) {
-  const Key& authority =
-      request.authority != nullptr ? *request.authority : primary_key(server.keys(), Key::CA);
+  const Key* chosen = &primary_key(server.keys(), Key::CA);
+  // This server may be a stage behind, and must not take a node back to the earlier CA.
+  const Key* issuer = find_issuer(server.keys(), request.key_holder);
+  if (issuer != nullptr && is_newer(*issuer, *chosen)) chosen = issuer;
+  const Key& authority = request.authority != nullptr ? *request.authority : *chosen;
   const auto role =
       request.identity.is_server() ? net::CertificateRole::Server : net::CertificateRole::Agent;
   return net::certify({authority.certificate(), authority.secret()}, request.key_holder,

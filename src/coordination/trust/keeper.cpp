@@ -22,9 +22,8 @@ Result<ViewPtr> Keeper::store_change(const CredentialStore::Change& change) cons
   const std::string& primary = primary_key(view.keys(), Key::CA).certificate();
   DK_ASSIGN(const auto authority, net::inspect_certificate(primary));
   view.authority_expiry = authority.expires_at;
-  const bool is_current =
-      view.certificate.attributes && net::is_signed_by(view.state.certificate(), primary);
-  view.digest = is_current ? digest_of(view.keys()) : "pending";
+  view.digest = view.is_server() ? digest_of(view.keys()) : view.state.synced_digest();
+  if (!view.certificate.attributes) view.digest = "pending";
   return std::make_shared<const View>(std::move(view));
 }
 
@@ -52,7 +51,8 @@ void Keeper::update(CredentialStore::Change change, OnDone done) {
     if (std::exchange(error_, error) != error && !view)
       log::error("credentials: Could not update the credentials", {{"error", error}});
     const ViewPtr before = std::exchange(view_, view.value_or(view_));
-    if (before->state.certificate() != view_->state.certificate() ||
+    if (before->digest != view_->digest ||
+        before->state.certificate() != view_->state.certificate() ||
         before->keys().SerializeAsString() != view_->keys().SerializeAsString()) {
       for (const auto& subscriber : subscribers_) subscriber(*before);
     }

@@ -18,7 +18,7 @@ namespace dkron::trust {
 struct View : Credentials {
   net::CertificateInfo certificate{};
   Instant authority_expiry{};
-  // Of the key set, or "pending" while the certificate is not from its primary CA.
+  // Of the key set, or "pending" while the node has its manual certificate.
   std::string digest{};
 
   const KeySet& keys() const { return state.keys(); }

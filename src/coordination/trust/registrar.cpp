@@ -139,7 +139,7 @@ void Registrar::join(const CallPtr& call, const std::optional<store::NodeIdentit
                                             authority_.recovery_epoch()) == "valid");
   const Duration steady = system_clock().steady();
   if (!is_valid && !failures_.of(auth::host_of(call->peer.address), steady).take(steady))
-    return call->send_refusal(store::EnrollResponse::REFUSED,
+    return call->send_refusal(store::EnrollResponse::TRY_AGAIN,
                               "too many failed joins from this address; try again later");
   if (preshared && preshared->is_server() != claimed.is_server())
     return refuse(*call, {ErrorCode::Forbidden, std::string("the join token is for the role ") +

@@ -132,7 +132,11 @@ Result<Credentials> create_first_server(const CredentialStore& store, const Firs
     }
     KeySet& keys = *state.mutable_keys() = server.kit->keys();
     keys.set_lineage(std::max(keys.lineage() + 1, now.unix_nanos()));
-    for (Key& key : *keys.mutable_keys()) key.set_is_in_kit(true);
+    for (Key& key : *keys.mutable_keys()) {
+      key.set_is_in_kit(true);
+      // The lost cluster may have continued a prepared rotation.
+      key.set_stage(std::max(key.stage(), Key::INSTALLED));
+    }
     if (state.lifetime_s() == 0) state.set_lifetime_s(server.kit->lifetime_s());
     state.set_forgives_since(server.snapshot_time.unix_seconds());
     // The operator needs time to give the agents an address, however short the lifetime is.

@@ -21,7 +21,7 @@ constexpr std::size_t kGuessedAddressesLimit = 16;
 // Join addresses name gossip ports. Gossip needs the current key, so the RPC ports are guessed.
 std::set<std::string> guess_addresses(const config::Config& config) {
   std::set<std::string> addresses;
-  for (const std::string& text : config.retry_join.empty() ? config.join : config.retry_join) {
+  for (const std::string& text : config.retry_join) {
     const auto found = discovery::discover(text, JoinToken::kDefaultPort, seconds(2));
     if (!found) continue;
     for (const config::HostPort& one : *found) {
@@ -58,6 +58,7 @@ std::vector<std::string> unbound_tags(const config::Config& config,
 struct Syncer::Round {
   ViewPtr view;
   config::Config config;
+  bool may_change_tags;
   store::EnrollRequest request{};
   std::vector<std::string> live{};  // Addresses.
   std::vector<store::EnrollResponse> responses{};
@@ -108,7 +109,8 @@ void Syncer::tick() {
 }
 
 void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
-  const auto round = std::make_shared<Round>(Round{services_.keeper.view(), services_.config});
+  const auto round =
+      std::make_shared<Round>(Round{services_.keeper.view(), services_.config, may_change_tags_});
   const View& view = *round->view;
   *round->request.mutable_identity() = view.state.identity();
   if (view.is_server()) {
@@ -156,14 +158,21 @@ void Syncer::run(Round* round) const {
   if (round->responses.empty() && round->live.empty() && !is_canceled_) {
     for (const std::string& address : guess_addresses(round->config)) call(address);
   }
+  const auto& bound = view.state.identity().tags();
   const bool is_refused = round->responses.empty() && !round->refusal.empty();
-  if (!is_refused && unbound_tags(round->config, view.state.identity()).empty()) return;
+  const bool has_other_tags =
+      round->may_change_tags && !view.is_server() && !round->config.tags.empty() &&
+      round->config.tags != std::map<std::string, std::string>(bound.begin(), bound.end());
+  if (!is_refused && !has_other_tags) return;
   const auto token = read_configured_token(round->config.credentials);
-  if (token && join(services_.keeper.store(), *token, round->config.node_name, &is_canceled_))
-    *round = {round->view, round->config};
+  if (!token || !join(services_.keeper.store(), *token, round->config.node_name, &is_canceled_))
+    return;
+  round->responses.clear();  // They are older than the join.
+  round->may_change_tags = false;
 }
 
 void Syncer::finish(const Round& round, const Result<void>& stored) {
+  may_change_tags_ = round.may_change_tags;
   const bool has_synced = stored && !round.responses.empty();
   const std::string error = has_synced ? "" : round.refusal.empty() ? round.error : round.refusal;
   if (std::exchange(error_, error) != error && !error.empty())

@@ -53,6 +53,7 @@ class Syncer {
   Duration synced_at_{0};
   Duration backoff_{0};
   bool is_registered_ = false;
+  bool may_change_tags_ = true;  // By joining again with the configured token, once.
   std::string error_;
   std::map<std::string, std::string> confirmed_;  // Digests, by server.
   std::unique_ptr<Timer> timer_;

@@ -111,7 +111,12 @@ Result<Outcome> apply_register_node(Txn& txn, const Registration& command) {
     const bool may_replace = is_server && command.proof() != Registration::TOKEN;
     if (stored->identity().is_server() != is_server || !(has_key || may_replace))
       return refuse(ErrorCode::InvalidArgument, name_taken_text(name));
-    if (command.proof() == Registration::CERTIFICATE) *node.mutable_identity() = stored->identity();
+    if (is_server && !has_key && stored->lineage() < node.lineage())
+      return refuse(ErrorCode::Conflict, "the server from before the restore is not yet revoked");
+    if (command.proof() == Registration::CERTIFICATE) {
+      *node.mutable_identity() = stored->identity();
+      node.set_token_id(stored->token_id());
+    }
     if (has_key) node.set_joined_at(stored->joined_at());
     *node.mutable_keys() = stored->keys();
     if (!has_key) node.add_keys(key);
