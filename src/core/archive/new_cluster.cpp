@@ -4,13 +4,16 @@
 #include <optional>
 
 #include "core/archive/pages.h"
+#include "core/state/access/access_rows.h"
 #include "core/state/check.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
+#include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "security.pb.h"
 #include "storage/raft/identity.h"
 #include "storage/raft/log/offline_log.h"
 #include "storage/store/generations.h"
@@ -89,6 +92,15 @@ class Replay {
     return {};
   }
 
+  Result<void> bootstrap_access(const auth::Token& token) {
+    DK_ASSIGN(const auto table, state::load_access_table(store_->reader()));
+    store::SetTokenCommand command;
+    *command.mutable_token() = state::to_row(token);
+    command.set_earlier_bootstraps(table.bootstraps());
+    DK_TRY(apply(Kind::SetToken, command));
+    return {};
+  }
+
   // The snapshot that the log begins with.
   Result<raft::LoggedSnapshot> snapshot(const std::string& node_name) {
     DK_ASSIGN(auto manifest, machine_->take_snapshot());
@@ -157,20 +169,27 @@ Result<store::SetClusterVersionCommand> read_archived_version(const Path& archiv
   return command;
 }
 
-Result<void> fill(const Path& archive, const Path& directory, const raft::Identity& identity,
-                  Instant now, Jobs jobs, const std::optional<std::string>& paused_by) {
+// Without an archive, the state is empty.
+Result<std::unique_ptr<Replay>> begin_cluster(const Path& archive, const Path& directory,
+                                              const raft::Identity& identity, Instant now) {
+  DK_TRY(make_directories(directory));
   DK_ASSIGN(auto replay, Replay::open(directory / "store"));
-  DK_ASSIGN(const auto pages, Pages::open(archive));
-  replay->begin_behind(pages.meta().index);
+  if (!archive.empty()) {
+    DK_ASSIGN(const auto pages, Pages::open(archive));
+    replay->begin_behind(pages.meta().index);
+  }
   store::InitClusterCommand init;
   init.set_cluster_id(identity.cluster_id);
   DK_TRY(replay->apply(Kind::InitCluster, init));
+  if (archive.empty()) return replay;
   DK_ASSIGN(const auto version, read_archived_version(archive));
   DK_TRY(replay->apply(Kind::SetClusterVersion, version));
   DK_TRY(replay->restore(archive, now));
-  DK_TRY(jobs == Jobs::Disabled ? replay->disable_jobs(now) : Result<void>());
-  if (paused_by) DK_TRY(replay->apply(state::make_pause_command(now, *paused_by)));
-  DK_ASSIGN(const auto snapshot, replay->snapshot(identity.node_name));
+  return replay;
+}
+
+Result<void> finish_cluster(Replay& replay, const Path& directory, const raft::Identity& identity) {
+  DK_ASSIGN(const auto snapshot, replay.snapshot(identity.node_name));
   DK_TRY(raft::write_fresh_log(directory / "raft", kTerm, snapshot));
   return raft::write_identity(directory / "raft", {identity, false});
 }
@@ -180,10 +199,31 @@ Result<void> fill(const Path& archive, const Path& directory, const raft::Identi
 Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
                                    const std::string& node_name, const Clock& clock, Jobs jobs,
                                    const std::optional<std::string>& paused_by) {
-  DK_TRY(make_directories(directory));
   const raft::Identity identity = raft::new_identity(node_name, 0);
-  DK_TRY(fill(archive, directory, identity, clock.wall(), jobs, paused_by));
+  const Instant now = clock.wall();
+  DK_ASSIGN(const auto replay, begin_cluster(archive, directory, identity, now));
+  if (jobs == Jobs::Disabled) DK_TRY(replay->disable_jobs(now));
+  if (paused_by) DK_TRY(replay->apply(state::make_pause_command(now, *paused_by)));
+  DK_TRY(finish_cluster(*replay, directory, identity));
   return identity.cluster_id;
+}
+
+Result<void> make_secured_cluster(const SecuredCluster& cluster, const Path& directory,
+                                  const Clock& clock) {
+  const raft::Identity identity = raft::new_identity(cluster.node_name, 0);
+  const Instant now = clock.wall();
+  DK_ASSIGN(const auto replay, begin_cluster(cluster.archive, directory, identity, now));
+  store::SetClusterVersionCommand version;
+  version.set_version(state::kMaxClusterVersion);
+  DK_TRY(replay->apply(Kind::SetClusterVersion, version));
+  DK_TRY(replay->bootstrap_access({.accessor = auth::random_uuid(),
+                                   .secret_hash = auth::hash_secret(cluster.token_secret),
+                                   .name = cluster.archive.empty() ? "init" : "restore",
+                                   .is_management = true,
+                                   .created_at = now,
+                                   .created_by = cluster.by}));
+  if (cluster.is_paused) DK_TRY(replay->apply(state::make_pause_command(now, cluster.by)));
+  return finish_cluster(*replay, directory, identity);
 }
 
 }  // namespace dkron::archive

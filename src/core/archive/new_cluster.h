@@ -22,4 +22,15 @@ Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
                                    const std::string& node_name, const Clock& clock, Jobs jobs,
                                    const std::optional<std::string>& paused_by = {});
 
+struct SecuredCluster {
+  Path archive;  // Empty: the cluster starts without data.
+  std::string node_name;
+  std::string token_secret;  // Of a new management token, which counts as the ACL bootstrap.
+  std::string by;
+  bool is_paused = false;
+};
+// As make_cluster(), but at the highest cluster version.
+Result<void> make_secured_cluster(const SecuredCluster& cluster, const Path& directory,
+                                  const Clock& clock);
+
 }  // namespace dkron::archive

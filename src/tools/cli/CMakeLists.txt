@@ -8,8 +8,8 @@ set_target_properties(dkron_commit PROPERTIES UNITY_BUILD OFF)
 target_include_directories(dkron_commit PRIVATE ${PROJECT_SOURCE_DIR}/src)
 add_dependencies(dkron_commit dkron_find_commit)
 
-dkron_library(cli COLD OMIT main.cpp
-  DEPS dkron_agent dkron_archive dkron_commit dkron_dkron4 dkron_jobfile dkron_migrate dkron_simulate)
+dkron_library(cli COLD OMIT main.cpp UNITS setup
+  DEPS dkron_agent dkron_archive dkron_commit dkron_dkron4 dkron_jobfile dkron_migrate dkron_simulate dkron_trust)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -Og, GCC loses track of an empty optional that is moved.

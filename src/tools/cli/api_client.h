@@ -45,6 +45,9 @@ class ApiClient {
   using Authorization = std::function<Result<std::string>(const std::string& base_url)>;
   void set_authorization(Authorization find) { find_authorization_ = std::move(find); }
 
+  const std::string& trusted_file() const { return tls_.trusted; }
+  void set_trusted_file(std::string file) { tls_.trusted = std::move(file); }
+
   // The server in use. Before the first request, that is the first one. May hold credentials.
   const std::string& base_url() const { return base_urls_[current_.value_or(0)]; }
   std::vector<std::string> base_urls() const { return base_urls_; }

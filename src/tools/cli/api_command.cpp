@@ -8,8 +8,10 @@
 #include <iterator>
 
 #include "lib/base/file.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/codec/json_fields.h"
+#include "tools/cli/contexts.h"
 #include "tools/cli/credentials.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/time_text.h"
@@ -18,12 +20,21 @@
 namespace dkron::cli {
 
 ApiClient client_of(const Flags& flags) {
+  const auto selected = selected_api_address(flags);
   std::string address =
-      flags.has("api-addr") ? flags.get("api-addr", kPlainOptions) : api_address_variable();
+      flags.has("api-addr") ? flags.get("api-addr", kPlainOptions) : selected.value_or("");
   if (address.empty() && !flags.has("api-addr")) address = local_api_address(flags);
   ApiClient client = client_for(address, flags);
   client.set_advice(
       "Check that the server is running, or set another address with --api-addr or DKRON_API_ADDR");
+  if (uses_context(flags)) {
+    client.set_advice("Check that the server of the context " + current_context_name() +
+                      " is running, or see `dkron context --help`");
+  }
+  // A broken context must not send the request to the default address.
+  if (!selected)
+    client.set_authorization(
+        [selected](const std::string&) -> Result<std::string> { return fail(selected.error()); });
   return client;
 }
 
@@ -38,17 +49,26 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
     }
     settings = read_client_settings(flags, false).value_or(ClientSettings());
   }
+  ClusterContext context = read_context(current_context_name()).value_or(ClusterContext());
+  if (!context.covers(address)) context = {};
+  if (flags.has("token")) context.token.clear();
+  if (settings->trusted_file.empty() && !flags.has("trusted-ca-file"))
+    settings->trusted_file = context.trusted_file;
+  if (settings->has_public_api) settings->trusted_file.clear();
   ApiClient::TlsFiles tls;
   if (uses_tls) tls = {settings->trusted_file, settings->certificate_file, settings->key_file};
   ApiClient client(address, std::move(tls));
   const bool has_tls_flag =
       flags.has("cert-file") || flags.has("key-file") || flags.has("trusted-ca-file");
-  client.set_authorization([settings = std::move(*settings), lacks_tls = has_tls_flag && !uses_tls](
-                               const std::string& base_url) -> Result<std::string> {
-    if (lacks_tls)
-      return usage_error("certificate flags require an API address that starts with https://");
-    return find_authorization(settings, base_url);
-  });
+  client.set_authorization(
+      [settings = std::move(*settings), token = context.token,
+       lacks_tls = has_tls_flag && !uses_tls](const std::string& base_url) -> Result<std::string> {
+        if (lacks_tls)
+          return usage_error("certificate flags require an API address that starts with https://");
+        auto found = find_authorization(settings, base_url);
+        if (!found || !found->empty()) return found;
+        return find_authorization({.token = token}, "");
+      });
   return client;
 }
 
@@ -56,8 +76,7 @@ Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {
   const std::string format = flags.get("format", options);
   if (format == "json" || format == "yaml") return true;
   const auto option = std::ranges::find(options, kFormat.name, &Option::name);
-  if (option->standard != kFormat.standard)
-    return usage_error("--format must be json or yaml");
+  if (option->standard != kFormat.standard) return usage_error("--format must be json or yaml");
   if (format != "table") return usage_error("--format must be table, json or yaml");
   return false;
 }
@@ -94,6 +113,14 @@ std::string text_of(const json::object& object, std::string_view name) {
 std::string text_or_dash(const json::object& object, std::string_view name) {
   const std::string text = text_of(object, name);
   return text.empty() ? "-" : text;
+}
+
+std::string pairs_or_dash(const json::object& object, std::string_view name) {
+  const json::object* pairs = codec::find_object(&object, name);
+  if (pairs == nullptr || pairs->empty()) return "-";
+  return joined(*pairs, ",", [pairs](const json::key_value_pair& pair) {
+    return std::string(pair.key()) + "=" + text_of(*pairs, pair.key());
+  });
 }
 
 const json::array& array_in(const json::object& object, std::string_view name) {

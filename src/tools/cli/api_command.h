@@ -32,8 +32,10 @@ inline constexpr Option kDocumentFormat{"format", Type::String, "json",
 inline constexpr std::array kPlainOptions{kApiAddr};
 inline constexpr std::array kDocumentOptions{kApiAddr, kDocumentFormat};
 
-ApiClient client_of(const Flags& flags);  // The flag, else the environment, else the default.
-// With the certificates and credentials of credentials.h.
+// The address is that of the flag, the environment, --config or the context, or else the default.
+ApiClient client_of(const Flags& flags);
+// With the certificates and credentials of credentials.h, or else those of a context that has the
+// address.
 ApiClient client_for(const std::string& address, const Flags& flags);
 // Whether --format asks for data (JSON or YAML) instead of a table; `options` are the command's.
 Result<bool> wants_json(const Flags& flags, std::span<const Option> options);
@@ -45,8 +47,9 @@ Result<int> print_document(const Flags& flags, const std::string& path);
 Result<json::value> parse(const std::string& text);                      // An answer of the server.
 std::string text_of(const json::object& object, std::string_view name);  // "" when absent.
 std::string text_or_dash(const json::object& object, std::string_view name);
-Instant instant_of(const json::object& object, std::string_view name);   // Zero when absent.
-std::string time_of(const json::object& object, std::string_view name);  // "-" when absent.
+std::string pairs_or_dash(const json::object& object, std::string_view name);  // "a=1,b=2"
+Instant instant_of(const json::object& object, std::string_view name);         // Zero when absent.
+std::string time_of(const json::object& object, std::string_view name);        // "-" when absent.
 bool is_true(const json::object& object, std::string_view name);
 // Empty if the field is missing or is not a list.
 const json::array& array_in(const json::object& object, std::string_view name);

@@ -118,14 +118,15 @@ Result<void> check_targets(const Found& found, const config::Flags& flags) {
   return {};
 }
 
-void add_api_variable(const Command& command, config::Flags* flags) {
+Result<void> add_api_variable(const Command& command, config::Flags* flags) {
   const auto forbids_it = [flags](const FlagRule& rule) {
     return rule.kind == FlagRule::Kind::Excludes && rule.other == "api-addr" &&
            flags->has(rule.flag);
   };
-  const std::string address = api_address_variable();
-  if (!address.empty() && std::ranges::none_of(command.rules, forbids_it))
-    flags->given.try_emplace("api-addr", std::vector{address});
+  if (std::ranges::any_of(command.rules, forbids_it)) return {};
+  return selected_api_address(*flags).map([flags](const std::string& address) {
+    if (!address.empty()) flags->given.try_emplace("api-addr", std::vector{address});
+  });
 }
 
 int run_command(const Found& found, std::vector<std::string> arguments) {
@@ -135,8 +136,9 @@ int run_command(const Found& found, std::vector<std::string> arguments) {
     print_to(stdout, help_text(found));
     return 0;
   }
-  if (found.command->takes_api_variable) add_api_variable(*found.command, &*flags);
   auto checked = check_argument_count(found, *flags);
+  if (checked && found.command->takes_api_variable)
+    checked = add_api_variable(*found.command, &*flags);
   if (checked) checked = check_flag_rules(found, *flags);
   if (checked) checked = check_targets(found, *flags);
   if (!checked) return report(found, checked.error(), false);

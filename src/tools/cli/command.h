@@ -53,7 +53,7 @@ struct Command {
   bool reads_config = true;  // If false, --config is accepted with a warning.
   std::map<std::string, std::string> short_flags{};  // "-n" stands for "--name".
   int error_status = 1;  // For a command whose status 1 means something else.
-  // DKRON_API_ADDR counts as --api-addr, unless a flag is given that `rules` forbid with it.
+  // DKRON_API_ADDR or the context counts as --api-addr, unless `rules` forbid that.
   bool takes_api_variable = false;
 };
 

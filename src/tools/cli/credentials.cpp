@@ -14,6 +14,7 @@ constexpr std::array kClientSettings{kCredentialOptions[0],
                                      kCredentialOptions[1],
                                      kCredentialOptions[2],
                                      kCredentialOptions[3],
+                                     config::Option{"http-cert-file", config::Type::String, "", ""},
                                      config::Option{"username", config::Type::String, "", ""},
                                      config::Option{"password", config::Type::String, "", ""}};
 
@@ -36,9 +37,17 @@ Result<ClientSettings> read_client_settings(const config::Flags& flags, bool rea
   }
   const auto values = config::load_values(*sources, kClientSettings);
   if (!values) return fail(values.error());
-  return ClientSettings{values->at("cert-file"),       values->at("key-file"),
-                        values->at("trusted-ca-file"), values->at("token"),
-                        values->at("username"),        values->at("password")};
+  ClientSettings settings{values->at("cert-file"),       values->at("key-file"),
+                          values->at("trusted-ca-file"), values->at("token"),
+                          values->at("username"),        values->at("password")};
+  if (const Path directory = credentials_directory(*sources); !directory.empty()) {
+    using Names = config::ManagedCredentials;
+    if (!flags.has("cert-file")) settings.certificate_file = directory / Names::kCertificateFile;
+    if (!flags.has("key-file")) settings.key_file = directory / Names::kKeyFile;
+    if (!flags.has("trusted-ca-file")) settings.trusted_file = directory / Names::kTrustedFile;
+  }
+  settings.has_public_api = !values->at("http-cert-file").empty() && !flags.has("trusted-ca-file");
+  return settings;
 }
 
 Result<std::string> find_authorization(const ClientSettings& settings,

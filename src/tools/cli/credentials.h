@@ -34,6 +34,8 @@ struct ClientSettings {
   std::string token{};
   std::string username{};
   std::string password{};
+  // The API has a certificate from another CA than that of `trusted_file`.
+  bool has_public_api = false;
 };
 // Without `reads_file`, the file of --config or DKRON_CONFIG is ignored.
 Result<ClientSettings> read_client_settings(const config::Flags& flags, bool reads_file = true);

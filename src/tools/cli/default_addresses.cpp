@@ -1,4 +1,5 @@
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/contexts.h"
 
 #include <netdb.h>
 #include <sys/socket.h>
@@ -9,6 +10,7 @@
 
 #include "domain/config/address.h"
 #include "lib/base/file.h"
+#include "lib/net/tls/certificate_info.h"
 #include "lib/net/tls/certificate_role.h"
 #include "tools/cli/settings.h"
 
@@ -27,14 +29,22 @@ constexpr std::array kListenerOptions{
     config::Option{"cert-file", config::Type::String, "", ""},
     config::Option{"disable-http-tls", config::Type::Bool, "", ""},
     config::Option{"http-addr", config::Type::String, "", ""},
+    config::Option{"http-cert-file", config::Type::String, "", ""},
     config::Option{"rpc-port", config::Type::String, "", ""}};
 
 // Empty without a file. An unreadable one is reported when the credentials are read from it.
 ListenerSettings read_listener_settings(const config::Flags& flags) {
   auto sources = process_settings();
-  if (!sources || (!flags.has("config") && sources->environment["DKRON_CONFIG"].empty())) return {};
+  if (!sources) return {};
   sources->flags = flags;
-  return config::load_values(*sources, kListenerOptions).value_or(ListenerSettings());
+  const Path managed = credentials_directory(*sources);
+  if (managed.empty() && !has_config_file(flags)) return {};
+  auto settings = config::load_values(*sources, kListenerOptions);
+  if (!settings) return {};
+  std::string& certificate = settings->at("cert-file");
+  if (!managed.empty()) certificate = managed / config::ManagedCredentials::kCertificateFile;
+  if (!settings->at("http-cert-file").empty()) certificate = settings->at("http-cert-file");
+  return *settings;
 }
 
 bool is_own_host(const std::string& host) {
@@ -66,6 +76,11 @@ std::string certified_host(const ListenerSettings& settings) {
                                   net::holder_of(pem).name}) {
     if (!host.empty() && net::check_node(pem, {host}) && is_own_host(host)) return host;
   }
+  if (const auto info = net::inspect_certificate(pem)) {
+    for (const std::string& host : info->hosts) {
+      if (is_own_host(host)) return host;
+    }
+  }
   return kLoopbackHost;
 }
 
@@ -74,6 +89,18 @@ std::string certified_host(const ListenerSettings& settings) {
 std::string api_address_variable() {
   const char* value = std::getenv("DKRON_API_ADDR");
   return value == nullptr ? "" : value;
+}
+
+bool uses_context(const config::Flags& flags) {
+  return !flags.has("api-addr") && api_address_variable().empty() && !has_config_file(flags) &&
+         !current_context_name().empty();
+}
+
+Result<std::string> selected_api_address(const config::Flags& flags) {
+  if (!uses_context(flags)) return api_address_variable();
+  return read_context(current_context_name()).map([](const ClusterContext& context) {
+    return context.addresses;
+  });
 }
 
 std::string local_api_address(const config::Flags& flags) {

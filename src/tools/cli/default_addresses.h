@@ -15,6 +15,12 @@ namespace dkron::cli {
 // The value of DKRON_API_ADDR; empty if it is not set.
 std::string api_address_variable();
 
+// Whether the current context supplies the address, because nothing else names a node.
+bool uses_context(const config::Flags& flags);
+
+// DKRON_API_ADDR, or the addresses of the context. Empty if neither applies.
+Result<std::string> selected_api_address(const config::Flags& flags);
+
 // The base URL of the local server's HTTP API.
 std::string local_api_address(const config::Flags& flags);
 

@@ -1,22 +1,19 @@
 #include "tools/cli/saved_token.h"
 
-#include <cstdlib>
-
 #include "domain/auth/token.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/api_addresses.h"
+#include "tools/cli/settings.h"
 
 namespace dkron::cli {
 namespace {
 
 Result<Path> saved_token_path(const std::string& base_url) {
-  const Path name = Path("dkron/tokens") / net::encode_query(without_credentials(base_url));
-  const char* config = std::getenv("XDG_CONFIG_HOME");
-  if (config != nullptr && *config == '/') return config / name;
-  const char* home = std::getenv("HOME");
-  if (home != nullptr && *home != '\0') return Path(home) / ".config" / name;
+  const Path directory = user_directory("XDG_CONFIG_HOME", ".config");
+  if (!directory.empty())
+    return directory / "tokens" / net::encode_query(without_credentials(base_url));
   return fail(ErrorCode::NotFound, "cannot save the token; set HOME or XDG_CONFIG_HOME");
 }
 

@@ -18,6 +18,7 @@ namespace {
 namespace pro = ::types::v1;
 
 bool acl_uses_api(const Flags& flags) {
+  if (uses_context(flags)) return !has_rpc_address(flags);
   return flags.has("api-addr") || (!flags.has("rpc-addr") && !api_address_variable().empty());
 }
 
@@ -111,9 +112,11 @@ constexpr auto kIgnoreResponse = [](const auto&) {};
 
 }  // namespace
 
-Result<AclToken> request_bootstrap(const Flags& flags) {
-  // After a reset, the environment may still hold a token that no longer works.
+Result<AclToken> request_bootstrap(const Flags& given) {
+  // After a reset, the environment or the context may still hold a token that no longer works.
   ::unsetenv("DKRON_TOKEN");
+  Flags flags = given;
+  flags.given.try_emplace("token", 1, "");
   if (acl_uses_api(flags))
     return call_acl_route(flags, "POST", "bootstrap", {{"name", "bootstrap"}}).map(token_from_json);
   AclToken token;

@@ -1,5 +1,5 @@
-// The requests of `dkron acl`. They use gRPC, or the REST API if --api-addr or DKRON_API_ADDR is
-// set and --rpc-addr is not. Blocking.
+// The requests of `dkron acl`. They use gRPC, or the REST API if --api-addr, DKRON_API_ADDR or a
+// context is set and --rpc-addr is not. Blocking.
 #pragma once
 
 #include <string>

@@ -1,11 +1,16 @@
-// `dkron node`: draining a node, over the REST API.
+// `dkron node`: listing, draining and removing nodes, over the REST API.
 #include <array>
 #include <boost/json.hpp>
+#include <cstdio>
 #include <string>
 
+#include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
 
 namespace dkron::cli {
 namespace {
@@ -40,12 +45,49 @@ Result<int> change_drain(const Flags& flags, const std::string& action) {
   return 0;
 }
 
+Result<int> list_registered_nodes(const Flags& flags) {
+  return print_list(flags, kNodeOptions, "/v1/nodes", [](const json::array& nodes) {
+    std::vector<std::vector<std::string>> rows;
+    for (const json::value& item : nodes) {
+      if (!item.is_object()) continue;
+      const json::object& node = item.get_object();
+      rows.push_back({text_of(node, "name"), text_of(node, "role"), time_of(node, "joined_at"),
+                      time_of(node, "certificate_expires_at"), pairs_or_dash(node, "tags")});
+    }
+    return format_table({"NAME", "ROLE", "JOINED", "EXPIRES", "TAGS"}, rows);
+  });
+}
+
+Result<int> remove_registered_node(const Flags& flags) {
+  if (flags.positional.size() != 1 || flags.positional.front().empty())
+    return usage_error("expected exactly one node name");
+  DK_ASSIGN(const bool as_json, wants_json(flags, kNodeOptions));
+  const std::string& name = flags.positional.front();
+  DK_ASSIGN(const auto node,
+            object_from(client_of(flags).call("DELETE", "/v1/nodes/" + net::encode_segment(name))));
+  const std::string warning = escape_control_characters(text_of(node, "warning"));
+  if (!warning.empty()) std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  if (as_json) {
+    print_line(formatted(flags, json::serialize(node)));
+    return 0;
+  }
+  print_line((warning.empty() ? "Removed node " : "Started to remove node ") + name + ".");
+  print_line(
+      text_of(node, "role") == "server"
+          ? "It still has all of the cluster's keys. If you no longer trust the machine, run\n"
+            "  dkron rotate ca\n  dkron rotate gossip-key\n  dkron rotate secrets-key\n"
+            "Then check `dkron node list`, and change the secrets."
+          : "It still has the gossip key. If you no longer trust the machine, run\n"
+            "  dkron rotate gossip-key\nThen change the secrets that its jobs used.");
+  return 0;
+}
+
 }  // namespace
 
 Command node_command() {
   Command group;
   group.name = "node";
-  group.summary = "Drain and undrain nodes";
+  group.summary = "List, drain and remove nodes";
   group.is_ours = true;
   group.commands = {
       {"drain",
@@ -56,6 +98,21 @@ Command node_command() {
        "NAME",
        kNodeOptions,
        [](const Flags& flags) { return change_drain(flags, "drain"); },
+       {}},
+      {"list",
+       "List the nodes that have joined, and when their certificates expire",
+       "",
+       "",
+       kNodeOptions,
+       list_registered_nodes,
+       {}},
+      {"remove",
+       "Remove a node and revoke its certificate",
+       "Revokes a node's key everywhere and closes its connections. A server also leaves the Raft\n"
+       "configuration. To let its running jobs finish, drain the node first.",
+       "NAME",
+       kNodeOptions,
+       remove_registered_node,
        {}},
       {"undrain",
        "Send runs to a drained node again",

@@ -16,6 +16,7 @@ namespace dkron::cli {
 namespace {
 
 bool selects_api(const Flags& flags) {
+  if (uses_context(flags)) return !has_rpc_address(flags);
   return flags.has("api-addr") || (!api_address_variable().empty() && !has_rpc_address(flags));
 }
 
@@ -167,9 +168,10 @@ Result<std::string> request_leave(const Flags& flags, bool force) {
     announce(shown_servers(client));
     left = send_cluster_change(client, "POST", "/v1/leave" + force_query(force));
   } else {
-    if (selects_api(flags))
-      std::fputs("warning: ignoring DKRON_API_ADDR: without an address, the local node leaves\n",
-                 stderr);
+    if (selects_api(flags)) {
+      std::fprintf(stderr, "warning: ignoring %s: without an address, the local node leaves\n",
+                   uses_context(flags) ? "the context" : "DKRON_API_ADDR");
+    }
     left =
         call_node<void>(flags, "Leave", [&](rpc::Client& client, const std::string& to, auto done) {
           announce(to);

@@ -96,8 +96,8 @@ Command recover_command() {
   plan.description =
       "Compares the surviving servers and writes a recovery plan. Each REPORT is a file with\n"
       "the output of `dkron recover inspect --format json`, a data directory, or the address of\n"
-      "a server's HTTP API. The default is the addresses in DKRON_API_ADDR. The command does not\n"
-      "change any server.";
+      "a server's HTTP API. The default is the addresses in DKRON_API_ADDR or the context.\n"
+      "The command does not change any server.";
   plan.arguments = "REPORT...";
   plan.options = plan_options();
   plan.run = plan_recovery;
@@ -120,9 +120,9 @@ Command recover_command() {
       "confirmation. The most up-to-date survivor then becomes the leader, and the others follow\n"
       "it. The recovery is final: lost servers that come back with their old data are fenced.\n"
       "\n"
-      "With --data-dir, or with neither --api-addr nor DKRON_API_ADDR, it recovers a stopped "
-      "server\n"
-      "interactively. Run it on that server, as root or as the user that runs the service.";
+      "With --data-dir, or without --api-addr, DKRON_API_ADDR and a context, it recovers a "
+      "stopped\n"
+      "server interactively. Run it on that server, as root or as the user that runs the service.";
   group.commands = fenced_server_commands();
   group.commands.insert(group.commands.end(), {apply, look, plan});
   std::ranges::sort(group.commands, {}, &Command::name);

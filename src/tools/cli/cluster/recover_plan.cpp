@@ -52,8 +52,11 @@ std::span<const Option> apply_options() {
 
 Result<int> plan_recovery(const Flags& flags) {
   std::vector<std::string> sources = flags.positional;
-  if (const std::string variable = api_address_variable(); sources.empty() && !variable.empty())
-    sources = split_api_addresses(variable);
+  if (sources.empty()) {
+    const auto selected = selected_api_address(flags);
+    if (!selected) return fail(selected.error());
+    if (!selected->empty()) sources = split_api_addresses(*selected);
+  }
   if (sources.empty()) {
     return usage_error("expected one report for each surviving server");
   }

@@ -158,7 +158,7 @@ Result<void> read_scenario(const Flags& flags, SimulationResult* result) {
   if (!durations) return fail(durations.error());
   std::optional<ApiClient> cluster;
   if (!flags.has("file")) {
-    if (!flags.has("api-addr") && api_address_variable().empty())
+    if (!flags.has("api-addr") && api_address_variable().empty() && !uses_context(flags))
       return usage_error("name job files with -f, or a cluster with --api-addr");
     cluster = client_of(flags);
   }

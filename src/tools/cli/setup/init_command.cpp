@@ -1,0 +1,304 @@
+// `dkron init`: the first server of a secured cluster, created offline.
+//
+// The draft of dkron.yml is written first, and marks the credentials, kit and context beside it as
+// disposable. Once the data directory is decided, a repeated init only installs that draft.
+#include <poll.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "coordination/recover/apply.h"
+#include "coordination/trust/setup.h"
+#include "core/archive/new_cluster.h"
+#include "domain/auth/token.h"
+#include "domain/config/address.h"
+#include "domain/config/file.h"
+#include "lib/base/host_name.h"
+#include "lib/base/try.h"
+#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_secrets.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/contexts.h"
+#include "tools/cli/setup/kit_file.h"
+#include "tools/cli/setup/node_files.h"
+
+namespace dkron::cli {
+namespace {
+
+struct RestoreSource {
+  std::unique_ptr<Scratch> scratch{};
+  SnapshotLocation location{};
+  Path snapshot{};  // The node's user can read it.
+  Instant time{};
+  store::RecoveryKit kit{};
+};
+
+Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& user) {
+  RestoreSource source;
+  DK_ASSIGN(source.kit, read_kit_file(given_value(flags, "recovery-kit")));
+  DK_ASSIGN(source.location, SnapshotLocation::fetch(given_value(flags, "restore")));
+  source.snapshot = source.location.file();
+  DK_ASSIGN(const auto verified, archive::verify(source.snapshot));
+  if (!verified.report.problems.empty())
+    return fail(ErrorCode::Corrupt,
+                "the snapshot cannot be restored: " + verified.report.problems.front());
+  source.time = verified.contents.meta.time;
+  DK_ASSIGN(const auto keys, secrets::Keyring::parse(trust::secrets_keys_text(source.kit.keys())));
+  DK_ASSIGN(const std::string problem, check_secrets(source.snapshot, keys));
+  if (!problem.empty()) {
+    return fail(ErrorCode::Conflict,
+                "the recovery kit cannot decrypt the snapshot's secrets. It is from another "
+                "cluster, or from before a rotation of the secrets key");
+  }
+  if (!user.is_service()) return source;
+  DK_ASSIGN(source.scratch, Scratch::make());
+  source.snapshot = source.scratch->path() / "snapshot";
+  std::error_code error;
+  std::filesystem::copy_file(source.location.file(), source.snapshot, error);
+  if (error) return fail_errno(source.snapshot.string(), error.value());
+  DK_TRY(user.share(source.snapshot));
+  DK_TRY(user.share(source.scratch->path()));
+  return source;
+}
+
+Result<std::string> own_api_address(const Flags& flags) {
+  DK_ASSIGN(const auto text,
+            config::render_address(flags.get("http-addr", config::agent_options())));
+  DK_ASSIGN(auto http, config::split_host_port(text, 8080));
+  if (http.host.empty() || http.host == "0.0.0.0" || http.host == "::") http.host = "127.0.0.1";
+  return "https://" + config::join_host_port(http.host, http.port);
+}
+
+// The next command of a script needs a leader.
+Result<void> wait_for_service(const ClusterContext& context) {
+  const ApiClient client(context.addresses, {context.trusted_file, "", ""});
+  const Duration deadline = system_clock().steady() + seconds(30);
+  while (!client.call("GET", "/health/ready", {}, ApiClient::kProbeTimeout)) {
+    if (system_clock().steady() >= deadline)
+      return fail(ErrorCode::Unavailable, "the service is not ready; see `journalctl -u dkron`");
+    ::poll(nullptr, 0, 200);
+  }
+  return {};
+}
+
+class ClusterInit {
+ public:
+  ClusterInit(const Flags& flags, NodeFiles files)
+      : flags_(flags),
+        files_(std::move(files)),
+        store_(files_.credentials_dir()),
+        name_(flags.has("node-name") ? given_value(flags, "node-name") : host_name()),
+        kit_file_(flags.has("recovery-kit") ? Path(given_value(flags, "recovery-kit"))
+                                            : files_.config_dir / "recovery-kit") {}
+
+  Result<int> run() {
+    DK_ASSIGN(config_, make_config(files_, flags_, name_, true));
+    DK_TRY(check_unused());
+    DK_TRY(choose_context());
+    if (flags_.has("restore")) {
+      DK_ASSIGN(source_, open_restore_source(flags_, files_.user));
+    } else {
+      DK_TRY(check_kit_file());
+    }
+    DK_TRY(write_files());
+    return report();
+  }
+
+ private:
+  bool is_repeated() const { return is_present(files_.unfinished_file()); }
+
+  bool is_decided() const {
+    return recover::is_decided(files_.data_dir) &&
+           read_file(files_.unfinished_file(), config::kFileLimitBytes).value_or("") == config_;
+  }
+
+  bool has_abandoned_kit() const {
+    const auto kit = store_.load().and_then(trust::format_kit);
+    return kit && read_file(kit_file_, trust::kCredentialFileLimitBytes).value_or("") == *kit;
+  }
+
+  Result<void> check_unused() const {
+    const auto state = store_.read_state();
+    if (store_.has_joined() && (!is_repeated() || !state || state->running_at() != 0)) {
+      return fail(ErrorCode::Conflict, files_.config_dir.string() +
+                                           " already belongs to a cluster, so nothing was "
+                                           "changed. To start its node, run: " +
+                                           files_.start_command());
+    }
+    if (files_.has_config()) {
+      return fail(ErrorCode::Conflict, files_.config_file().string() +
+                                           " already exists. Move it away, or use --config-dir");
+    }
+    if (is_decided()) return {};
+    if (is_repeated() && recover::is_decided(files_.data_dir))
+      return fail(ErrorCode::Conflict, "an init was interrupted; repeat it with the same flags");
+    std::error_code error;
+    for (const auto& entry : std::filesystem::directory_iterator(files_.data_dir, error)) {
+      const Path name = entry.path().filename();
+      if (entry.path() == recover::preparation(files_.data_dir) || name == "lost+found" ||
+          name == "LOCK")
+        continue;
+      return fail(ErrorCode::Conflict,
+                  files_.data_dir.string() +
+                      " is not empty: a new cluster requires a new or empty data directory");
+    }
+    return {};
+  }
+
+  Result<void> check_kit_file() const {
+    if (!kit_file_.has_filename() || kit_file_ == "-")
+      return usage_error("--recovery-kit must name a file");
+    if (!is_present(kit_file_) || has_abandoned_kit()) return {};
+    return fail(ErrorCode::Conflict,
+                kit_file_.string() + " already exists. Move it away, or use it with --restore");
+  }
+
+  // An existing context may hold the only management token of another cluster.
+  Result<void> choose_context() {
+    DK_ASSIGN(context_.addresses, own_api_address(flags_));
+    context_.trusted_file = files_.credentials_dir() / config::ManagedCredentials::kTrustedFile;
+    context_.token = auth::random_uuid();
+    context_.name = flags_.has("context") ? given_value(flags_, "context") : "default";
+    for (int number = 2;; ++number) {
+      DK_ASSIGN(context_file_, context_file(context_.name));
+      if (!is_present(context_file_)) return {};
+      const auto saved = read_context(context_.name);
+      if (saved && is_repeated() && saved->trusted_file == context_.trusted_file) {
+        // An older context is that of a cluster which used this directory before.
+        std::error_code error;
+        if (std::filesystem::last_write_time(context_file_, error) >=
+            std::filesystem::last_write_time(files_.unfinished_file(), error))
+          return {};
+      }
+      if (flags_.has("context"))
+        return fail(ErrorCode::Conflict, "the context " + context_.name + " already exists");
+      context_.name = "default-" + std::to_string(number);
+    }
+  }
+
+  Result<void> write_files() {
+    DK_ASSIGN(const UniqueFd lock, files_.lock());
+    DK_TRY(files_.make_node_directories());
+    UniqueFd data_lock;
+    DK_TRY(files_.user.run([&]() -> Result<void> {
+      DK_ASSIGN(data_lock, lock_file(files_.data_dir / "LOCK"));
+      return {};
+    }));
+    DK_TRY(check_unused());
+    if (!is_decided()) DK_TRY(create());
+    DK_TRY(files_.install_draft(files_.unfinished_file()));
+    return files_.user.run(
+        [this] { return recover::finish(files_.data_dir).map([](const Path&) {}); });
+  }
+
+  Result<void> create() {
+    std::error_code ignored;
+    if (!source_ && has_abandoned_kit()) std::filesystem::remove(kit_file_, ignored);
+    if (is_present(context_file_)) DK_TRY(delete_context(context_.name));
+    DK_TRY(files_.write_draft(files_.unfinished_file(), config_));
+    std::string kit;
+    DK_TRY(files_.user.run([&]() -> Result<void> {
+      DK_ASSIGN(kit, create_credentials().and_then(trust::format_kit));
+      return prepare_data();
+    }));
+    if (!source_) DK_TRY(write_kit_file(kit_file_, kit));
+    DK_TRY(save_context(context_));
+    DK_TRY(use_context(context_.name));
+    return files_.user.run([this] { return recover::decide(files_.data_dir); });
+  }
+
+  Result<trust::Credentials> create_credentials() const {
+    trust::FirstServer server{name_};
+    DK_ASSIGN(server.lifetime,
+              config::read_duration(flags_.get("cert-lifetime", config::agent_options())));
+    if (source_) {
+      server.kit = &source_->kit;
+      server.snapshot_time = source_->time;
+    }
+    DK_TRY(store_.forget());
+    return trust::create_first_server(store_, server);
+  }
+
+  Result<void> prepare_data() const {
+    DK_TRY(recover::give_up(files_.data_dir));
+    return archive::make_secured_cluster({.archive = source_ ? source_->snapshot : Path(),
+                                          .node_name = name_,
+                                          .token_secret = context_.token,
+                                          .by = operator_,
+                                          .is_paused = flags_.is_on("paused")},
+                                         recover::preparation(files_.data_dir), system_clock());
+  }
+
+  Result<int> report() const {
+    print_line(std::string(source_ ? "Restored the" : "Created a secured") +
+               " cluster with the server " + name_ + ".");
+    print_line("  Configuration:     " + files_.config_file().string());
+    print_line("  API and web UI:    " + context_.addresses);
+    print_line("  Management token:  in " + context_file_.string() + ", now the current context");
+    if (!source_) print_line("  Recovery kit:      " + kit_file_.string());
+    print_line(kServerExecutorsNote);
+    DK_ASSIGN(const bool is_started, files_.start(flags_));
+    if (source_) {
+      print_line("\nAdd this server's address to retry-join on the old agents, and restart them.");
+      if (flags_.is_on("paused"))
+        print_line("The scheduler is paused until `dkron scheduler resume`.");
+    } else {
+      print_line(
+          "\nMove the recovery kit off this machine, and then run:\n  dkron recovery-kit confirm");
+    }
+    print_line(
+        "\nTo add nodes, create a token, and run `dkron join TOKEN` on each of them:\n"
+        "  dkron join-token create --server --uses 2\n"
+        "  dkron join-token create --agent");
+    if (is_started) DK_TRY(wait_for_service(context_));
+    return 0;
+  }
+
+  const Flags& flags_;
+  const NodeFiles files_;
+  const trust::CredentialStore store_;
+  const std::string name_;
+  const Path kit_file_;
+  const std::string operator_ = recover::operator_name();
+  std::string config_;
+  ClusterContext context_;
+  Path context_file_;
+  std::optional<RestoreSource> source_;
+};
+
+}  // namespace
+
+Command init_command() {
+  static const std::vector<Option> kOptions = setup_options(
+      {{"cert-lifetime", Type::Duration, "",
+        "Lifetime of node certificates. Defaults to 2160h (90 days), or to that of the kit."},
+       {"context", Type::String, "", "Name of the context to save. Defaults to \"default\"."},
+       {"paused", Type::Bool, "", "With --restore, start with the scheduler paused"},
+       {"recovery-kit", Type::String, "",
+        "File to write the recovery kit to, by default recovery-kit in --config-dir.\n"
+        "With --restore, the kit to read."},
+       {"restore", Type::String, "", "Snapshot to start from: a file or an s3:// URL"}});
+  Command command;
+  command.name = "init";
+  command.summary = "Create a secured cluster with this machine as its first server";
+  command.description =
+      "Sets up the first server of a cluster, with TLS, gossip encryption, access control, "
+      "secrets,\n"
+      "the audit log and automatic snapshots. It saves a management token in a context, writes "
+      "the\n"
+      "recovery kit, and starts the systemd service if there is one.\n\n"
+      "It never overwrites a cluster or an edited configuration. If it is interrupted, run it "
+      "again.";
+  command.options = kOptions;
+  command.is_ours = true;
+  command.rules = {{"restore", FlagRule::Kind::Requires, "recovery-kit"},
+                   {"paused", FlagRule::Kind::Requires, "restore"}};
+  command.target_flags = {"config-dir", "data-dir", "restore", "recovery-kit"};
+  command.run = [](const Flags& flags) -> Result<int> {
+    DK_ASSIGN(NodeFiles files, NodeFiles::from(flags));
+    return ClusterInit(flags, std::move(files)).run();
+  };
+  return command;
+}
+
+}  // namespace dkron::cli

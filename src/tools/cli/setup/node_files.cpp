@@ -1,0 +1,223 @@
+#include "tools/cli/setup/node_files.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cerrno>
+#include <cstdio>
+
+#include "agent/addresses.h"
+#include "agent/start_checks.h"
+#include "domain/config/file.h"
+#include "lib/base/scratch.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
+#include "lib/net/tls/certificate_issuer.h"
+#include "tools/cli/settings.h"
+
+namespace dkron::cli {
+namespace {
+
+// The SHA-256 of packaging/dkron.yml. test_init.py fails if they differ.
+constexpr std::string_view kPackagedConfigHash =
+    "53423c4a1477c04f35b2aa4ad01edd061699c4025fe3d5f8dd64a66da341c1e4";
+
+Result<Path> chosen_directory(const Flags& flags, const std::string& flag, const Path& standard) {
+  const Path given = flags.has(flag) ? Path(given_value(flags, flag)) : standard;
+  if (given.empty()) return usage_error("set --" + flag + " to a directory");
+  std::error_code error;
+  const Path path = std::filesystem::absolute(given, error);
+  if (error) return fail_errno(given.string(), error.value());
+  return (path / "").lexically_normal().parent_path();
+}
+
+std::string yaml_scalar(const std::string& value) {
+  constexpr const char* kPlain =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
+  const bool is_path = value.starts_with('/') && value.find_first_not_of(kPlain) == value.npos;
+  return is_path ? value : json::serialize(json::value(value));
+}
+
+// A node advertises a loopback address only if it is told to.
+std::string loopback_to_advertise(const Flags& flags) {
+  const auto bind = config::split_host_port(
+      config::render_address(given_value(flags, "bind-addr")).value_or(""), 0);
+  if (flags.has("advertise-addr") || !bind || !agent::is_loopback_host(bind->host)) return "";
+  return given_value(flags, "bind-addr");
+}
+
+Result<void> check_config_text(const std::string& text) {
+  DK_ASSIGN(const auto scratch, Scratch::make());
+  DK_TRY(write_file(scratch->path() / "dkron.yml", text));
+  DK_ASSIGN(const auto loaded, load_config_file(scratch->path() / "dkron.yml"));
+  DK_ASSIGN(const auto addresses, agent::resolve_addresses(loaded.config));
+  DK_TRY(agent::check_tags_fit(loaded.config, addresses));
+  // The credentials do not exist yet, so only the listeners are checked.
+  config::Config listeners;
+  listeners.server = loaded.config.server;
+  listeners.rpc_port = loaded.config.rpc_port;
+  listeners.data_dir = scratch->path();
+  std::vector<std::string> problems;
+  DK_TRY(agent::check_start(listeners, addresses, &problems));
+  if (!problems.empty()) return invalid(problems.front());
+  for (const std::string& warning : addresses.warnings)
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> setup_options(std::vector<Option> own) {
+  own.insert(
+      own.end(),
+      {{"config-dir", Type::String, "",
+        "Directory for dkron.yml and the credentials.\n"
+        "Defaults to /etc/dkron for root, and otherwise to ~/.dkron."},
+       {"data-dir", Type::String, "",
+        "Directory for the node's data.\n"
+        "Defaults to /var/lib/dkron for root, and otherwise to ~/.local/share/dkron."},
+       {"no-start", Type::Bool, "", "Do not start the systemd service"},
+       {"node-name", Type::String, "", "Unique name of this node. Defaults to the host name."}});
+  for (const Option& option : config::agent_options()) {
+    if (std::ranges::count(kCopiedSettings, option.name) > 0 || option.name == "http-allowed-hosts")
+      own.push_back(option);
+  }
+  return own;
+}
+
+std::string given_value(const Flags& flags, std::string_view name) {
+  const auto found = flags.given.find(name);
+  return found == flags.given.end() ? "" : found->second.back();
+}
+
+bool is_present(const Path& path) {
+  std::error_code error;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, error));
+}
+
+Path default_config_dir() {
+  if (::geteuid() == 0) return kSystemConfigDir;
+  const auto sources = process_settings();
+  return !sources || sources->home.empty() ? Path() : sources->home / ".dkron";
+}
+
+Result<NodeFiles> NodeFiles::from(const Flags& flags) {
+  if (flags.has("config")) return usage_error("use --config-dir instead of --config");
+  const Path data =
+      ::geteuid() == 0 ? Path(kSystemDataDir) : user_directory("XDG_DATA_HOME", ".local/share");
+  NodeFiles files;
+  DK_ASSIGN(files.config_dir, chosen_directory(flags, "config-dir", default_config_dir()));
+  DK_ASSIGN(files.data_dir, chosen_directory(flags, "data-dir", data));
+  if ((files.config_dir / "").string().starts_with((files.data_dir / "").string()))
+    return usage_error(
+        "--config-dir must be outside --data-dir, to keep the keys apart from the data");
+  files.user = NodeUser::of(files.config_dir);
+  return files;
+}
+
+bool NodeFiles::has_config() const {
+  const auto text = read_file(config_file(), config::kFileLimitBytes);
+  return text ? net::sha256_hex(*text) != kPackagedConfigHash : is_present(config_file());
+}
+
+Result<UniqueFd> NodeFiles::lock() const {
+  const bool is_new = !is_present(config_dir);
+  DK_TRY(make_directories(config_dir));
+  if (is_new) DK_TRY(user.share(config_dir));
+  DK_ASSIGN(UniqueFd directory, open_file(config_dir, O_RDONLY | O_DIRECTORY));
+  if (::flock(directory.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return fail(ErrorCode::Conflict, "another init or join is using " + config_dir.string());
+  return directory;
+}
+
+Result<void> NodeFiles::make_node_directories() const {
+  DK_TRY(user.make_directory(data_dir));
+  for (const Path& directory : {config_dir, data_dir}) {
+    if (::access(directory.c_str(), W_OK) != 0)
+      return fail_errno("cannot write to " + directory.string(), errno);
+  }
+  return user.make_directory(credentials_dir());
+}
+
+Result<void> NodeFiles::write_draft(const Path& draft, const std::string& text) const {
+  DK_TRY(write_file_durably(draft, text));
+  return user.share(draft);
+}
+
+Result<void> NodeFiles::install_draft(const Path& draft) const {
+  if (::rename(draft.c_str(), config_file().c_str()) != 0)
+    return fail_errno(config_file().string(), errno);
+  return fsync_directory(config_dir);
+}
+
+std::string NodeFiles::start_command() const {
+  if (user.is_service() && has_service()) return "systemctl enable --now dkron";
+  return std::string(user.is_service() ? "runuser -u dkron -- " : "") + "dkron agent --config " +
+         yaml_scalar(config_file());
+}
+
+Result<bool> NodeFiles::start(const Flags& flags) const {
+  if (flags.is_on("no-start") || !user.is_service() || data_dir != kSystemDataDir ||
+      !has_service()) {
+    print_line("\nStart the node:\n  " + start_command());
+    return false;
+  }
+  DK_TRY(start_service());
+  print_line("\nStarted the dkron service.");
+  return true;
+}
+
+std::string list_setting(const std::string& name, const std::vector<std::string>& values) {
+  return values.empty() ? "" : name + ": [" + joined(values, ", ", yaml_scalar) + "]\n";
+}
+
+Result<std::string> make_config(const NodeFiles& files, const Flags& flags, const std::string& name,
+                                bool is_server) {
+  if (name.empty() || name.size() > net::kCertificateNameLimitBytes ||
+      escape_control_characters(name) != name)
+    return usage_error("--node-name must have 1 to 200 bytes, and no control characters");
+  using Names = config::ManagedCredentials;
+  std::string text = "# Configuration of this node. `dkron agent --help` lists the settings.\n";
+  const auto set = [&text](const std::string& key, const std::string& value) {
+    if (!value.empty())
+      text += key + ": " + (key.ends_with("-port") ? value : yaml_scalar(value)) + "\n";
+  };
+  set("node-name", name);
+  text += is_server ? "server: true\n" : "server: false\n";
+  set("data-dir", files.data_dir);
+  set("advertise-addr", loopback_to_advertise(flags));
+  for (const char* key : kCopiedSettings) set(key, given_value(flags, key));
+  text += list_setting("http-allowed-hosts", list_values(flags, "http-allowed-hosts"));
+  text += "acl-enabled: true\n\n# The node renews these files. The gossip key is there too.\n";
+  const Path credentials = files.credentials_dir();
+  set("credentials-dir", credentials);
+  set("cert-file", credentials / Names::kCertificateFile);
+  set("key-file", credentials / Names::kKeyFile);
+  set("trusted-ca-file", credentials / Names::kTrustedFile);
+  if (is_server) {
+    set("secrets-key-file", credentials / Names::kSecretsKeyFile);
+    set("cert-lifetime", given_value(flags, "cert-lifetime"));
+    text += "\n";
+    set("audit-file", files.data_dir / "audit.log");
+    text +=
+        "# Set snapshot-dir to keep the snapshots off this machine.\n"
+        "snapshot-interval: 1h\n"
+        "# A shell job on a server could read the cluster's keys.\n"
+        "executors-allow: [http]\n";
+  }
+  DK_TRY(check_config_text(text));
+  return text;
+}
+
+Result<config::Loaded> load_config_file(const Path& file) {
+  config::Sources sources;
+  sources.flags.given["config"] = {file};
+  sources.working_directory = file.parent_path();
+  return config::load(sources);
+}
+
+}  // namespace dkron::cli
