@@ -119,7 +119,7 @@ class ClusterInit {
 
   Result<void> check_unused() const {
     const auto state = store_.read_state();
-    if (store_.has_joined() && (!is_repeated() || !state || state->running_at() != 0)) {
+    if (store_.has_joined() && (!is_repeated() || !state || !state->servers().empty())) {
       return fail(ErrorCode::Conflict, files_.config_dir.string() +
                                            " already belongs to a cluster, so nothing was "
                                            "changed. To start its node, run: " +
