@@ -33,7 +33,8 @@ getent passwd dkron >/dev/null ||
 %post
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
 if [ "$1" = 1 ]; then
-  echo "dkron: Configure this node in /etc/dkron/dkron.yml, then start it: systemctl enable --now dkron"
+  echo "dkron: Create a secured cluster with 'dkron init', or join one with 'dkron join TOKEN'."
+  echo "dkron: Or configure this node in /etc/dkron/dkron.yml, then start it: systemctl enable --now dkron"
 fi
 
 %preun

@@ -143,24 +143,14 @@ class Examples(PageTest):
             node.command = [BINARY, *shlex.split(command)[1:]].copy
         cluster.start()
 
-    def test_install(self):
-        cluster = self.cluster(servers=3, agents=1)
-        files = {block["names"]: block["body"] for block in blocks("docs/operations/install.md", "yaml")}
-        for number, node in enumerate(cluster.nodes.values(), 1):
-            text = files["server.yml" if node.is_server else "agent.yml"].replace("server1", node.name)
-            path = configure(node, re.sub(r"(?<=bind-addr: 10\.0\.0\.)\d+", str(number), text))
+    def test_cluster_by_hand(self):
+        cluster = self.cluster(servers=3)
+        (example,) = bodies("docs/operations/cluster.md", "yaml")
+        for number, node in enumerate(cluster.servers, 1):
+            path = configure(node, example.replace("server1", node.name).replace("1:8946", f"{number}:8946"))
             configure(node, f"advertise-addr: {node.ip}:8946\n")  # A loopback address is not advertised by default.
-            command = [BINARY, "agent", f"--config={path}", f"--http-addr={node.ip}:8080"]
-            node.command = command.copy
-
-        def wait_for_cluster():
-            cluster.wait_leader()
-            cluster.wait_voters({"server1", "server2", "server3"})
-
-        self.follow("docs/operations/install.md", cluster, {
-            "the cluster forms": wait_for_cluster,
-            "the agent joins": lambda: eventually(lambda: "agent1" in cluster["server1"].members(), "agent1 joins"),
-        })
+            node.command = [BINARY, "agent", f"--config={path}", f"--http-addr={node.ip}:8080"].copy
+        cluster.start()
 
     def test_cluster(self):
         cluster = self.cluster(servers=3).start()
@@ -251,13 +241,11 @@ class Examples(PageTest):
         self.run_command(shell_command(page, "--source-only").replace("old-server", old.ip), new)
         self.assertFalse(old.get("/v1/jobs/report")["disabled"])
 
-    def test_security_checklist(self):
-        self.follow("docs/operations/security.md", self.one_server()[0])
-
     def test_tls(self):
         cluster, server = self.one_server()
 
         def restart_with_gossip_key():
+            self.exports = ""
             server.stop()
             key = run_dkron("keygen").stdout
             (server.directory / "old.key").write_text(key)
@@ -265,6 +253,51 @@ class Examples(PageTest):
             server.start()
 
         self.follow("docs/operations/tls.md", cluster, {"a server with a gossip key": restart_with_gossip_key})
+
+
+class SecuredExamples(PageTest):
+    # Gives each node its own directories and addresses, and passes the latest join token as TOKEN.
+    MACHINE = """
+        export HOME=$PWD; unset XDG_CONFIG_HOME DKRON_API_ADDR
+        dkron() {
+          [ "$2" != TOKEN ] || set -- "$1" "$(cat ../token)"
+          case $1 in
+            init | join) command dkron "$@" --config-dir=etc --data-dir=data $flags;;
+            join-token) command dkron "$@" | tee ../token;;
+            *) command dkron "$@";;
+          esac
+        }
+    """
+
+    def run_block(self, body, node):
+        self.exports = f"flags='--node-name={node.name} --bind-addr={node.ip} --http-addr={node.ip}'{self.MACHINE}"
+        super().run_block(body, node)
+
+    def test_install_rotate_and_restore(self):
+        cluster = self.cluster(servers=3, agents=1)
+        first = cluster["server1"]
+
+        def shows(text, *arguments):
+            home = {"HOME": str(first.directory), "XDG_CONFIG_HOME": ""}
+            eventually(lambda: re.search(text, run_dkron(*arguments, environment=home).stdout), text)
+
+        def start(*names):
+            for name in names:
+                cluster[name].command = [BINARY, "agent", "--config=etc/dkron.yml", "--profile=local"].copy
+                cluster[name].start()
+                shows(name, "members")
+                if cluster[name].is_server:
+                    shows(f"{name} .* true", "raft", "list-peers", f"--api-addr=https://{first.ip}:8080")
+
+        self.follow("docs/operations/install.md", cluster, {
+            "server1 starts": lambda: start("server1"),
+            "the cluster forms": lambda: start("server2", "server3"),
+            "the agent joins": lambda: start("agent1"),
+        })
+        self.follow("docs/operations/credentials.md", cluster)
+        new = cluster.add("new1", True)
+        self.run_block("$ dkron snapshot save ../new1/monday.snapshot && mv new-kit ../new1\n", first)
+        self.run_block(f"$ {shell_command('docs/operations/backup.md', 'init --restore')}\nRestored ...\n", new)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,239 @@
+"""The commands that set up a secured cluster: what they write, what they refuse, and contexts."""
+
+import json
+import pathlib
+import shutil
+import subprocess
+
+import cases
+from addresses import take_address
+from harness import BINARY, ROOT, Server, ServerTest, eventually, run_dkron
+
+
+class Machine(Server):
+    """A node with its own home and configuration directory."""
+
+    def __init__(self, name):
+        super().__init__(name=name)
+        self.etc, self.data = self.directory / "etc", self.directory / "data"
+        self.config, self.kit = self.etc / "dkron.yml", self.etc / "recovery-kit"
+        self.ca = self.etc / "credentials/ca.pem"
+        self.contexts = self.directory / ".config/dkron/contexts"
+        self.environment = {"HOME": str(self.directory), "XDG_CONFIG_HOME": ""}
+        self.api = f"https://{self.ip}:8080"
+        self.flags = [f"--config-dir={self.etc}", f"--data-dir={self.data}", f"--node-name={name}",
+                      f"--bind-addr={self.ip}", f"--http-addr={self.ip}:8080"]
+
+    def command(self):
+        return [BINARY, "agent", f"--config={self.config}", "--profile=local"]
+
+    def start(self):
+        self.launch().wait_log("cluster leadership acquired")
+        eventually(lambda: self.name in self.run("node", "list").stdout, "the server is registered")
+        return self
+
+    def run(self, verb, *arguments, stdin="", **variables):
+        flags = self.flags if verb in ("init", "join") else []
+        return run_dkron(verb, *flags, *map(str, arguments), stdin=stdin, environment=self.environment | variables)
+
+    def ok(self, *arguments, **options):
+        result = self.run(*arguments, **options)
+        assert result.returncode == 0, f"{arguments}: {result.stderr}\n{self.log()}"
+        return result.stdout
+
+    def refuses(self, reason, *arguments, **options):
+        result = self.run(*arguments, **options)
+        assert result.returncode == 1 and reason in result.stderr, result
+
+    def read(self, *arguments):
+        return json.loads(self.ok(*arguments, "--format=json"))
+
+    def token(self):
+        return json.loads((self.contexts / "default.json").read_text())["token"]
+
+    def files(self):
+        return {path: path.read_bytes() for path in self.directory.rglob("*") if path.is_file()}
+
+
+class Setup(ServerTest):
+    def machine(self, name="server1"):
+        machine = Machine(name)
+        self.addCleanup(machine.close)
+        return machine
+
+    def running(self):
+        server = self.machine()
+        server.ok("init")
+        return server.start()
+
+    def test_init_secures_the_server(self):
+        server = self.running()
+        for path in (server.kit, server.contexts / "default.json", server.etc / "credentials/node-key.pem"):
+            self.assertEqual(path.stat().st_mode & 0o777, 0o600, path)
+        self.assertIn("authentication on, TLS on, gossip encryption on",
+                      server.ok("agent", "--config", server.config, "--check-config"))
+        server.refuses("already been bootstrapped", "acl", "bootstrap")
+        server.refuses("authentication required", "job", "list", "--token=")
+        self.assertIn("init", server.ok("acl", "token", "list"))
+        self.assertIn("server1", server.ok("raft", "list-peers", "--api-addr", server.api))
+        self.assertIn("server1", server.ok("recover", "inspect"))
+        server.ok("job", "list", "--config", server.config)
+        server.ok("job", "list", HOME=str(server.data), DKRON_TOKEN=server.token(), DKRON_HTTP_ADDR=server.ip,
+                  DKRON_CREDENTIALS_DIR=str(server.ca.parent))
+
+    def test_bad_settings_write_nothing(self):
+        server = self.machine()
+        for flag, reason in (("--cert-lifetime=1s", "between 5s"), ("--rpc-port=8080", "same port"),
+                             ("--node-name=", "--node-name"), ("--context=../x", "context's name"),
+                             ("--restore=x", "requires --recovery-kit"), ("--bind-addr=1:2:3", "bind address"),
+                             ("--recovery-kit=", "must name a file"), ("--rpc-port=70000", "rpc-port")):
+            server.refuses(reason, "init", flag)
+        server.refuses("token", "join", "nonsense")
+        self.assertEqual(list(server.directory.iterdir()), [])
+
+    def test_init_overwrites_only_the_packaged_configuration(self):
+        server = self.machine()
+        server.etc.mkdir()
+        packaged = (ROOT / "packaging/dkron.yml").read_text()
+        server.config.write_text(packaged + "log-level: debug\n")
+        server.refuses("already exists", "init")
+        server.config.write_text(packaged)
+        server.ok("init")
+        token = server.token()
+        for reason, obstacle in (("already belongs to a cluster", server.etc), ("is not empty", server.data)):
+            before = server.files()
+            server.refuses(reason, "init")
+            self.assertEqual(server.files(), before)
+            shutil.rmtree(obstacle)
+        server.refuses("already exists", "init", "--context=default")
+        self.assertIn("default-2", server.ok("init"))
+        self.assertEqual(server.token(), token)
+
+    def test_init_can_be_killed_and_repeated(self):
+        for step in ("etc/unfinished-init", "etc/credentials/state", "data/recovery.making/store", "etc/recovery-kit",
+                     ".config/dkron/contexts/default.json", "data/recovery.ready", "etc/dkron.yml"):
+            server = self.machine()
+            with subprocess.Popen([BINARY, "init", *server.flags], env=server.environment,
+                                  stdout=subprocess.DEVNULL) as process:
+                while process.poll() is None and not (server.directory / step).exists():
+                    pass
+                process.kill()
+            if not server.config.exists():
+                server.ok("init")
+            server.start().ok("recovery-kit", "confirm", server.kit)
+            self.assertEqual(len(server.read("context", "list")), 1, step)
+            server.kill()
+
+    def test_join_again_and_after_removal(self):
+        server, agent = self.running(), self.machine("agent1")
+        token = server.ok("join-token", "create", "--agent", "--tag=team=a")
+        self.assertRegex(token, r"\Adkron1\.agent\.\S+\n\Z")
+        agent.refuses("same port", "join", token, "--rpc-port=8946")
+        self.assertEqual(server.read("join-token", "list")[0]["used"], 0)
+        self.assertIn("team=a", agent.ok("join", "-", stdin=token))
+        agent.config.unlink()  # As if the command had been killed before its last step.
+        agent.ok("join", token)
+        self.assertIn(f'retry-join: ["{server.ip}:8946"]', agent.config.read_text())
+        self.machine("agent2").refuses("used", "join", token)
+
+        edited = agent.config.read_text() + "log-level: info\n"
+        agent.config.write_text(edited)
+        key_file = agent.etc / "credentials/node-key.pem"
+        key = key_file.read_text()
+        token = server.ok("join-token", "create", "--agent", "--tag=team=b", "--uses=2")
+        agent.refuses("already belongs to the node agent1", "join", token, "--node-name=other")
+        server.refuses("is for a server", "join", token)
+        agent.ok("join", token)
+        self.assertEqual((agent.config.read_text(), key_file.read_text()), (edited, key))
+        self.assertIn("team=b", server.ok("node", "list"))
+        agent.refuses("on a server", "recovery-kit", "save", "-", "--config", agent.config)
+
+        self.assertIn("rotate gossip-key", server.ok("node", "remove", "agent1"))
+        agent.ok("join", token)
+        self.assertNotEqual(key_file.read_text(), key)
+        agent.launch()
+        eventually(lambda: "agent1" in server.ok("members"), "the agent is a member")
+
+    def test_join_refusals(self):
+        server, other = self.running(), self.machine("server2")
+        server.refuses("exactly one of", "join-token", "create")
+        server.refuses("key=value", "join-token", "create", "--agent", "--tag=team")
+        token = server.ok("join-token", "create", "--server")
+        other.ok("init")
+        other.refuses("already belongs to a cluster", "join", token)
+        other.config.write_text("server: true\n")
+        other.refuses("already exists", "join", token)
+        shutil.rmtree(other.etc)
+        other.refuses("data of a server", "join", token)
+        shutil.rmtree(other.data)
+        server.refuses("expected an ID", "join-token", "revoke", token)
+        server.ok("join-token", "revoke", server.read("join-token", "list")[0]["id"])
+        other.refuses("token", "join", token)
+        self.assertFalse(other.config.exists())
+
+    def test_contexts(self):
+        server, laptop = self.running(), self.machine("laptop")
+        unused = f"https://{take_address()}:8080"
+        laptop.ok("context", "add", "prod", "--api-addr", unused, "--trusted-ca-file", server.ca, "--token=-",
+                  stdin=server.token() + "\r\n")
+        laptop.refuses("unknown authority", "job", "list", "--api-addr", server.api)
+        laptop.refuses("authentication required", "job", "list", "--trusted-ca-file", server.ca,
+                       DKRON_API_ADDR=server.api)
+        laptop.refuses("--update", "context", "add", "prod", "--api-addr", server.api)
+        laptop.refuses("https://", "context", "add", "prod", "--update", "--api-addr", server.ip)
+        laptop.ok("context", "add", "prod", "--update", "--api-addr", f"{unused},{server.api}")
+        laptop.ok("job", "list")
+        laptop.refuses("valid token", "job", "list", DKRON_TOKEN="wrong")
+        laptop.refuses("no context typo", "job", "list", DKRON_CONTEXT="typo")
+        self.assertNotIn(server.token(), laptop.ok("context", "list", "--format=json"))
+
+        laptop.ok("context", "add", "test", "--api-addr", unused)
+        laptop.ok("context", "use", "test")
+        laptop.refuses("context test", "job", "list")
+        laptop.ok("job", "list", DKRON_CONTEXT="prod")
+        (laptop.contexts / "test.json").write_text("{")
+        laptop.refuses("is damaged", "job", "list")
+        for name in ("test", "prod"):
+            laptop.ok("context", "delete", name)
+        self.assertEqual(laptop.files(), {})
+
+    def test_rotate_ca_updates_the_context(self):
+        server, laptop = self.running(), self.machine("laptop")
+        laptop.ok("context", "add", "prod", "--api-addr", server.api, "--trusted-ca-file", server.ca,
+                  DKRON_TOKEN=server.token())
+        copy = pathlib.Path(laptop.read("context", "list")[0]["trusted_ca_file"])
+        old = copy.read_text().strip()
+        laptop.ok("rotate", "ca", "--prepare")
+        self.assertEqual(copy.read_text().count("BEGIN CERTIFICATE"), 2)
+        with subprocess.Popen([BINARY, "rotate", "ca", "--timeout=50s"], env=laptop.environment,
+                              stdout=subprocess.PIPE) as rotation:
+            rotation.stdout.readline()
+            server.kill()
+            server.start()
+            self.assertIn(b"is complete", rotation.stdout.read())
+        self.assertNotIn(old, copy.read_text())
+        laptop.ok("job", "list")
+        server.ok("job", "list")
+
+    def test_restore_needs_the_current_kit(self):
+        server, new = self.running(), self.machine("new1")
+        kit, snapshot = server.directory / "kit", server.directory / "snapshot"
+        server.ok("secret", "set", "password", stdin="correct horse")
+        self.assertIn("recovery-kit save", server.ok("rotate", "secrets-key"))
+        server.refuses("kit", "recovery-kit", "confirm", server.kit)
+        server.refuses("already exists", "recovery-kit", "save", server.kit, "--config", server.config)
+        server.ok("recovery-kit", "save", kit, "--config", server.config)
+        server.ok("recovery-kit", "confirm", kit)
+        server.ok("snapshot", "save", snapshot)
+        server.kill()
+
+        new.refuses("cannot decrypt", "init", "--restore", snapshot, "--recovery-kit", server.kit)
+        new.refuses("already exists", "init", "--recovery-kit", kit)
+        self.assertEqual(new.files(), {})
+        new.ok("init", "--restore", snapshot, "--recovery-kit", kit, "--paused")
+        self.assertRegex(new.start().ok("secret", "list", DKRON_TOKEN=server.token()), "password .* yes")
+        eventually(lambda: "scheduler_paused" in new.run("status").stdout, "the scheduler is paused")
+
+
+if __name__ == "__main__":
+    cases.main()
