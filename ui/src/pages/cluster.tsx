@@ -18,6 +18,7 @@ import { formatDuration } from '../lib/time';
 import { useActions } from '../parts/actions';
 import { Download } from '../parts/download';
 import { Icon, StateIcon } from '../parts/icon';
+import { later } from '../parts/later';
 import { Moment, When } from '../parts/time';
 import { WriteButton } from '../parts/write-button';
 import { Fenced } from './cluster/fenced';
@@ -27,6 +28,8 @@ import { LeaveButton } from './cluster/leave';
 import { Members } from './cluster/members';
 import { RecoveryDialog } from './cluster/recovery-dialog';
 import { RecoveryGuide } from './cluster/recovery-guide';
+
+const JoinTokens = later(() => import('./cluster/join-tokens'));
 
 /** What this server knows of the log: how far behind it is, and what it would bring into a recovery. */
 function Data() {
@@ -153,7 +156,8 @@ function Keyring() {
       {data && (
         <p className="soft">
           Each key is identified by the start of its SHA-256 hash. To change the keys, run{' '}
-          <code>dkron keys</code> on a server.
+          <code>dkron rotate gossip-key</code>, or <code>dkron keys</code> on a server without managed
+          credentials.
         </p>
       )}
     </section>
@@ -241,6 +245,9 @@ export function ClusterPage() {
         <Fenced onUndo={() => setRecovering(true)} />
         {ready?.leader && <Health />}
         <Members />
+        <Allowed to="GET /v1/join-tokens">
+          <JoinTokens />
+        </Allowed>
         <div className="cards">
           <Allowed to="POST /v1/scheduler/pause">
             <Scheduler />
