@@ -229,8 +229,12 @@ groups:
           summary: The disk of {{ $labels.instance }} is nearly full or cannot be written.
           runbook: docs/operations/cluster.md#when-a-disk-is-full
 
+      # A managed certificate is renewed at half of its lifetime, so it is healthy while more than a quarter is left.
       - alert: DkronCertificateExpiring
-        expr: (dkron_certificate_expiry_time_seconds > 0) - time() < 21 * 86400
+        expr: >-
+          (dkron_certificate_expiry_time_seconds > 0) - time() < 21 * 86400
+          unless dkron_certificate_expiry_time_seconds - timestamp(dkron_certificate_expiry_time_seconds)
+          > (dkron_certificate_lifetime_seconds > 0) / 4
         labels:
           severity: warning
         annotations:
@@ -238,7 +242,10 @@ groups:
           runbook: docs/operations/tls.md#certificates
 
       - alert: DkronCertificateExpiryImminent
-        expr: (dkron_certificate_expiry_time_seconds > 0) - time() < 3 * 86400
+        expr: >-
+          (dkron_certificate_expiry_time_seconds > 0) - time() < 3 * 86400
+          unless dkron_certificate_expiry_time_seconds - timestamp(dkron_certificate_expiry_time_seconds)
+          > (dkron_certificate_lifetime_seconds > 0) / 4
         labels:
           severity: critical
         annotations:

@@ -11,6 +11,7 @@ LATE = 'dkron_launches_total{late="true"}'
 PROCESSOR = 'dkron_processor_failures_total{processor="slack"}'
 START = "process_start_time_seconds"
 EXPIRY = "dkron_certificate_expiry_time_seconds"
+LIFETIME = "dkron_certificate_lifetime_seconds"
 
 ON_EVERY_SERVER = {
     "dkron_build_info": 1, "dkron_is_leader": 0, "dkron_cluster_failure_tolerance": 1, "dkron_raft_peers": 3,
@@ -77,6 +78,12 @@ CASES = {
     "a certificate has 20 days": (on_leader(EXPIRY, 20 * DAY), {1: ["DkronCertificateExpiring"]}),
     "a certificate has expired": (on_leader(EXPIRY, 60),
                                   {5: ["DkronCertificateExpiring", "DkronCertificateExpiryImminent"]}),
+    "a manual certificate": ({("a", EXPIRY): 20 * DAY, ("a", LIFETIME): 0}, {1: ["DkronCertificateExpiring"]}),
+    "a short-lived certificate is renewed": ({("a", EXPIRY): "3600x29 5400x30", ("a", LIFETIME): 3600},
+                                             {1: [], 29: [], 46: []}),
+    "a short-lived certificate is not renewed": (
+        {("a", EXPIRY): 3600, ("a", LIFETIME): 3600},
+        {14: [], 46: ["DkronCertificateExpiring", "DkronCertificateExpiryImminent"]}),
     "no TLS": (on_leader(EXPIRY, 0), {5: []}),
 }
 
