@@ -5,8 +5,10 @@ import os
 import subprocess
 import unittest
 
+from addresses import take_address
+from administered_server import ManagedServer
 from golden_schema import call_described
-from harness import DEADLINE_S, ROOT, Server, eventually
+from harness import BINARY, DEADLINE_S, ROOT, Server, eventually
 
 # These respond only with a redirect or an error, which the linter warns about.
 WITHOUT_SUCCESS = ["/", "/v1/auth/oidc/callback", "/v1/auth/oidc/start", "/v1/secrets/{secret}"]
@@ -78,6 +80,22 @@ class OpenApi(unittest.TestCase):
                 call_described(s, "GET", path)
         call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)
         call_described(s, "DELETE", "/v1/calendars/holidays")
+
+    def test_responses_about_credentials_match_their_schemas(self):
+        s = ManagedServer()
+        self.addCleanup(s.close)
+        token = call_described(s.start(), "POST", "/v1/join-tokens", {"role": "agent", "tags": {"team": "a"}})
+        home, address = s.directory / "worker", take_address()
+        subprocess.run([BINARY, "join", token["token"], "--no-start", "--node-name=worker", f"--config-dir={home}",
+                        f"--data-dir={home}/data", f"--bind-addr={address}:8946", f"--advertise-addr={address}:8946"],
+                       env={"HOME": home}, stdout=subprocess.DEVNULL, check=True, timeout=DEADLINE_S)
+        self.assertEqual(call_described(s, "GET", "/v1/join-tokens")[0]["state"], "used")
+        call_described(s, "DELETE", f"/v1/join-tokens/{token['id']}")
+        self.assertEqual(len(call_described(s, "GET", "/v1/nodes")), 2)
+        call_described(s, "DELETE", "/v1/nodes/worker")
+        kit = call_described(s, "GET", "/v1/credentials")["recovery_kit"]
+        call_described(s, "POST", "/v1/credentials/recovery-kit", {"id": kit["id"]})
+        call_described(s, "POST", "/v1/credentials/rotate/ca?prepare=true")
 
 
 if __name__ == "__main__":

@@ -16,7 +16,8 @@ import urllib.parse
 
 import cases
 import golden_grpc
-from harness import DEADLINE_S, SEED, Server, eventually, run_dkron
+from administered_server import AdministeredServer, ManagedServer
+from harness import SEED, eventually
 from receivers import open_web
 
 LIMIT_MS = 50
@@ -51,33 +52,17 @@ def field(number, value):
     return golden_grpc.varint(number << 3 | 2) + golden_grpc.varint(len(value)) + value
 
 
-class AdministeredServer(Server):
-    """Has access control and secrets, and is called with the management token."""
-
-    def __init__(self):
-        super().__init__(arguments=["--log-level=debug", "--enable-prometheus", "--acl-enabled"])
-        key_file = self.directory / "secrets.key"
-        key_file.write_text(run_dkron("keygen").stdout)
-        key_file.chmod(0o600)
-        self.arguments.append(f"--secrets-key-file={key_file}")
-        self.credentials = {}
-
-    def start(self):
-        super().start()
-        self.credentials = {"Authorization": "Bearer " + self.call("POST", "/v1/acl/bootstrap").json["secret"]}
-
-    def call(self, method, path, body=None, headers=None, timeout=DEADLINE_S):
-        return super().call(method, path, body, {**self.credentials, **(headers or {})}, timeout)
-
-
 class Stalls(unittest.TestCase):
     def setUp(self):
         self.random = random.Random(SEED)
-        self.s = AdministeredServer()
+        self.stalls = []
+        self.start(AdministeredServer)
+
+    def start(self, kind):
+        self.s = kind("--log-level=debug", "--enable-prometheus")
         self.addCleanup(self.s.close)
         self.s.start()
         self.api = self.s.get("/v1/openapi.json")
-        self.stalls = []
         self.lines_read = 0
         self.barriers = itertools.count()
 
@@ -180,6 +165,18 @@ class Stalls(unittest.TestCase):
                     self.s.call("DELETE", "/v1/jobs/job")
                     self.s.set_job("job")
                     self.try_route(method.upper(), template, operation)
+
+    def test_routes_of_managed_credentials(self):
+        self.start(ManagedServer)
+        for template, operations in self.api["paths"].items():
+            for method, operation in operations.items():
+                if method != "parameters" and "credentials" in operation["tags"]:
+                    self.try_route(method.upper(), template, operation)
+        # Without a valid role, the other fields are not read.
+        for what, value in self.values(self.api["components"]["schemas"]["JoinTokenRequest"], BODY_BYTES * 9 // 10):
+            self.send(what, "POST", "/v1/join-tokens", {"role": "agent", **value})
+        for kind in ("ca", "gossip-key", "secrets-key"):
+            self.assertEqual(self.send(kind, "POST", f"/v1/credentials/rotate/{kind}").status, 200)
 
     def try_route(self, method, template, operation):
         path = re.sub(r"{\w+}", "job", template)
