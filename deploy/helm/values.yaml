@@ -15,7 +15,9 @@ auth:
 tls:
   enabled: true
   existingSecret: ""  # A self-signed CA. Keys: tls.crt, tls.key.
-  days: 730  # Validity of a pod's certificate, which is issued when the pod starts.
+  fingerprint: ""  # SHA-256 of that CA's certificate, for `helm template`, which cannot read the Secret.
+  trustedSecret: ""  # After `dkron rotate ca`, the CAs with which the chart's clients verify the API. Key: tls.crt.
+  days: 730  # Validity of a pod's certificate.
   dnsNames: []  # Further names at which clients reach the API.
 gossipEncryption:
   enabled: true
@@ -23,6 +25,10 @@ gossipEncryption:
 jobSecrets:
   enabled: true
   existingSecret: ""  # Key: key.
+
+# Agents join with a token, and certificates renew themselves. Needs tls, gossipEncryption and jobSecrets.
+joinTokens:
+  enabled: true
 
 # An image whose directory `path` holds executor and processor plugins. It needs /bin/sh and cp.
 plugins:

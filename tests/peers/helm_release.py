@@ -1,5 +1,6 @@
 """The chart as the release `dkron` on a real control plane, with its pods running."""
 
+import concurrent.futures
 import json
 import subprocess
 import unittest
@@ -33,13 +34,20 @@ class ReleaseTest(unittest.TestCase):
     def helm(self, *arguments):
         return subprocess.run([PROGRAMS / "helm", *arguments, f"--namespace={NAMESPACE}"], input=json.dumps(VALUES),
                               env={"KUBECONFIG": self.cluster.kubeconfig, "HOME": self.cluster.directory},
-                              capture_output=True, text=True, timeout=DEADLINE_S)
+                              capture_output=True, text=True, timeout=2 * DEADLINE_S)
 
     def try_deploy(self, *settings):
         return self.helm("upgrade", "--install", "dkron", CHART, "--values=-", *(f"--set={s}" for s in settings))
 
     def deploy(self, *settings):
         return self.output(self.try_deploy(*settings))
+
+    def deploy_with_hook(self, *settings):
+        """Helm waits for the hook's pod, so the kubelet has to act meanwhile."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            upgrade = pool.submit(self.deploy, *settings)
+            self.kubelet.until(upgrade.done, "the upgrade has ended")
+        return upgrade.result()
 
     def output(self, result):
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
@@ -53,7 +61,11 @@ class ReleaseTest(unittest.TestCase):
         self.output(self.pods[SERVERS[0]].execute("sh", "-c", script, text))
 
     def agents(self):
-        return [pod for name, pod in self.pods.items() if name not in SERVERS]
+        return [pod for name, pod in self.pods.items() if name.startswith("dkron-agent-")]
+
+    def registered(self):
+        """The bound tags of each node."""
+        return {node["name"]: node["tags"] for node in json.loads(self.dkron("node", "list", "--format=json"))}
 
     def ready_servers(self):
         return [name for name in SERVERS if name in self.pods and self.pods[name].is_ready]

@@ -1,7 +1,8 @@
 """Stands in for the scheduler and the kubelet: runs the pods of one namespace as real processes.
 
 Each pod has a loopback address. Each container has its own mount and PID namespaces, the pod's user, and a read-only
-root that holds the host's /usr, the dkron under test and the pod's volumes. It needs root.
+root that holds the host's /usr, the dkron under test and the pod's volumes. /etc/hosts stands in for DNS and Services.
+It needs root.
 """
 
 import base64
@@ -27,14 +28,16 @@ PROBER = urllib.request.build_opener(urllib.request.ProxyHandler({}),
 MAKE_ROOT = """set -e
 mount -t tmpfs -o mode=755 root root
 cd root
-mkdir usr dev proc run var
+mkdir usr dev proc run var etc
+echo 'hosts: files' >etc/nsswitch.conf
+echo 'multi on' >etc/host.conf
 ln -s ../run var/run
 for name in bin sbin lib lib64; do ln -s usr/$name $name; done
 mount --bind -o ro /usr usr
 mount --rbind /dev dev
 mount -t proc proc proc
 mount -t tmpfs -o mode=755 bin usr/local/bin
-touch usr/local/bin/dkron
+touch usr/local/bin/dkron etc/hosts
 """
 
 
@@ -49,7 +52,13 @@ class Pod(Server):
         self.is_ready = None
         self.is_stopping = False
         (self.directory / "root").mkdir(parents=True)
-        self.volumes = {volume["name"]: self._make_volume(volume) for volume in self.spec["volumes"]}
+        self.labels = manifest["metadata"]["labels"]
+        self.volumes = {volume["name"]: self._make_volume(volume) for volume in self.spec.get("volumes", [])}
+
+    def refresh_secrets(self):
+        for volume in self.spec["volumes"]:
+            if "secret" in volume:
+                self._make_volume(volume)
 
     def command(self):
         return self._in_container(self.container)
@@ -74,7 +83,7 @@ class Pod(Server):
 
     def dkron(self, *arguments):
         """All pods share the host's localhost, so the command gets the pod's address instead."""
-        return self.execute("dkron", *arguments, f"--api-addr=https://{self.ip}:8080")
+        return self.execute("dkron", *arguments, f"--api-addr={self.kubelet.scheme}://{self.ip}:8080")
 
     def probe(self, kind):
         """True or False, or None if the container has no such probe or nothing answers."""
@@ -116,8 +125,9 @@ class Pod(Server):
                 value = expand(entry["value"])
             variables[entry["name"]] = value
 
-        lines = [["mount", "--bind", "-o", "ro", BINARY, "usr/local/bin/dkron"]]
-        for mount in container["volumeMounts"]:
+        lines = [["mount", "--bind", "-o", "ro", BINARY, "usr/local/bin/dkron"],
+                 ["mount", "--bind", "-o", "ro", str(self.kubelet.hosts_file), "etc/hosts"]]
+        for mount in container.get("volumeMounts", []):
             target = "." + mount["mountPath"]
             lines += [["mkdir", "-p", target], ["mount", "--bind", "-o", "ro" if mount.get("readOnly") else "rw",
                                                 str(self.volumes[mount["name"]]), target]]
@@ -166,15 +176,19 @@ class Pod(Server):
 
 
 class Kubelet:
-    """It acts only during `until`. A container that ends by itself, or fails its liveness probe, fails the test."""
+    """It acts only during `until`. A node that ends by itself or fails its liveness probe, or a failed Job,
+    fails the test."""
 
     def __init__(self, test, cluster, namespace):
         self.test = test
         self.cluster = cluster
         self.namespace = namespace
+        self.scheme = "https"  # Of the servers' API.
         self.pods = {}  # By name.
         self.images = {}  # By name, a directory with further files for the root.
         self.pending = set()  # Names of pods that are not started.
+        self.hosts_file = cluster.directory / "hosts"
+        self.hosts_file.touch(0o644)
         cluster.request("POST", "/api/v1/nodes", {"metadata": {"name": NODE}})
 
     def call(self, method, path, body=None, content_type="application/json"):
@@ -192,6 +206,7 @@ class Kubelet:
         def step():
             for manifest in self.get("pods")["items"]:
                 self._sync(manifest)
+            self._publish_services()
             return condition()
         return eventually(step, what, deadline_s)
 
@@ -202,6 +217,15 @@ class Kubelet:
         for name in names:
             self._remove(name)
 
+    def _publish_services(self):
+        text = "".join(f"{pod.ip} {service['metadata']['name']}.{self.namespace}.svc\n"
+                       for service in self.get("services")["items"] for pod in self.pods.values()
+                       if service["spec"]["selector"].items() <= pod.labels.items()
+                       and (pod.is_ready or service["spec"].get("publishNotReadyAddresses")))
+        with self.hosts_file.open("r+") as file:  # In place, because it is mounted.
+            file.write(text)
+            file.truncate()
+
     def _remove(self, name):
         self.pods.pop(name).close()
         self.call("DELETE", f"pods/{name}?gracePeriodSeconds=0")
@@ -210,8 +234,11 @@ class Kubelet:
         name, is_deleted = manifest["metadata"]["name"], "deletionTimestamp" in manifest["metadata"]
         pod = self.pods.get(name)
         if pod is None:
-            if not is_deleted and name not in self.pending:
+            if not is_deleted and name not in self.pending and manifest["status"]["phase"] != "Succeeded":
                 self._start(manifest)
+        elif pod.process.poll() == 0 and pod.spec["restartPolicy"] == "Never":
+            self.pods.pop(name).close()
+            self.call("PATCH", f"pods/{name}/status", {"status": {"phase": "Succeeded"}}, MERGE)
         elif pod.process.poll() is not None:
             self.test.assertEqual((pod.is_stopping, pod.process.returncode), (True, 0), f"{name}:\n{pod.log()}")
             self._remove(name)

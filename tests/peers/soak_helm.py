@@ -78,13 +78,25 @@ class Running(ReleaseTest):
         before = self.addresses()
         self.deploy("server.replicas=5")
         self.wait_healthy(5)
-        self.assertIn(f"dkron leave --node {SERVERS[4]}", self.deploy("server.replicas=3"))
-        self.kubelet.until(lambda: not set(SERVERS[3:]) & set(self.pods), "two pods have ended")
-        for name in SERVERS[3:]:
-            self.kubelet.until(lambda: self.pods[SERVERS[0]].dkron("leave", f"--node={name}").returncode == 0,
-                               f"{name} is removed")
+        self.deploy_with_hook("server.replicas=3")
+        self.assertNotRegex(self.dkron("raft", "list-peers"), "|".join(SERVERS[3:]))
         self.wait_healthy()
         self.assertEqual(self.addresses(), before)
+        self.assert_job_runs()
+        self.kubelet.call("DELETE", f"persistentvolumeclaims/data-{SERVERS[4]}")  # The other keeps its volume.
+        self.deploy("server.replicas=5")
+        self.wait_healthy(5)
+
+    def test_scaling_and_a_new_agent_after_every_key_was_rotated(self):
+        for kind in ("gossip-key", "secrets-key", "ca"):
+            self.dkron("rotate", kind)
+        trusted = self.output(self.pods[SERVERS[0]].execute("cat", "/dkron.data/credentials/ca.pem"))
+        self.kubelet.call("POST", "secrets", {"metadata": {"name": "trusted"}, "stringData": {"tls.crt": trusted}})
+        self.deploy("server.replicas=5")
+        self.kubelet.crash(self.agents()[0].name, SERVERS[1])
+        self.wait_healthy(5)
+        self.deploy_with_hook("tls.trustedSecret=trusted")
+        self.wait_healthy()
         self.assert_job_runs()
 
     def test_two_lost_volumes_are_recovered_from_the_third(self):
@@ -101,6 +113,49 @@ class Running(ReleaseTest):
 
 
 class Variants(ReleaseTest):
+    def replace_all_pods(self, *settings):
+        before = set(self.pods.values())
+        self.deploy(*settings)
+        self.kubelet.until(lambda: not before & set(self.pods.values()), "every pod is replaced", 240)
+        self.wait_healthy()
+        self.assert_job_runs()
+
+    def check_adoption(self, *settings):
+        """Without join tokens, the pods are those of chart 1.0.0."""
+        self.deploy("joinTokens.enabled=false", *settings)
+        self.wait_healthy()
+        self.save_job()
+        self.replace_all_pods(*settings)
+        self.assertCountEqual(self.registered(), self.pods)
+
+    def test_a_release_adopts_join_tokens_and_can_go_back(self):
+        self.check_adoption()
+        self.replace_all_pods("joinTokens.enabled=false")
+
+    def test_a_persistent_agent_adopts_join_tokens(self):
+        self.check_adoption("agent.persistence.enabled=true")
+
+    def test_a_persistent_agent_gets_changed_tags(self):
+        for tags in ({"team": "a"}, {"team": "b", "size": "large"}, {"team": "b"}):
+            self.deploy("server.replicas=1", "agent.persistence.enabled=true",
+                        *(f"agent.config.tags.{key}={value}" for key, value in tags.items()))
+            self.wait_healthy(1)
+            self.pods[SERVERS[0]].refresh_secrets()
+            self.kubelet.until(lambda: self.registered()["dkron-agent-0"] == tags, f"the agent has {tags}")
+
+    def test_an_open_cluster_scales_down(self):
+        self.kubelet.scheme = "http"
+        settings = "auth.enabled=false,tls.enabled=false,gossipEncryption.enabled=false"
+        self.deploy(settings, "server.replicas=5")
+        self.wait_healthy(5)
+        self.deploy_with_hook(settings)
+        self.wait_healthy()
+
+    def test_join_tokens_work_without_authentication(self):
+        self.deploy("server.replicas=1", "auth.enabled=false")
+        self.wait_healthy(1)
+        self.assertIn(self.agents()[0].name, self.registered())
+
     def test_one_server_grows_to_three(self):
         self.deploy("server.replicas=1")
         self.wait_healthy(1)
@@ -172,8 +227,9 @@ class Variants(ReleaseTest):
         self.wait_healthy()
         self.save_job()
         self.assert_job_runs()
-        self.assertEqual([s for s in self.kubelet.get("secrets")["items"] if s["metadata"]["name"].startswith("dkron")],
-                         [])
+        names = [secret["metadata"]["name"] for secret in self.kubelet.get("secrets")["items"]]
+        self.assertEqual([name for name in names if name.startswith("dkron")],
+                         ["dkron-agent-join", "dkron-server-join"])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,8 @@
 """The Helm chart against a real control plane. soak_helm.py has the slow scenarios."""
 
+import base64
+import hashlib
+import json
 import socket
 import ssl
 import subprocess
@@ -12,7 +15,8 @@ from harness import DEADLINE_S
 from helm_release import CHART, NAMESPACE, SERVERS, ReleaseTest
 from kubernetes_cluster import PROGRAMS
 
-SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets"]
+SECRETS = ["dkron-auth", "dkron-tls", "dkron-gossip-encryption", "dkron-job-secrets", "dkron-server-join",
+           "dkron-agent-join"]
 
 
 def render(*arguments):
@@ -20,10 +24,44 @@ def render(*arguments):
                           timeout=DEADLINE_S)
 
 
+def render_objects(*arguments):
+    result = render(*arguments)
+    assert result.returncode == 0, result.stderr
+    return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(result.stdout)}
+
+
+def secret_text(objects, name, key):
+    return base64.b64decode(objects["Secret", name]["data"][key]).decode()
+
+
 class Values(unittest.TestCase):
+    def test_agents_get_only_a_token_to_which_the_servers_bind_their_tags(self):
+        for tags in ({"tags": {"team": "a", "size": 2000000, "dc": "x"}}, {"tag": ["size=2000000", "team=a"]}):
+            objects = render_objects("dkron", f"--set-json=agent.config={json.dumps(tags)}")
+            agents = json.dumps(objects["Deployment", "dkron-agent"])
+            self.assertEqual([name for name in SECRETS if name in agents], ["dkron-agent-join"])
+            authority = ssl.PEM_cert_to_DER_cert(secret_text(objects, "dkron-tls", "tls.crt"))
+            token = secret_text(objects, "dkron-agent-join", "token")
+            self.assertIn(f"dkron1.agent.{hashlib.sha256(authority).hexdigest()}.", token)
+            self.assertIn(f"\n{token} size=2000000 team=a\n", secret_text(objects, "dkron-server-join", "accepted"))
+
+    def test_a_fingerprint_stands_in_for_a_ca_that_cannot_be_read(self):
+        objects = render_objects("dkron", "--set=tls.existingSecret=own,tls.fingerprint=" + ":".join(["AB"] * 32))
+        self.assertIn(f".{'ab' * 32}.", secret_text(objects, "dkron-agent-join", "token"))
+
+    def test_values_that_rule_out_join_tokens_keep_the_init_container(self):
+        for setting in ("joinTokens.enabled=false", "jobSecrets.enabled=false", "tls.existingSecret=own",
+                        "auth.enabled=false,gossipEncryption.enabled=false", "image.tag=1.0.0",
+                        "server.config.max-cluster-version=8", "agent.config.tags.team=a b",
+                        "agent.config.tags.team=" + "a" * 175, "agent.env[0].name=DKRON_TAGS"):
+            with self.subTest(setting):
+                objects = render_objects("dkron", f"--set={setting}")
+                pod = objects["Deployment", "dkron-agent"]["spec"]["template"]["spec"]
+                self.assertEqual(pod["initContainers"][0]["name"], "certificate")
+                self.assertNotIn(("Secret", "dkron-agent-join"), objects)
+
     def test_each_release_is_its_own_prometheus_job(self):
-        result = render("blue", "--set=serviceMonitor.enabled=true,serviceMonitor.tokenSecret=token")
-        objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(result.stdout)}
+        objects = render_objects("blue", "--set=serviceMonitor.enabled=true,serviceMonitor.tokenSecret=token")
         label = objects["ServiceMonitor", "blue-dkron-server"]["spec"]["jobLabel"]
         self.assertEqual(objects["Service", "blue-dkron-peers"]["metadata"]["labels"][label], "blue")
 
@@ -34,6 +72,7 @@ class Values(unittest.TestCase):
                                ("agent.config.data-dir=/data", "agent.config cannot set data-dir"),
                                ("server.processors.mail.ops.host=h", "'mail'"),
                                ("plugins.image=own,agent.config.plugin-dir=/p", "agent.config cannot set plugin-dir"),
+                               ("tls.fingerprint=abc", "/tls/fingerprint"),
                                ("ingress.enabled=true", "ingress.host is empty"),
                                ("serviceMonitor.enabled=true", "serviceMonitor.tokenSecret is empty"),
                                ("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces is empty")):
@@ -62,8 +101,10 @@ class Release(ReleaseTest):
         return "plugins.image=own", "server.processorSecret=files", "server.processors.email.ops.host=mail"
 
     def test_the_defaults_form_a_secured_cluster_that_an_upgrade_keeps(self):
-        self.deploy(*self.make_extensions())
+        tags = "agent.config.tags.Team=a"
+        self.deploy(tags, *self.make_extensions())
         self.wait_healthy()
+        self.assertEqual(self.registered()[self.agents()[0].name], {"Team": "a"})
         first = self.pods[SERVERS[0]]
         check = first.execute("dkron", "agent", "--check-config", f"--advertise-addr={first.ip}")
         self.assertIn("authentication on, TLS on, gossip encryption on", self.output(check))
@@ -77,13 +118,18 @@ class Release(ReleaseTest):
         self.assertIn("authentication required", anonymous.stderr)
         # The manual and DKRON_API_ADDR use localhost, which these pods do not have to themselves.
         context = ssl.create_default_context(cadata=self.kubelet.secret("dkron-tls")["tls.crt"])
-        context.wrap_socket(socket.create_connection((first.ip, 8080), DEADLINE_S), server_hostname="localhost").close()
+        for host in ("localhost", "dkron-api", f"{first.name}.dkron-peers.{NAMESPACE}.svc"):
+            context.wrap_socket(socket.create_connection((first.ip, 8080), DEADLINE_S), server_hostname=host).close()
+        kit = first.execute("dkron", "recovery-kit", "save", "-", "--config=/etc/dkron/dkron.json")
+        self.assertIn("BEGIN DKRON RECOVERY KIT", self.output(kit))
+        self.dkron("recovery-kit", "confirm")
         self.save_job()
         self.assert_job_runs()
         self.assertFalse(self.may("server", "get", "secrets") or self.may("agent", "create", "jobs", "default"))
 
         secrets = [self.kubelet.secret(name) for name in SECRETS]
-        self.deploy("kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces={default}",
+        self.assertIn("this release uses join tokens", self.try_deploy("jobSecrets.enabled=false").stderr)
+        self.deploy(tags, "kubernetesExecutor.enabled=true", "kubernetesExecutor.namespaces={default}",
                     "ingress.enabled=true", "ingress.host=dkron.example.com", "ingress.tlsSecret=web")
         self.assertEqual([self.kubelet.secret(name) for name in SECRETS], secrets)
         self.kubelet.until(lambda: self.may("agent", "create", "jobs", "default"), "the agents may create Jobs")

@@ -24,16 +24,36 @@
   {{- $_ := set $config "plugin-dir" "/run/dkron/plugins" -}}
 {{- end -}}
 {{- $reserved := list "server" "node-name" "bind-addr" "advertise-addr" "rpc-port" "encrypt" "username" "password"
-  "cert-file" "key-file" "trusted-ca-file" "disable-http-tls" "client-cert-auth" -}}
+  "cert-file" "key-file" "trusted-ca-file" "disable-http-tls" "client-cert-auth"
+  "credentials-dir" "ca-key-file" "join-token" "join-token-file" "preshared-join-tokens-file" -}}
 {{- range $key, $value := $values.config -}}
   {{- if or (hasKey $config $key) (has $key $reserved) -}}
     {{- fail (printf "%s.config cannot set %s, because the chart depends on it; remove it" $role $key) -}}
   {{- end -}}
   {{- $_ := set $config $key $value -}}
 {{- end -}}
+{{- if include "dkron.usesJoinTokens" $root -}}
+  {{- $_ := set $config "credentials-dir" "/dkron.data/credentials" -}}
+  {{- $_ := set $config "join-token-file" "/run/dkron/join/token" -}}
+  {{- if eq $role "server" -}}
+    {{- $_ := set $config "ca-key-file" "/run/dkron/issuer/tls.key" -}}
+    {{- $_ := set $config "preshared-join-tokens-file" "/run/dkron/join/accepted" -}}
+    {{- $_ := set $config "cert-lifetime" (get $config "cert-lifetime" | default (printf "%dh" (mul 24 $root.Values.tls.days))) -}}
+    {{- /* The certificate names these hosts. All five servers are listed, so that scaling restarts no pod. */ -}}
+    {{- $pods := list -}}
+    {{- range until 5 }}{{ $pods = append $pods (printf "%s-server-%d" (include "dkron.name" $root) .) }}{{ end -}}
+    {{- $allowed := get $config "http-allowed-hosts" | default "*" | include "dkron.listSetting" | fromJsonArray -}}
+    {{- $_ := set $config "http-allowed-hosts" (concat $allowed (include "dkron.apiHosts" (list $root $pods) | fromJsonArray)) -}}
+  {{- end -}}
+{{- end -}}
 {{- $isPrivate := and $root.Values.tls.enabled $root.Values.gossipEncryption.enabled -}}
 {{- if and $root.Values.auth.enabled (not $isPrivate) (not (get $config "allow-insecure-cluster")) -}}
   {{- fail (printf "auth needs tls and gossipEncryption; enable both, or set %s.config.allow-insecure-cluster" $role) -}}
 {{- end -}}
 {{- toPrettyJson $config -}}
+{{- end -}}
+
+{{/* Takes a setting that is a list or comma-separated text, and gives a JSON array. */}}
+{{- define "dkron.listSetting" -}}
+{{- kindIs "string" . | ternary (splitList "," (toString .)) . | toJson -}}
 {{- end -}}

@@ -35,3 +35,27 @@ labels:
 {{- define "dkron.scheme" -}}
 {{- .Values.tls.enabled | ternary "https" "http" -}}
 {{- end -}}
+
+{{- define "dkron.image" -}}
+{{- printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) -}}
+{{- end -}}
+
+{{/* The Secret whose tls.crt verifies the API. */}}
+{{- define "dkron.trustedSecret" -}}
+{{- with .Values.tls.trustedSecret }}{{ quote . }}{{ else }}{{ include "dkron.secretName" (list . "tls") }}{{ end -}}
+{{- end -}}
+
+{{/* The names in a server's certificate, as a JSON array. Takes the root and a list of pod names. */}}
+{{- define "dkron.apiHosts" -}}
+{{- $root := first . -}}
+{{- $name := include "dkron.name" $root -}}
+{{- $hosts := list (printf "%s-api" $name) -}}
+{{- $prefixes := $hosts -}}
+{{- range last . }}{{ $prefixes = append $prefixes (printf "%s.%s-peers" . $name) }}{{ end -}}
+{{- range $prefix := $prefixes -}}
+  {{- range list "" ".svc" (printf ".svc.%s" $root.Values.clusterDomain) -}}
+    {{- $hosts = append $hosts (printf "%s.%s%s" $prefix $root.Release.Namespace .) -}}
+  {{- end -}}
+{{- end -}}
+{{- concat $hosts ($root.Values.tls.dnsNames | default list) | toJson -}}
+{{- end -}}

@@ -6,7 +6,9 @@
 {{- $all := $root.Values -}}
 {{- $values := get $all $role -}}
 {{- $name := include "dkron.name" $root -}}
-{{- $image := printf "%s:%s" $all.image.repository ($all.image.tag | default $root.Chart.AppVersion) -}}
+{{- $image := include "dkron.image" $root -}}
+{{- $joins := include "dkron.usesJoinTokens" $root -}}
+{{- $issuesAtStart := and $all.tls.enabled (not $joins) -}}
 {{- /* With --reuse-values, a release of an earlier chart has no such section. */ -}}
 {{- $plugins := $all.plugins | default dict -}}
 metadata:
@@ -21,27 +23,13 @@ metadata:
     {{- end }}
     {{- merge $own $values.podAnnotations | toYaml | nindent 4 }}
 spec:
-  serviceAccountName: {{ $name }}-{{ $role }}
-  # The variables of a Service named dkron-* would look like settings.
-  enableServiceLinks: false
+  {{- include "dkron.podSettings" . | nindent 2 }}
   terminationGracePeriodSeconds: {{ add $values.drainSeconds 30 }}
-  securityContext: {{ toJson $all.podSecurityContext }}
-  {{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
-  {{- with get $values $field }}
-  {{ $field }}: {{ toJson . }}
-  {{- end }}
-  {{- end }}
-  {{- with $all.image.pullSecrets }}
-  imagePullSecrets:
-    {{- range . }}
-    - name: {{ quote . }}
-    {{- end }}
-  {{- end }}
   {{- if and $isServer (ne $all.server.antiAffinity "none") }}
   affinity:
     {{- include "dkron.antiAffinity" $root | nindent 4 }}
   {{- end }}
-  {{- if or $all.tls.enabled $plugins.image }}
+  {{- if or $issuesAtStart $plugins.image }}
   initContainers:
   {{- end }}
   {{- if $plugins.image }}
@@ -55,7 +43,7 @@ spec:
       volumeMounts:
         - {name: plugins, mountPath: /run/dkron/plugins}
   {{- end }}
-  {{- if $all.tls.enabled }}
+  {{- if $issuesAtStart }}
     # A certificate names its node, and an agent's name is not known in advance. Only this container sees the CA's key.
     - name: certificate
       image: {{ quote $image }}
@@ -71,13 +59,7 @@ spec:
         - --ca-key-file=/run/dkron/issuer/tls.key
         {{- if $isServer }}
         - --ip=$(POD_IP)
-        - --dns={{ $name }}-api
-        {{- range $host := list (printf "%s-api" $name) (printf "$(POD_NAME).%s-peers" $name) }}
-        {{- range $suffix := list "" ".svc" (printf ".svc.%s" $all.clusterDomain) }}
-        - --dns={{ $host }}.{{ $root.Release.Namespace }}{{ $suffix }}
-        {{- end }}
-        {{- end }}
-        {{- range $all.tls.dnsNames }}
+        {{- range include "dkron.apiHosts" (list $root (list "$(POD_NAME)")) | fromJsonArray }}
         - --dns={{ . }}
         {{- end }}
         {{- end }}
@@ -100,6 +82,10 @@ spec:
         - --node-name=$(POD_NAME)
         - --bind-addr=[$(POD_IP)]:8946
         - --advertise-addr=[$(POD_IP)]:8946
+        {{- if and $joins $isServer }}
+        # The CA that an empty server starts with. Commands use the variable, which follows rotations.
+        - --trusted-ca-file=/run/dkron/issuer/tls.crt
+        {{- end }}
       env:
         {{- include "dkron.environment" . | nindent 8 }}
       ports:
@@ -125,7 +111,12 @@ spec:
         {{- if $plugins.image }}
         - {name: plugins, mountPath: /run/dkron/plugins, readOnly: true}
         {{- end }}
-        {{- if $all.tls.enabled }}
+        {{- if $joins }}
+        - {name: join, mountPath: /run/dkron/join, readOnly: true}
+        {{- if $isServer }}
+        - {name: issuer, mountPath: /run/dkron/issuer, readOnly: true}
+        {{- end }}
+        {{- else if $issuesAtStart }}
         - {name: ca, mountPath: /run/dkron/ca, readOnly: true}
         - {name: tls, mountPath: /run/dkron/tls, readOnly: true}
         {{- end }}
@@ -153,10 +144,15 @@ spec:
     {{- if not (or $isServer $all.agent.persistence.enabled) }}
     - {name: data, emptyDir: {}}
     {{- end }}
-    {{- if $all.tls.enabled }}
-    - {name: tls, emptyDir: {medium: Memory}}
+    {{- if or $issuesAtStart (and $joins $isServer) }}
     - name: issuer
       secret: {secretName: {{ include "dkron.secretName" (list $root "tls") }}, defaultMode: 0440}
+    {{- end }}
+    {{- if $joins }}
+    - name: join
+      secret: {secretName: {{ $name }}-{{ $role }}-join, defaultMode: 0440}
+    {{- else if $issuesAtStart }}
+    - {name: tls, emptyDir: {medium: Memory}}
     - name: ca
       secret: {secretName: {{ include "dkron.secretName" (list $root "tls") }}, items: [{key: tls.crt, path: ca.crt}]}
     {{- end }}
@@ -167,6 +163,27 @@ spec:
     {{- range $values.volumes }}
     - {{ toJson . }}
     {{- end }}
+{{- end -}}
+
+{{/* The fields that every pod has. Takes the root and "server" or "agent". */}}
+{{- define "dkron.podSettings" -}}
+{{- $all := (first .).Values -}}
+{{- $values := get $all (last .) -}}
+serviceAccountName: {{ include "dkron.name" (first .) }}-{{ last . }}
+# The variables of a Service named dkron-* would look like settings.
+enableServiceLinks: false
+securityContext: {{ toJson $all.podSecurityContext }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- with $all.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
 {{- end -}}
 
 {{/* Takes values with a size and a className. */}}
@@ -192,27 +209,34 @@ spec:
 {{- define "dkron.environment" -}}
 {{- $root := first . -}}
 {{- $role := last . -}}
+{{- $joins := include "dkron.usesJoinTokens" $root -}}
 {{- include "dkron.podVariables" . }}
-{{- if $root.Values.tls.enabled }}
+{{- if $joins }}
+- {name: DKRON_TRUSTED_CA_FILE, value: /dkron.data/credentials/ca.pem}
+{{- else if $root.Values.tls.enabled }}
 - {name: DKRON_CERT_FILE, value: "/run/dkron/tls/{{ $role }}-$(POD_NAME).pem"}
 - {name: DKRON_KEY_FILE, value: "/run/dkron/tls/{{ $role }}-$(POD_NAME)-key.pem"}
 - {name: DKRON_TRUSTED_CA_FILE, value: /run/dkron/ca/ca.crt}
 {{- end }}
-{{- if $root.Values.gossipEncryption.enabled }}
+{{- if and $root.Values.gossipEncryption.enabled (or (eq $role "server") (not $joins)) }}
 - name: DKRON_ENCRYPT
   valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $root "gossipEncryption") }}, key: key}}
 {{- end }}
 {{- if eq $role "server" }}
 - {name: DKRON_API_ADDR, value: "{{ include "dkron.scheme" $root }}://localhost:8080"}
-{{- if $root.Values.auth.enabled }}
-{{- range list "username" "password" }}
-- name: DKRON_{{ upper . }}
-  valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $root "auth") }}, key: {{ . }}}}
-{{- end }}
-{{- end }}
+{{- include "dkron.administrator" $root }}
 {{- end }}
 {{- range (get $root.Values $role).env }}
 - {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{- define "dkron.administrator" -}}
+{{- if .Values.auth.enabled }}
+{{- range list "username" "password" }}
+- name: DKRON_{{ upper . }}
+  valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $ "auth") }}, key: {{ . }}}}
+{{- end }}
 {{- end }}
 {{- end -}}
 

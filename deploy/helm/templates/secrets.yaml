@@ -1,3 +1,4 @@
+{{- $certificate := "" }}
 {{- range $section := list "auth" "tls" "gossipEncryption" "jobSecrets" }}
 {{- $values := get $.Values $section }}
 {{- if and $values.enabled (not $values.existingSecret) }}
@@ -14,15 +15,26 @@ metadata:
 data:
   {{- if $stored }}
   {{- toYaml $stored.data | nindent 2 }}
+  {{- if eq $section "tls" }}{{ $certificate = get $stored.data "tls.crt" | b64dec }}{{ end }}
   {{- else if eq $section "auth" }}
   username: {{ b64enc "admin" }}
   password: {{ randAlphaNum 32 | b64enc }}
   {{- else if eq $section "tls" }}
   {{- $ca := genCA (printf "%s CA" (include "dkron.name" $)) 7300 }}
+  {{- $certificate = $ca.Cert }}
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}
   {{- else }}
   key: {{ randBytes 32 | b64enc }}
   {{- end }}
 {{- end }}
+{{- end }}
+{{- if include "dkron.usesJoinTokens" . }}
+{{- if .Values.tls.existingSecret }}
+{{ include "dkron.joinSecrets" (list . (include "dkron.existingFingerprint" .)) }}
+{{- else }}
+{{ include "dkron.joinSecrets" (list . (include "dkron.fingerprint" $certificate)) }}
+{{- end }}
+{{- else if and (include "dkron.wantsJoinTokens" .) (lookup "v1" "Secret" .Release.Namespace (printf "%s-server-join" (include "dkron.name" .))) }}
+{{- fail (printf "this release uses join tokens, but %s; undo that, or set joinTokens.enabled=false" (include "dkron.joinObstacle" .)) }}
 {{- end }}

@@ -24,6 +24,6 @@ spec:
       tlsConfig:
         serverName: {{ include "dkron.name" . }}-api
         ca:
-          secret: {name: {{ include "dkron.secretName" (list . "tls") }}, key: tls.crt}
+          secret: {name: {{ include "dkron.trustedSecret" . }}, key: tls.crt}
       {{- end }}
 {{- end }}
