@@ -20,10 +20,11 @@ COPY --from=build /bundle /
 FROM ${BASE}
 COPY --from=bundle / /usr/local/
 COPY packaging/healthcheck /usr/local/bin/dkron-healthcheck
+# A new volume gets the owner of its mount point. deploy/compose.yaml uses those in /dkron.setup.
 RUN echo 'dkron:x:65532:65532:dkron:/tmp:/bin/sh' >>/etc/passwd \
  && echo 'dkron:x:65532:' >>/etc/group \
- && mkdir -p /etc/dkron /dkron.data \
- && chown 65532:65532 /dkron.data
+ && mkdir -p /etc/dkron /dkron.data /dkron.setup/home /dkron.setup/server /dkron.setup/agent \
+ && chown 65532:65532 /dkron.data /dkron.setup/*
 LABEL org.opencontainers.image.title=dkron org.opencontainers.image.licenses=Apache-2.0
 USER 65532:65532
 # The default data directory is dkron.data in the working directory.

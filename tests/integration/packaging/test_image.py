@@ -65,8 +65,8 @@ class Image(unittest.TestCase):
         self.assertEqual(self.podman("inspect", "--format={{.State.ExitCode}}", name), "0")
         self.podman("rm", name)
 
-    def run_job(self, api, **members):
-        self.assertEqual(http("POST", f"{api}/v1/jobs", {**JOB, **members}).status, 201)
+    def run_job(self, api):
+        self.assertEqual(http("POST", f"{api}/v1/jobs", JOB).status, 201)
         self.assertEqual(http("POST", f"{api}/v1/jobs/who/run").status, 200)
         eventually(lambda: get(f"{api}/v1/jobs/who")["success_count"], "the job succeeds")
         return get(f"{api}/v1/jobs/who/executions")[0]
@@ -88,21 +88,45 @@ class Image(unittest.TestCase):
             self.podman("healthcheck", "run", name)
             self.stop(name)
 
+    def start_compose_file(self, namespaces):
+        """Like `docker compose up`. `namespaces` has the network of each node."""
+        services = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text().replace("$$", "$"))["services"]
+        for name, service in services.items():
+            options = [f"--hostname={service.get('hostname', name)}",
+                       *(f"--add-host={node}:{namespace.address}" for node, namespace in namespaces.items()),
+                       *(f"--volume={volume}" for volume in service["volumes"]),
+                       *(f"--env={key}={value}" for key, value in service["environment"].items())]
+            if "entrypoint" in service:
+                options.append(f"--entrypoint={json.dumps(service['entrypoint'])}")
+            self.create(name, namespaces.get(name, namespaces["server1"]), service["command"], "--replace", *options)
+        self.podman("start", "--attach", "init")
+        self.podman("start", *namespaces, "tokens")
+
     def check_compose_file(self, namespaces):
-        services = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text())["services"]
-        hosts = [f"--add-host={name}:{namespace.address}" for name, namespace in zip(services, namespaces)]
-        for (name, service), namespace in zip(services.items(), namespaces):
-            self.create(name, namespace, service["command"], f"--hostname={service['hostname']}",
-                        f"--volume={service['volumes'][0]}", *hosts)
-        self.podman("start", *services)
-        for namespace in namespaces[:3]:
-            eventually(lambda: get(f"http://{namespace.address}:8080/health/ready"), "each server is ready")
-        api = f"http://{namespaces[0].address}:8080"
-        eventually(lambda: all(len(get(f"http://{n.address}:8080/v1/members")) == 4 for n in namespaces[:3]),
-                   "the agent joins")
-        self.assertEqual(self.run_job(api, tags={"kind": "worker:1"})["node_name"], "agent1")
-        self.podman("healthcheck", "run", "agent1")
-        self.stop("agent1")
+        def dkron(*arguments):
+            return self.podman("exec", "server1", "dkron", *arguments)
+
+        def is_complete():
+            text = self.podman("exec", "server1", "sh", "-c", "dkron status --format=json || true")
+            return text and json.loads(text)["failure_tolerance"] == 1 and dkron("members").count("alive") == 4
+
+        nodes = dict(zip(("server1", "server2", "server3", "agent1"), namespaces))
+        self.start_compose_file(nodes)
+        eventually(is_complete, "the nodes join")
+        job = {**JOB, "tags": {"kind": "worker:1"}, "executor_config": {"command": "find /dkron.setup -type f"}}
+        self.podman("exec", "server1", "sh", "-c", 'echo "$0" | dkron job apply -', json.dumps(job))
+        self.assertIn("Secret", dkron("acl", "token", "create", "--name=me", "--type=management"))
+        dkron("recovery-kit", "confirm")
+        self.assertIn("authentication required",
+                      self.podman("exec", "server2", "sh", "-c", "! dkron job list 2>&1"))
+        for name in reversed(nodes):
+            self.podman("healthcheck", "run", name)
+            self.stop(name)
+
+        self.start_compose_file(dict(zip(nodes, reversed(namespaces))))
+        eventually(is_complete, "the nodes find each other at new addresses")
+        dkron("job", "run", "who", "--wait")
+        self.assertEqual(dkron("job", "logs", "who"), "/dkron.setup/agent/token")
 
     def test_a_server_keeps_its_data_and_the_compose_file_forms_a_cluster(self):
         self.addCleanup(Switch().close)
