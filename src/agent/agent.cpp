@@ -240,11 +240,15 @@ Result<void> Agent::run_daemon(const config::Config& config) {
     begins_anew_ = true;
     loop_->stop();
   };
+  const auto on_removed = [this] {
+    has_left_ = true;
+    stop(Daemon::Stop::Pause);
+  };
   auto daemon = Daemon::start(
       *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
                [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
-               [this] { return values_; }, std::exchange(transition_, {}), ports_, "",
-               config_file_});
+               [this] { return values_; }, std::exchange(transition_, {}), ports_, "", config_file_,
+               on_removed});
   if (!daemon) return fail(daemon.error());
   daemon_ = std::move(*daemon);
   if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)

@@ -45,6 +45,8 @@ struct DaemonOptions {
   std::shared_ptr<ChosenPorts> ports = std::make_shared<ChosenPorts>();
   std::string transition_error{};    // Set by start(): why that failed.
   Path config_file{};                // Empty: none.
+  // The cluster has revoked this node, which can therefore no longer ask to leave.
+  std::function<void()> on_removed{};
 };
 
 class Daemon {

@@ -76,7 +76,8 @@ void ManagedNode::bind_tags(gossip::Tags* tags) const {
   tags->insert(identity.tags().begin(), identity.tags().end());
   (*tags)[std::string(cluster::kKeysTag)] = applied_digest_;
   // The leader cannot reach this node, so it should prefer others.
-  if (has_expired_) (*tags)[std::string(cluster::kStalledTag)] = "true";
+  if (keeper_.view()->certificate.expires_at <= system_clock().wall())
+    (*tags)[std::string(cluster::kStalledTag)] = "true";
 }
 
 Result<void> ManagedNode::apply() {
@@ -89,14 +90,15 @@ Result<void> ManagedNode::apply() {
   for (const trust::Key* authority : trust::keys_of(view.keys(), trust::Key::CA)) {
     if (trust::is_retired(view.keys(), *authority)) retired += authority->certificate();
   }
-  if (!has_same_trust) net::close_untrusted_connections(*core_.tls(), retired);
+  // Closing the connections between servers would cause an election.
+  const std::string servers = joined(view.state.servers(), " ", &store::ServerAddress::key);
+  if (!has_same_trust) net::close_untrusted_connections(*core_.tls(), retired, servers);
   if (view.is_server())
     DK_TRY(core_.security().secrets().set_managed_keys(trust::secrets_keys_text(view.keys())));
   if (core_.is_member())
     DK_TRY(core_.membership().gossip_service().set_managed_keys(gossip_keys()));
   applied_digest_ = view.digest;
-  has_expired_ = view.certificate.expires_at <= system_clock().wall();
-  core_.refresh_tags();
+  advertise();
   return {};
 }
 
@@ -104,7 +106,7 @@ void ManagedNode::on_change(const trust::View& before) {
   const trust::View& view = *keeper_.view();
   if (view.is_removed() && !before.is_removed()) {
     log::error("credentials: This node was removed from the cluster; shutting down");
-    return core_.loop().post(core_.options().on_leave);
+    return core_.loop().post(core_.options().on_removed);
   }
   if (view.state.certificate() != before.state.certificate())
     log::info("credentials: Renewed the certificate",
@@ -117,8 +119,14 @@ void ManagedNode::check() {
   timer_->start(seconds(1), [this] { check(); });
   if (!error_.empty() && apply()) error_.clear();
   certificate_lifetime_gauge(core_.metrics()).set(to_seconds(keeper_.view()->lifetime()));
-  const bool has_expired = keeper_.view()->certificate.expires_at <= system_clock().wall();
-  if (std::exchange(has_expired_, has_expired) != has_expired) core_.refresh_tags();
+  advertise();
+}
+
+void ManagedNode::advertise() {
+  gossip::Tags tags;
+  bind_tags(&tags);
+  if (std::exchange(advertised_, tags) != tags && !keeper_.view()->is_removed())
+    core_.refresh_tags();
 }
 
 cluster::Findings ManagedNode::findings() const {

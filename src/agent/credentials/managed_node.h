@@ -36,13 +36,14 @@ class ManagedNode {
   void on_change(const trust::View& before);
   Result<void> apply();
   void check();
+  void advertise();
 
   Core& core_;
   trust::Keeper keeper_;
   trust::Syncer syncer_;
   std::string applied_digest_;
   std::string error_;  // Of apply().
-  bool has_expired_ = false;
+  gossip::Tags advertised_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -42,7 +42,7 @@ Result<Response> call_server(const std::string& address, const Credentials& own,
       continue;
     }
     response.set_reason(escape_control_characters(response.reason()));
-    if (response.refusal() != Response::TRY_AGAIN) return response;
+    if (response.refusal() != Response::TEMPORARY) return response;
     error = {ErrorCode::Unavailable, response.reason()};
   }
   return fail(error.code, address + ": " + error.message);

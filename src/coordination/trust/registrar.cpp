@@ -63,7 +63,7 @@ void Registrar::serve(const CallPtr& call) {
   if (is_revoked(authority_.view().keys(), key))
     return call->send_refusal(store::EnrollResponse::REMOVED, "");
   if (registry_.revoked.contains(key))
-    return call->send_refusal(store::EnrollResponse::TRY_AGAIN, "the node is being removed");
+    return call->send_refusal(store::EnrollResponse::TEMPORARY, "the node is being removed");
   if (!call->is_join()) return sync(call);
   if (services_.preshared_tokens_file.empty()) return join(call, std::nullopt);
   const auto find = [call, file = services_.preshared_tokens_file] {
@@ -139,7 +139,7 @@ void Registrar::join(const CallPtr& call, const std::optional<store::NodeIdentit
                                             authority_.recovery_epoch()) == "valid");
   const Duration steady = system_clock().steady();
   if (!is_valid && !failures_.of(auth::host_of(call->peer.address), steady).take(steady))
-    return call->send_refusal(store::EnrollResponse::TRY_AGAIN,
+    return call->send_refusal(store::EnrollResponse::TEMPORARY,
                               "too many failed joins from this address; try again later");
   if (preshared && preshared->is_server() != claimed.is_server())
     return refuse(*call, {ErrorCode::Forbidden, std::string("the join token is for the role ") +
@@ -206,7 +206,7 @@ void Registrar::grant(const Call& call, const store::NodeIdentity& identity) {
 void Registrar::refuse(const Call& call, const Error& why) {
   const bool is_final = why.code == ErrorCode::Forbidden || why.code == ErrorCode::InvalidArgument;
   if (is_final) audit(call, auth::AuditOutcome::Denied, why.message);
-  call.send_refusal(is_final ? store::EnrollResponse::REFUSED : store::EnrollResponse::TRY_AGAIN,
+  call.send_refusal(is_final ? store::EnrollResponse::REFUSED : store::EnrollResponse::TEMPORARY,
                     why.message);
 }
 

@@ -58,7 +58,8 @@ std::vector<std::string> unbound_tags(const config::Config& config,
 struct Syncer::Round {
   ViewPtr view;
   config::Config config;
-  bool may_change_tags;
+  bool wants_tags;
+  bool has_joined = false;
   store::EnrollRequest request{};
   std::vector<std::string> live{};  // Addresses.
   std::vector<store::EnrollResponse> responses{};
@@ -76,9 +77,21 @@ bool Syncer::has_confirmed(const std::string& server) const {
   return found != confirmed_.end() && found->second == services_.keeper.view()->digest;
 }
 
+// An agent that starts with a token and other tags joins again. Servers may learn a pre-shared
+// token late.
+bool Syncer::wants_tags() const {
+  const config::Config& config = services_.config;
+  const auto& bound = services_.keeper.view()->state.identity().tags();
+  const bool has_token =
+      !config.credentials.join_token.empty() || !config.credentials.join_token_file.empty();
+  return has_token && !config.server && system_clock().steady() < may_change_tags_until_ &&
+         !config.tags.empty() &&
+         config.tags != std::map<std::string, std::string>(bound.begin(), bound.end());
+}
+
 bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
-  if (!is_registered_ || servers.empty() || !error_.empty()) return true;
+  if (!is_registered_ || servers.empty() || !error_.empty() || wants_tags()) return true;
   if (!view.is_server() && system_clock().wall() >= renewal_time(view.certificate)) return true;
   return std::ranges::any_of(servers, [&](const cluster::Peer* server) {
     return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest ||
@@ -110,7 +123,7 @@ void Syncer::tick() {
 
 void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
   const auto round =
-      std::make_shared<Round>(Round{services_.keeper.view(), services_.config, may_change_tags_});
+      std::make_shared<Round>(Round{services_.keeper.view(), services_.config, wants_tags()});
   const View& view = *round->view;
   *round->request.mutable_identity() = view.state.identity();
   if (view.is_server()) {
@@ -158,21 +171,17 @@ void Syncer::run(Round* round) const {
   if (round->responses.empty() && round->live.empty() && !is_canceled_) {
     for (const std::string& address : guess_addresses(round->config)) call(address);
   }
-  const auto& bound = view.state.identity().tags();
   const bool is_refused = round->responses.empty() && !round->refusal.empty();
-  const bool has_other_tags =
-      round->may_change_tags && !view.is_server() && !round->config.tags.empty() &&
-      round->config.tags != std::map<std::string, std::string>(bound.begin(), bound.end());
-  if (!is_refused && !has_other_tags) return;
+  if (!is_refused && !round->wants_tags) return;
   const auto token = read_configured_token(round->config.credentials);
   if (!token || !join(services_.keeper.store(), *token, round->config.node_name, &is_canceled_))
     return;
   round->responses.clear();  // They are older than the join.
-  round->may_change_tags = false;
+  round->has_joined = true;
 }
 
 void Syncer::finish(const Round& round, const Result<void>& stored) {
-  may_change_tags_ = round.may_change_tags;
+  if (round.has_joined) may_change_tags_until_ = Duration(0);
   const bool has_synced = stored && !round.responses.empty();
   const std::string error = has_synced ? "" : round.refusal.empty() ? round.error : round.refusal;
   if (std::exchange(error_, error) != error && !error.empty())

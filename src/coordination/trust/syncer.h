@@ -11,6 +11,7 @@
 #include "coordination/trust/enroll_client.h"
 #include "coordination/trust/keeper.h"
 #include "domain/config/config.h"
+#include "lib/base/clock.h"
 
 namespace dkron::trust {
 
@@ -43,6 +44,7 @@ class Syncer {
  private:
   struct Round;
   void tick();
+  bool wants_tags() const;
   bool is_urgent(const std::vector<const cluster::Peer*>& servers) const;
   void start_round(std::vector<const cluster::Peer*> servers);
   void run(Round* round) const;
@@ -53,7 +55,7 @@ class Syncer {
   Duration synced_at_{0};
   Duration backoff_{0};
   bool is_registered_ = false;
-  bool may_change_tags_ = true;  // By joining again with the configured token, once.
+  Duration may_change_tags_until_ = system_clock().steady() + minutes(5);
   std::string error_;
   std::map<std::string, std::string> confirmed_;  // Digests, by server.
   std::unique_ptr<Timer> timer_;

@@ -102,13 +102,13 @@ class Replay {
   }
 
   // The snapshot that the log begins with.
-  Result<raft::LoggedSnapshot> snapshot(const std::string& node_name) {
+  Result<raft::LoggedSnapshot> snapshot(const std::string& node_name, const std::string& address) {
     DK_ASSIGN(auto manifest, machine_->take_snapshot());
     raft::LoggedSnapshot snapshot;
     snapshot.index = machine_->applied_index();
     snapshot.term = kTerm;
     snapshot.configuration_index = snapshot.index;
-    snapshot.configuration = {{raft::server_id(node_name), node_name, kAnyAddress, true}};
+    snapshot.configuration = {{raft::server_id(node_name), node_name, address, true}};
     snapshot.manifest = std::move(manifest);
     return snapshot;
   }
@@ -188,8 +188,9 @@ Result<std::unique_ptr<Replay>> begin_cluster(const Path& archive, const Path& d
   return replay;
 }
 
-Result<void> finish_cluster(Replay& replay, const Path& directory, const raft::Identity& identity) {
-  DK_ASSIGN(const auto snapshot, replay.snapshot(identity.node_name));
+Result<void> finish_cluster(Replay& replay, const Path& directory, const raft::Identity& identity,
+                            const std::string& address) {
+  DK_ASSIGN(const auto snapshot, replay.snapshot(identity.node_name, address));
   DK_TRY(raft::write_fresh_log(directory / "raft", kTerm, snapshot));
   return raft::write_identity(directory / "raft", {identity, false});
 }
@@ -204,7 +205,7 @@ Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
   DK_ASSIGN(const auto replay, begin_cluster(archive, directory, identity, now));
   if (jobs == Jobs::Disabled) DK_TRY(replay->disable_jobs(now));
   if (paused_by) DK_TRY(replay->apply(state::make_pause_command(now, *paused_by)));
-  DK_TRY(finish_cluster(*replay, directory, identity));
+  DK_TRY(finish_cluster(*replay, directory, identity, kAnyAddress));
   return identity.cluster_id;
 }
 
@@ -223,7 +224,7 @@ Result<void> make_secured_cluster(const SecuredCluster& cluster, const Path& dir
                                    .created_at = now,
                                    .created_by = cluster.by}));
   if (cluster.is_paused) DK_TRY(replay->apply(state::make_pause_command(now, cluster.by)));
-  return finish_cluster(*replay, directory, identity);
+  return finish_cluster(*replay, directory, identity, cluster.rpc_address);
 }
 
 }  // namespace dkron::archive

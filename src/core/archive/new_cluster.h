@@ -25,6 +25,7 @@ Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
 struct SecuredCluster {
   Path archive;  // Empty: the cluster starts without data.
   std::string node_name;
+  std::string rpc_address;
   std::string token_secret;  // Of a new management token, which counts as the ACL bootstrap.
   std::string by;
   bool is_paused = false;

@@ -512,7 +512,8 @@ BIO* make_socket_bio(int fd) {
   return bio;
 }
 
-void close_untrusted_connections(const Tls& tls, const std::string& retired) {
+void close_untrusted_connections(const Tls& tls, const std::string& retired,
+                                 const std::string& known) {
   std::vector<pem::CertificatePtr> authorities;
   for (const std::string& one : split_certificates(retired))
     authorities.push_back(pem::read_certificate(one));
@@ -524,7 +525,10 @@ void close_untrusted_connections(const Tls& tls, const std::string& retired) {
     const auto has_issued = [peer](const pem::CertificatePtr& authority) {
       return ::X509_check_issued(authority.get(), peer) == X509_V_OK;
     };
-    if (is_revoked(peer, revoked) || std::ranges::any_of(authorities, has_issued)) stream->close();
+    const bool is_outdated =
+        std::ranges::any_of(authorities, has_issued) &&
+        known.find(inspect_certificate(peer).key_fingerprint) == std::string::npos;
+    if (is_revoked(peer, revoked) || is_outdated) stream->close();
   }
 }
 

@@ -47,8 +47,9 @@ std::unique_ptr<TlsHandshake> start_tls(Loop& loop, const Tls& tls, UniqueFd con
                                         TlsRole role, std::function<void(Result<UniqueFd>)> done);
 
 // With managed credentials, closes the connections of peers whose certificates are revoked, or come
-// from one of the `retired` CAs (PEM).
-void close_untrusted_connections(const Tls& tls, const std::string& retired);
+// from one of the `retired` CAs (PEM) and have none of the `known` key fingerprints.
+void close_untrusted_connections(const Tls& tls, const std::string& retired,
+                                 const std::string& known);
 
 // The socket as OpenSSL sees it. Unlike OpenSSL's own, it raises no SIGPIPE.
 bio_st* make_socket_bio(int fd);

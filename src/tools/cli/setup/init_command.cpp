@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "agent/addresses.h"
 #include "coordination/recover/apply.h"
 #include "coordination/trust/setup.h"
 #include "core/archive/new_cluster.h"
@@ -93,6 +94,8 @@ class ClusterInit {
 
   Result<int> run() {
     DK_ASSIGN(config_, make_config(files_, flags_, name_, true));
+    DK_ASSIGN(const auto loaded, load_config_text(config_));
+    DK_ASSIGN(addresses_, agent::resolve_addresses(loaded.config));
     DK_TRY(check_unused());
     DK_TRY(choose_context());
     if (flags_.has("restore")) {
@@ -223,6 +226,7 @@ class ClusterInit {
     DK_TRY(recover::give_up(files_.data_dir));
     return archive::make_secured_cluster({.archive = source_ ? source_->snapshot : Path(),
                                           .node_name = name_,
+                                          .rpc_address = addresses_.rpc(),
                                           .token_secret = context_.token,
                                           .by = operator_,
                                           .is_paused = flags_.is_on("paused")},
@@ -261,6 +265,7 @@ class ClusterInit {
   const Path kit_file_;
   const std::string operator_ = recover::operator_name();
   std::string config_;
+  agent::Addresses addresses_;
   ClusterContext context_;
   Path context_file_;
   std::optional<RestoreSource> source_;

@@ -51,15 +51,14 @@ std::string loopback_to_advertise(const Flags& flags) {
 }
 
 Result<void> check_config_text(const std::string& text) {
-  DK_ASSIGN(const auto scratch, Scratch::make());
-  DK_TRY(write_file(scratch->path() / "dkron.yml", text));
-  DK_ASSIGN(const auto loaded, load_config_file(scratch->path() / "dkron.yml"));
+  DK_ASSIGN(const auto loaded, load_config_text(text));
   DK_ASSIGN(const auto addresses, agent::resolve_addresses(loaded.config));
   DK_TRY(agent::check_tags_fit(loaded.config, addresses));
   // The credentials do not exist yet, so only the listeners are checked.
   config::Config listeners;
   listeners.server = loaded.config.server;
   listeners.rpc_port = loaded.config.rpc_port;
+  DK_ASSIGN(const auto scratch, Scratch::make());
   listeners.data_dir = scratch->path();
   std::vector<std::string> problems;
   DK_TRY(agent::check_start(listeners, addresses, &problems));
@@ -211,6 +210,12 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   }
   DK_TRY(check_config_text(text));
   return text;
+}
+
+Result<config::Loaded> load_config_text(const std::string& text) {
+  DK_ASSIGN(const auto scratch, Scratch::make());
+  DK_TRY(write_file(scratch->path() / "dkron.yml", text));
+  return load_config_file(scratch->path() / "dkron.yml");
 }
 
 Result<config::Loaded> load_config_file(const Path& file) {

@@ -56,6 +56,7 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
                                 bool is_server);
 // Ignores the environment, which the service does not share.
 Result<config::Loaded> load_config_file(const Path& file);
+Result<config::Loaded> load_config_text(const std::string& text);
 
 inline constexpr const char* kServerExecutorsNote =
     "Servers hold the cluster's keys, so they run only HTTP jobs. Shell jobs need an agent.";
