@@ -91,6 +91,8 @@ class Image(unittest.TestCase):
     def start_compose_file(self, namespaces):
         """Like `docker compose up`. `namespaces` has the network of each node."""
         services = yaml.safe_load((ROOT / "deploy/compose.yaml").read_text().replace("$$", "$"))["services"]
+        # The first server does not get the address that `init` had.
+        networks = {**namespaces, "init": namespaces["server2"], "tokens": namespaces["server1"]}
         for name, service in services.items():
             options = [f"--hostname={service.get('hostname', name)}",
                        *(f"--add-host={node}:{namespace.address}" for node, namespace in namespaces.items()),
@@ -98,7 +100,7 @@ class Image(unittest.TestCase):
                        *(f"--env={key}={value}" for key, value in service["environment"].items())]
             if "entrypoint" in service:
                 options.append(f"--entrypoint={json.dumps(service['entrypoint'])}")
-            self.create(name, namespaces.get(name, namespaces["server1"]), service["command"], "--replace", *options)
+            self.create(name, networks[name], service["command"], "--replace", *options)
         self.podman("start", "--attach", "init")
         self.podman("start", *namespaces, "tokens")
 
