@@ -1,6 +1,7 @@
 """The commands that set up a secured cluster: what they write, what they refuse, and contexts."""
 
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -8,6 +9,10 @@ import subprocess
 import cases
 from addresses import take_address
 from harness import BINARY, ROOT, Server, ServerTest, eventually, run_dkron
+
+# Runs a command with the directories below $0 in place of the system's, and a systemctl that only prints.
+OWN_SYSTEM = 'for d in etc var/lib run; do mount -n --bind "$0/$d" "/$d" || exit; done; PATH=$0/bin exec "$@"'
+SERVICE_UID = 54321
 
 
 class Machine(Server):
@@ -20,6 +25,7 @@ class Machine(Server):
         self.ca = self.etc / "credentials/ca.pem"
         self.contexts = self.directory / ".config/dkron/contexts"
         self.environment = {"HOME": str(self.directory), "XDG_CONFIG_HOME": ""}
+        self.prefix = []
         self.api = f"https://{self.ip}:8080"
         self.flags = [f"--config-dir={self.etc}", f"--data-dir={self.data}", f"--node-name={name}",
                       f"--bind-addr={self.ip}", f"--http-addr={self.ip}:8080"]
@@ -34,7 +40,8 @@ class Machine(Server):
 
     def run(self, verb, *arguments, stdin="", **variables):
         flags = self.flags if verb in ("init", "join") else []
-        return run_dkron(verb, *flags, *map(str, arguments), stdin=stdin, environment=self.environment | variables)
+        return run_dkron(verb, *flags, *map(str, arguments), stdin=stdin, prefix=self.prefix,
+                         environment=self.environment | variables)
 
     def ok(self, *arguments, **options):
         result = self.run(*arguments, **options)
@@ -170,6 +177,66 @@ class Setup(ServerTest):
         server.ok("join-token", "revoke", server.read("join-token", "list")[0]["id"])
         other.refuses("token", "join", token)
         self.assertFalse(other.config.exists())
+
+    def test_a_removed_server_joins_again(self):
+        server, other = self.running(), self.machine("server2")
+        token = server.ok("join-token", "create", "--server", "--uses=2")
+        for is_first in (True, False):
+            other.ok("join", token)
+            other.launch()
+            eventually(lambda: server.ok("raft", "list-peers", "--api-addr", server.api).count("true") == 2, "it votes")
+            if is_first:
+                self.assertIn("rotate ca", server.ok("node", "remove", "server2"))
+                other.wait_exit()
+
+    def packaged(self, name):
+        machine = self.machine(name)
+        root = machine.directory
+        for directory in ("etc/systemd/system", "var/lib", "run/systemd/system", "bin"):
+            (root / directory).mkdir(parents=True)
+        (root / "etc/passwd").write_text(f"dkron:x:{SERVICE_UID}:{SERVICE_UID}::/var/lib/dkron:/bin/false\n")
+        (root / "etc/systemd/system/dkron.service").touch()
+        (root / "bin/systemctl").symlink_to(shutil.which("echo"))
+        machine.prefix = ["unshare", "--mount", "sh", "-c", OWN_SYSTEM, str(root)]
+        machine.flags[:2] = ["--config-dir=/etc/dkron", "--data-dir=/var/lib/dkron"]
+        if os.geteuid() != 0 or machine.run("version").returncode != 0:
+            self.skipTest("needs root and a mount namespace")
+        return machine
+
+    def test_root_sets_up_the_service(self):
+        agent, new, server = self.packaged("agent1"), self.packaged("new1"), self.running()
+        token = server.ok("join-token", "create", "--agent")
+        link, target = agent.etc / "dkron/credentials", agent.etc / "target"
+        target.mkdir()
+        link.parent.mkdir()
+        link.symlink_to("../target")
+        agent.refuses("for the user dkron", "join", token)
+        self.assertEqual((target.stat().st_uid, list(target.iterdir())), (0, []))
+        link.unlink()
+        self.assertIn("restart dkron.service", agent.ok("join", token))
+
+        snapshot = server.directory / "snapshot"
+        server.ok("snapshot", "save", snapshot)
+        self.assertIn("systemctl enable --now dkron",
+                      new.ok("init", "--no-start", "--restore", snapshot, "--recovery-kit", server.kit))
+        self.assertIn("RECOVERY KIT", new.ok("recovery-kit", "save", "-"))
+        for machine in (agent, new):
+            files = [*machine.etc.glob("dkron/credentials/*"), *machine.directory.glob("var/lib/**/*")]
+            self.assertEqual({path.stat().st_uid for path in files}, {SERVICE_UID})
+            config = (machine.etc / "dkron/dkron.yml").stat()
+            self.assertEqual((config.st_uid, config.st_gid, config.st_mode & 0o777), (0, SERVICE_UID, 0o640))
+
+    def test_a_separate_api_certificate_stays_trusted(self):
+        server, public = self.machine(), self.running()
+        public.kill()
+        server.ok("init", f"--http-addr={public.ip}")
+        files = public.ca.parent
+        with server.config.open("a") as config:
+            config.write(f"http-cert-file: {files}/node.pem\nhttp-key-file: {files}/node-key.pem\n")
+        server.ok("context", "add", "default", "--update", "--trusted-ca-file", public.ca)
+        server.start().ok("rotate", "ca")
+        server.ok("job", "list")
+        server.ok("job", "list", "--config", server.config, SSL_CERT_FILE=str(public.ca))
 
     def test_contexts(self):
         server, laptop = self.running(), self.machine("laptop")

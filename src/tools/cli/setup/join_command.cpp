@@ -49,9 +49,10 @@ Result<store::NodeCredentials> enroll_node(const NodeUser& user,
         return {};
       }
       const Error& error = own.error();
-      if (error.code == ErrorCode::Conflict && !std::exchange(has_new_key, true)) {
-        // A busy lock is a conflict too, and must not cost the node its key.
-        DK_TRY(store.update([](trust::Credentials*) { return Result<void>(); }));
+      // A busy lock is a conflict too, and must not cost the node its key.
+      const bool is_removed =
+          error.code == ErrorCode::Conflict && error.message.starts_with("this node was removed");
+      if (is_removed && !std::exchange(has_new_key, true)) {
         DK_TRY(store.forget());
         continue;
       }
