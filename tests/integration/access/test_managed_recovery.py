@@ -1,0 +1,105 @@
+"""The recovery procedures on clusters with managed credentials."""
+
+import cases
+from cluster import start_together
+from fencing import job_names, restart_empty, wait_fenced, wait_no_leader
+from harness import eventually, run_dkron
+from managed import WORKER, ManagedTest, succeed, wait_until
+
+
+class Recovery(ManagedTest):
+    @cases.takes(35)
+    def test_a_stale_survivor_recovers_rotates_and_takes_back_the_fenced_servers(self):
+        cluster = self.managed(servers=3, agents=1)
+        *old, survivor = cluster.servers
+        token = survivor.join_token("--agent")
+        survivor.kill()
+        # The survivor misses a node, and keys that the agents have.
+        leader = cluster.wait_leader()
+        cluster.start_rotations(leader)
+        cluster.add("late", False).join(leader.join_token("--agent", WORKER)).start()
+        cluster.wait_working(cluster.agents)
+        for node in old:
+            node.kill()
+        survivor.start().cli("recover", "--yes")
+        cluster.wait_working(cluster.agents)
+        self.assert_refused(cluster.add("void", False), token, "before a recovery")
+        del cluster.nodes["void"]
+        cluster.rotate_all()
+
+        start_together(old)
+        wait_fenced(old)
+        for node in old:
+            node.cli("recover", "rejoin")
+        cluster.wait_voters({node.name for node in cluster.servers})
+        survivor.kill()
+        cluster.wait_working(cluster.agents)
+
+    @cases.takes(20)
+    def test_a_revocation_without_a_leader_outlasts_the_recovery(self):
+        cluster = self.managed(servers=2, agents=2)
+        lost, survivor, kept, removed = cluster.nodes.values()
+        lost.kill()
+        wait_no_leader([survivor])
+        self.assertEqual(survivor.call("DELETE", f"/v1/nodes/{removed.name}").status, 202)
+        removed.wait_log("removed from the cluster")
+        survivor.cli("recover", "--yes")
+        cluster.wait_working([kept])
+        eventually(lambda: removed.name not in survivor.registered(), "the node is no longer listed")
+
+    def test_the_first_server_and_an_agent_return_with_empty_data_directories(self):
+        cluster = self.managed(servers=3, agents=1)
+        for name in ("server1", "agent1"):
+            restart_empty(cluster[name])
+        cluster.wait_voters({node.name for node in cluster.servers})
+        cluster.wait_working(cluster.agents)
+        self.assertEqual(job_names(cluster["server1"]), {"probe"})
+
+
+class Restore(ManagedTest):
+    def restore(self, cluster, kit, name):
+        """Replaces the only server with a new machine, and returns it."""
+        old, snapshot = cluster["server1"], cluster.directory / "snapshot"
+        old.cli("snapshot", "save", str(snapshot))
+        old.cli("rotate", "gossip-key")
+        for node in cluster.nodes.values():
+            node.close()
+        new = cluster.add("new", True)
+        del cluster.nodes["server1"], cluster.nodes["new"]
+        new.name, cluster.nodes[name] = name, new
+        succeed(new.set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}"))
+        for agent in cluster.agents:
+            agent.arguments.append(f"--retry-join={new.ip}:8946")
+        return new.start()
+
+    @cases.takes(25)
+    def test_expired_agents_reconnect_to_a_restored_cluster(self):
+        cluster = self.managed(agents=1, lifetime_s=12)
+        new = self.restore(cluster, cluster["server1"].config_dir / "recovery-kit", "restored")
+        wait_until(cluster["agent1"].expiry())
+        start_together(cluster.agents)
+        cluster.wait_working(cluster.agents)
+        cluster.add("server2", True).join(new.join_token("--server")).start()
+        cluster.wait_voters({"restored", "server2"})
+        eventually(lambda: new.registered() == set(cluster.nodes), "the old server is no longer listed")
+
+    def test_a_kit_that_was_saved_again_restores_under_the_old_name(self):
+        cluster = self.managed(agents=1)
+        old, kit = cluster["server1"], cluster.directory / "kit"
+        old.cli("recovery-kit", "confirm", str(old.config_dir / "recovery-kit"))
+        eventually(lambda: "recovery_kit_unsaved" not in old.findings(), "the reminder ends")
+        cluster.rotate_all()
+        eventually(lambda: "recovery_kit_unsaved" in old.findings(), "status asks for a new kit")
+        succeed(run_dkron("recovery-kit", "save", str(kit), f"--credentials-dir={old.credentials}",
+                          environment=old.environment))
+        (old_key,) = (node["key"] for node in old.get("/v1/nodes") if node["name"] == old.name)
+        self.restore(cluster, kit, old.name)
+        start_together(cluster.agents)
+        cluster.wait_working(cluster.agents)
+        revoked = cluster["agent1"].credentials / "revoked"
+        eventually(lambda: old_key in revoked.read_text(), "the old server is revoked")
+        cluster.rotate_all()
+
+
+if __name__ == "__main__":
+    cases.main()
