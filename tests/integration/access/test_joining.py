@@ -221,6 +221,21 @@ class Removal(ManagedTest):
         cluster.wait_voters({server.name for server in cluster.servers})
         cluster.wait_working(cluster.agents)
 
+    def test_a_server_that_was_removed_while_it_was_down_is_replaced_under_its_name(self):
+        cluster = self.managed(servers=3)
+        old = cluster.followers()[0]
+        self.addCleanup(old.close)
+        old.kill()
+        self.remove(old, cluster.followers()[0])
+        new = cluster.add("new", True)
+        new.name, cluster.nodes[old.name] = old.name, cluster.nodes.pop("new")
+        new.join(cluster.wait_leader().join_token("--server")).start()
+        cluster.wait_voters(set(cluster.nodes))
+        self.assert_stays_out(old.launch())
+        cluster.rotate_all()
+        cluster.wait_voters(set(cluster.nodes))
+        self.assertTrue(new.is_running(), new.log())
+
     def test_an_agent_that_ignores_its_removal_gets_no_runs(self):
         cluster = self.managed(agents=2)
         server, kept, removed = cluster.nodes.values()

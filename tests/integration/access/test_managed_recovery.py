@@ -1,10 +1,12 @@
 """The recovery procedures on clusters with managed credentials."""
 
+import json
+
 import cases
 from cluster import start_together
 from fencing import job_names, restart_empty, wait_fenced, wait_no_leader
 from harness import eventually, run_dkron
-from managed import WORKER, ManagedTest, succeed, wait_until
+from managed import KINDS, WORKER, ManagedTest, succeed, wait_until
 
 
 class Recovery(ManagedTest):
@@ -13,6 +15,7 @@ class Recovery(ManagedTest):
         cluster = self.managed(servers=3, agents=1)
         *old, survivor = cluster.servers
         token = survivor.join_token("--agent")
+        eventually(lambda: len(survivor.get("/v1/join-tokens")) == 3, "the survivor has the token")
         survivor.kill()
         # The survivor misses a node, and keys that the agents have.
         leader = cluster.wait_leader()
@@ -46,6 +49,52 @@ class Recovery(ManagedTest):
         survivor.cli("recover", "--yes")
         cluster.wait_working([kept])
         eventually(lambda: removed.name not in survivor.registered(), "the node is no longer listed")
+
+    @cases.takes(20)
+    def test_lost_servers_that_were_removed_stop_when_they_return_together(self):
+        cluster = self.managed(servers=3)
+        *old, survivor = cluster.servers
+        for node in old:
+            node.kill()
+        wait_no_leader([survivor])
+        survivor.cli("recover", "--yes")
+        for node in old:
+            survivor.cli("node", "remove", node.name)
+        cluster.rotate_all()
+        for node in old:
+            node.launch()
+        for node in old:
+            node.wait_log("removed from the cluster")
+            node.wait_exit()
+
+    @cases.takes(25)
+    def test_a_fenced_server_renews_follows_rotations_and_can_be_merged(self):
+        cluster = self.managed(servers=2, lifetime_s=12)
+        old, survivor = cluster.servers
+        old.set_job("kept")
+        old.kill()
+        wait_no_leader([survivor])
+        survivor.cli("recover", "--yes")
+        self.assertEqual(survivor.call("DELETE", "/v1/jobs/kept").status, 200)
+        wait_fenced([old.start()])
+        expiry = old.expiry()
+        for kind in KINDS:
+            survivor.cli("rotate", kind)
+        wait_until(expiry)
+        survivor.cli("recover", "merge", "kept")
+        self.assertIn("kept", job_names(survivor))
+        old.cli("recover", "rejoin")
+        cluster.wait_voters({old.name, survivor.name})
+
+    def test_peers_json_recovers_a_stopped_server(self):
+        cluster = self.managed(servers=2, agents=1)
+        for node in cluster.servers:
+            node.kill()
+        survivor = cluster["server2"]
+        peers = [{"id": survivor.name, "address": survivor.rpc}]
+        (survivor.directory / "data/raft/peers.json").write_text(json.dumps(peers))
+        survivor.start()
+        cluster.wait_working(cluster.agents)
 
     def test_the_first_server_and_an_agent_return_with_empty_data_directories(self):
         cluster = self.managed(servers=3, agents=1)
@@ -82,6 +131,17 @@ class Restore(ManagedTest):
         cluster.add("server2", True).join(new.join_token("--server")).start()
         cluster.wait_voters({"restored", "server2"})
         eventually(lambda: new.registered() == set(cluster.nodes), "the old server is no longer listed")
+
+    def test_a_restore_into_the_running_cluster_undoes_no_join_removal_or_rotation(self):
+        cluster = self.managed(agents=1)
+        server, snapshot = cluster["server1"], str(cluster.directory / "snapshot")
+        server.cli("snapshot", "save", snapshot)
+        server.cli("node", "remove", "agent1")
+        late = cluster.add("late", False).join(server.join_token("--agent", WORKER)).start()
+        cluster.rotate_all()
+        server.cli("snapshot", "restore", "--yes", snapshot)
+        self.assertEqual(server.registered(), {"server1", "late"})
+        cluster.wait_working([late])
 
     def test_a_kit_that_was_saved_again_restores_under_the_old_name(self):
         cluster = self.managed(agents=1)
