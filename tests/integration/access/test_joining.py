@@ -226,6 +226,7 @@ class Removal(ManagedTest):
         old = cluster.followers()[0]
         self.addCleanup(old.close)
         old.kill()
+        cluster.wait_leader().wait_log(f"event=member-failed member={old.name}")
         self.remove(old, cluster.followers()[0])
         new = cluster.add("new", True)
         new.name, cluster.nodes[old.name] = old.name, cluster.nodes.pop("new")
