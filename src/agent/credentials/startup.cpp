@@ -4,6 +4,7 @@
 
 #include "coordination/trust/setup.h"
 #include "coordination/trust/syncer.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
@@ -34,6 +35,25 @@ Result<void> check_usable(const config::Config& config, const trust::Credentials
   if (!read)
     return invalid("config: cannot use preshared-join-tokens-file: " + read.error().message);
   return {};
+}
+
+// Servers that missed a recovery and a rotation need the new keys to learn of that recovery, and
+// must do so before they elect a leader among themselves.
+Result<trust::Credentials> sync_at_startup(const trust::CredentialStore& store,
+                                           const trust::Credentials& own) {
+  std::vector<std::string> addresses;
+  for (const store::ServerAddress& server : own.state.servers()) addresses.push_back(server.rpc());
+  const Duration deadline = system_clock().steady() + seconds(2);
+  const auto responses =
+      trust::call_servers(addresses, own, trust::make_sync_request(own),
+                          [deadline] { return system_clock().steady() >= deadline; });
+  return store.update([&responses](trust::Credentials* credentials) {
+    for (const auto& response : responses) {
+      if (response && response->refusal() != store::EnrollResponse::REFUSED)
+        trust::take_response(*response, credentials);
+    }
+    return Result<void>();
+  });
 }
 
 Result<trust::Credentials> join_at_startup(const config::Config& config) {
@@ -71,7 +91,8 @@ Result<void> obtain_credentials(const config::Config& config) {
             adopts || store.has_joined()
                 ? store.update(std::bind_front(trust::adopt, std::cref(config)))
                 : join_at_startup(config));
-  return check_usable(config, credentials);
+  DK_ASSIGN(const auto synced, sync_at_startup(store, credentials));
+  return check_usable(config, synced);
 }
 
 Result<config::Loaded> load_with_credentials(const config::Sources& sources,

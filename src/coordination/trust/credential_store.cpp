@@ -106,7 +106,8 @@ Result<void> CredentialStore::save(store::NodeCredentials state) const {
 
 Result<Credentials> CredentialStore::update(const Change& change) const {
   DK_TRY(make_directories(directory_));
-  DK_ASSIGN(const UniqueFd lock, lock_file(directory_ / "LOCK", seconds(10)));
+  const auto lock = lock_file(directory_ / "LOCK", seconds(10));
+  if (!lock) return fail(ErrorCode::Io, lock.error().message);
   const Path key_file = directory_ / Files::kKeyFile;
   if (!has_joined() && !may_exist(key_file)) {
     DK_ASSIGN(const std::string key, net::create_private_key());

@@ -1,6 +1,7 @@
 #include "coordination/trust/enroll_client.h"
 
 #include <algorithm>
+#include <future>
 
 #include "extensions/discovery/discovery.h"
 #include "lib/base/text/lists.h"
@@ -48,7 +49,33 @@ Result<Response> call_server(const std::string& address, const Credentials& own,
   return fail(error.code, address + ": " + error.message);
 }
 
+store::EnrollRequest make_sync_request(const Credentials& own) {
+  store::EnrollRequest request;
+  *request.mutable_identity() = own.state.identity();
+  if (own.state.identity().is_server()) *request.mutable_keys() = own.state.keys();
+  return request;
+}
+
+std::vector<Result<Response>> call_servers(const std::vector<std::string>& addresses,
+                                           const Credentials& own,
+                                           const store::EnrollRequest& request,
+                                           const std::function<bool()>& gives_up) {
+  std::atomic<bool> is_canceled = false;
+  std::vector<std::future<Result<Response>>> calls;
+  calls.reserve(addresses.size());
+  for (const std::string& address : addresses)
+    calls.push_back(std::async(std::launch::async,
+                               [&] { return call_server(address, own, request, &is_canceled); }));
+  std::vector<Result<Response>> results;
+  for (auto& call : calls) {
+    while (call.wait_for(milliseconds(50)) != std::future_status::ready) is_canceled = gives_up();
+    results.push_back(call.get());
+  }
+  return results;
+}
+
 void remember_server(const store::ServerAddress& server, store::NodeCredentials* own) {
+  if (server.rpc().empty()) return;
   store::NodeCredentials next;
   *next.add_servers() = server;
   for (const store::ServerAddress& known : own->servers()) {

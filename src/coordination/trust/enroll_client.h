@@ -15,6 +15,14 @@ Result<store::EnrollResponse> call_server(const std::string& address, const Cred
                                           const std::atomic<bool>* is_canceled,
                                           const JoinToken* token = nullptr);
 
+store::EnrollRequest make_sync_request(const Credentials& own);
+
+// Calls them all at once, until they have responded or `gives_up` returns true.
+std::vector<Result<store::EnrollResponse>> call_servers(const std::vector<std::string>& addresses,
+                                                        const Credentials& own,
+                                                        const store::EnrollRequest& request,
+                                                        const std::function<bool()>& gives_up);
+
 // Pure. The response is not a refusal, unless it says that the node was removed.
 void take_response(const store::EnrollResponse& response, Credentials* own);
 

@@ -97,8 +97,9 @@ bool Reconciler::register_self() {
       registry.find(name)->expires_at() == view.certificate.expires_at.unix_seconds();
   const Duration now = system_clock().steady();
   // The pause lets the write reach this replica, and keeps a refused one from blocking other steps.
-  if (is_current || registry.revoked.contains(view.fingerprint) ||
-      services_.control.leader_name().empty() || now - registered_at_ < seconds(2))
+  if (is_current || !authority_.is_raft_server(name) ||
+      registry.revoked.contains(view.fingerprint) || services_.control.leader_name().empty() ||
+      now - registered_at_ < seconds(2))
     return false;
   registered_at_ = now;
   return submit(

@@ -14,19 +14,20 @@ namespace dkron::trust {
 namespace {
 
 constexpr Duration kSyncTick = milliseconds(250);
+constexpr Duration kSearchInterval = seconds(5);
 constexpr Duration kLongestSyncBackoff = seconds(10);
 constexpr Duration kLongestSyncInterval = minutes(5);
-constexpr std::size_t kGuessedAddressesLimit = 16;
+constexpr std::size_t kSyncAddressesLimit = 16;
 
 // Join addresses name gossip ports. Gossip needs the current key, so the RPC ports are guessed.
-std::set<std::string> guess_addresses(const config::Config& config) {
-  std::set<std::string> addresses;
+std::vector<std::string> guess_addresses(const config::Config& config) {
+  std::vector<std::string> addresses;
   for (const std::string& text : config.retry_join) {
     const auto found = discovery::discover(text, JoinToken::kDefaultPort, seconds(2));
     if (!found) continue;
     for (const config::HostPort& one : *found) {
-      if (addresses.size() < kGuessedAddressesLimit)
-        addresses.insert(
+      if (addresses.size() < kSyncAddressesLimit)
+        addresses.push_back(
             config::join_host_port(one.host, static_cast<std::uint16_t>(config.rpc_port)));
     }
   }
@@ -60,6 +61,7 @@ struct Syncer::Round {
   config::Config config;
   bool wants_tags;
   bool has_joined = false;
+  bool searches = false;
   store::EnrollRequest request{};
   std::vector<std::string> live{};  // Addresses.
   std::vector<store::EnrollResponse> responses{};
@@ -89,6 +91,17 @@ bool Syncer::wants_tags() const {
          config.tags != std::map<std::string, std::string>(bound.begin(), bound.end());
 }
 
+// The missing servers may have recovered the cluster and rotated its keys. They can fence this one
+// only once it has those keys.
+bool Syncer::is_search_due(const std::vector<const cluster::Peer*>& servers) const {
+  const View& view = *services_.keeper.view();
+  if (!view.is_server() || system_clock().steady() - searched_at_ < kSearchInterval) return false;
+  return std::ranges::any_of(view.state.servers(), [&](const store::ServerAddress& known) {
+    return known.key() != view.fingerprint &&
+           std::ranges::count(servers, known.rpc(), &cluster::Peer::rpc_address) == 0;
+  });
+}
+
 bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
   if (!is_registered_ || servers.empty() || !error_.empty() || wants_tags()) return true;
@@ -116,7 +129,7 @@ void Syncer::tick() {
   const bool is_needed = is_urgent(servers);
   if (has_changed || !is_needed) backoff_ = Duration(0);
   const Duration wait = is_needed ? backoff_ : std::min(view.lifetime() / 2, kLongestSyncInterval);
-  if (has_changed || system_clock().steady() - synced_at_ >= wait)
+  if (has_changed || is_search_due(servers) || system_clock().steady() - synced_at_ >= wait)
     return start_round(std::move(servers));
   timer_->start(kSyncTick, [this] { tick(); });
 }
@@ -125,16 +138,18 @@ void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
   const auto round =
       std::make_shared<Round>(Round{services_.keeper.view(), services_.config, wants_tags()});
   const View& view = *round->view;
-  *round->request.mutable_identity() = view.state.identity();
-  if (view.is_server()) {
-    *round->request.mutable_keys() = view.keys();
-    *round->request.mutable_address() = services_.own_address();
-  }
+  round->request = make_sync_request(view);
+  if (view.is_server()) *round->request.mutable_address() = services_.own_address();
   std::ranges::shuffle(servers, std::mt19937_64(system_random().next()));
   std::ranges::stable_partition(servers, [&view](const cluster::Peer* server) {
     return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest;
   });
   for (const cluster::Peer* server : servers) round->live.push_back(server->rpc_address);
+  round->live.resize(std::min(round->live.size(), kSyncAddressesLimit));
+  if (is_search_due(servers)) {
+    searched_at_ = system_clock().steady();
+    round->searches = true;
+  }
   const auto take = [round](Credentials* own) {
     // `dkron join` may have given the node another key meanwhile.
     if (own->fingerprint != round->view->fingerprint) return Result<void>();
@@ -154,23 +169,28 @@ void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
 void Syncer::run(Round* round) const {
   const View& view = *round->view;
   std::set<std::string> tried{round->request.address().rpc()};
-  const auto call = [&](const std::string& address, bool is_required = false) {
-    if (is_canceled_ || !(is_required || round->responses.empty()) || !tried.insert(address).second)
-      return;
-    auto response = call_server(address, view, round->request, &is_canceled_);
-    if (!response) {
-      if (round->error.empty()) round->error = response.error().message;
-    } else if (response->refusal() == store::EnrollResponse::REFUSED) {
-      round->refusal = response->reason();
-    } else if (response->server_name() != round->config.node_name) {
-      round->responses.push_back(std::move(*response));
+  const auto call = [&](std::vector<std::string> addresses) {
+    if (is_canceled_ || !round->responses.empty()) return;
+    std::erase_if(addresses,
+                  [&tried](const std::string& one) { return !tried.insert(one).second; });
+    for (auto& response :
+         call_servers(addresses, view, round->request, [this] { return is_canceled_.load(); })) {
+      if (!response) {
+        if (round->error.empty()) round->error = response.error().message;
+      } else if (response->refusal() == store::EnrollResponse::REFUSED) {
+        round->refusal = response->reason();
+      } else if (response->server_name() != round->config.node_name) {
+        round->responses.push_back(std::move(*response));
+      }
     }
   };
-  for (const std::string& address : round->live) call(address, view.is_server());
-  for (const store::ServerAddress& server : view.state.servers()) call(server.rpc());
-  if (round->responses.empty() && round->live.empty() && !is_canceled_) {
-    for (const std::string& address : guess_addresses(round->config)) call(address);
-  }
+  std::vector<std::string> known = round->live;
+  for (const store::ServerAddress& server : view.state.servers()) known.push_back(server.rpc());
+  if (view.is_server()) call(round->searches ? known : round->live);
+  for (const std::string& address : round->live) call({address});
+  call(known);
+  if (round->responses.empty() && round->live.empty() && !is_canceled_)
+    call(guess_addresses(round->config));
   const bool is_refused = round->responses.empty() && !round->refusal.empty();
   if (!is_refused && !round->wants_tags) return;
   const auto token = read_configured_token(round->config.credentials);

@@ -45,6 +45,7 @@ class Syncer {
   struct Round;
   void tick();
   bool wants_tags() const;
+  bool is_search_due(const std::vector<const cluster::Peer*>& servers) const;
   bool is_urgent(const std::vector<const cluster::Peer*>& servers) const;
   void start_round(std::vector<const cluster::Peer*> servers);
   void run(Round* round) const;
@@ -53,6 +54,7 @@ class Syncer {
   const Services services_;
   std::string situation_;  // Whatever should cause a sync when it changes.
   Duration synced_at_{0};
+  Duration searched_at_{0};
   Duration backoff_{0};
   bool is_registered_ = false;
   Duration may_change_tags_until_ = system_clock().steady() + minutes(5);

@@ -49,9 +49,7 @@ Result<store::NodeCredentials> enroll_node(const NodeUser& user,
         return {};
       }
       const Error& error = own.error();
-      // A busy lock is a conflict too, and must not cost the node its key.
-      const bool is_removed =
-          error.code == ErrorCode::Conflict && error.message.starts_with("this node was removed");
+      error.code == ErrorCode::Conflict&& error.message.starts_with("this node was removed");
       if (is_removed && !std::exchange(has_new_key, true)) {
         DK_TRY(store.forget());
         continue;
