@@ -181,6 +181,11 @@ Result<int> Agent::run() {
 
   ::prctl(PR_SET_NAME, program_invocation_short_name);  // It is "exe" behind begin_anew().
   process::leave_init_behind();
+  auto reaper = process::Reaper::start();
+  if (!reaper) return fail(reaper.error());
+  // Behind the reaper, whose jobs have the limit that we were given.
+  const rlimit open_files = raise_open_files_limit();
+  reaper_ = std::move(*reaper);
   if (config.credentials.is_on()) {
     DK_TRY(obtain_credentials(config));
     DK_ASSIGN(config::Loaded joined, load_checked(sources_));
@@ -188,11 +193,6 @@ Result<int> Agent::run() {
     loaded->config = std::move(joined.config);
     values_ = std::move(joined.values);
   }
-  auto reaper = process::Reaper::start();
-  if (!reaper) return fail(reaper.error());
-  // Behind the reaper, whose jobs have the limit that we were given.
-  const rlimit open_files = raise_open_files_limit();
-  reaper_ = std::move(*reaper);
   start_heap_decay();
   loop_ = make_loop();
   do {

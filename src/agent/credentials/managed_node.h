@@ -2,6 +2,7 @@
 // vault, whenever they change. Main loop's thread.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>

@@ -2,6 +2,8 @@
 // registry to the members. Main loop's thread.
 #pragma once
 
+#include <string>
+
 #include "agent/core.h"
 #include "coordination/trust/reconciler.h"
 #include "coordination/trust/registrar.h"

@@ -1,6 +1,6 @@
 #include "agent/credentials/startup.h"
 
-#include <thread>
+#include <poll.h>
 
 #include "coordination/trust/setup.h"
 #include "coordination/trust/syncer.h"
@@ -13,6 +13,8 @@
 
 namespace dkron::agent {
 namespace {
+
+constexpr int kJoinRetryMs = 1'000;
 
 Result<void> check_has_source(const config::Config& config) {
   const config::ManagedCredentials& settings = config.credentials;
@@ -58,7 +60,7 @@ Result<trust::Credentials> sync_at_startup(const trust::CredentialStore& store,
 
 Result<trust::Credentials> join_at_startup(const config::Config& config) {
   DK_TRY(check_has_source(config));
-  for (net::LogLimit log_limit;; std::this_thread::sleep_for(seconds(1))) {
+  for (net::LogLimit log_limit;; ::poll(nullptr, 0, kJoinRetryMs)) {
     auto joined =
         trust::read_configured_token(config.credentials)
             .and_then([&config](const trust::JoinToken& token) -> Result<trust::Credentials> {

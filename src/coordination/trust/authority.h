@@ -2,8 +2,12 @@
 // Main loop's thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "coordination/trust/credential_store.h"
 #include "coordination/trust/join_token.h"

@@ -2,6 +2,7 @@
 // never quote a token.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -3,6 +3,8 @@
 // state, so any server can continue after any interruption. Main loop's thread.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 

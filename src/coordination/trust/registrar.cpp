@@ -65,6 +65,10 @@ void Registrar::serve(const CallPtr& call) {
   if (registry_.revoked.contains(key))
     return call->send_refusal(store::EnrollResponse::TEMPORARY, "the node is being removed");
   if (!call->is_join()) return sync(call);
+  // Servers register as soon as they can.
+  if (registry_.nodes.empty())
+    return refuse(*call,
+                  {ErrorCode::Unavailable, "joining needs a leader, and all servers upgraded"});
   if (services_.preshared_tokens_file.empty()) return join(call, std::nullopt);
   const auto find = [call, file = services_.preshared_tokens_file] {
     return read_file(file, kCredentialFileLimitBytes).and_then([&call](std::string text) {

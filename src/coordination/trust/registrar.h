@@ -2,9 +2,12 @@
 // loop's thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "coordination/trust/authority.h"
 #include "domain/auth/audit_log.h"

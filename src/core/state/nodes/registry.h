@@ -2,6 +2,7 @@
 // tokens (docs/internals/credentials.md). A plain value, which a server keeps in memory.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>

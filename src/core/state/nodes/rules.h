@@ -1,6 +1,8 @@
 // The apply rules of the node registry and of join tokens.
 #pragma once
 
+#include <cstdint>
+
 #include "core/state/command_table.h"
 #include "core/state/nodes/registry.h"
 #include "core/state/txn.h"

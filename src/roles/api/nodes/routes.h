@@ -3,6 +3,9 @@
 
 #include <boost/json.hpp>
 
+#include <cstdint>
+#include <string>
+
 #include "coordination/trust/authority.h"
 #include "roles/api/handlers.h"
 

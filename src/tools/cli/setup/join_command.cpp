@@ -49,8 +49,7 @@ Result<store::NodeCredentials> enroll_node(const NodeUser& user,
         return {};
       }
       const Error& error = own.error();
-      error.code == ErrorCode::Conflict&& error.message.starts_with("this node was removed");
-      if (is_removed && !std::exchange(has_new_key, true)) {
+      if (error.code == ErrorCode::Conflict && !std::exchange(has_new_key, true)) {
         DK_TRY(store.forget());
         continue;
       }
