@@ -1,9 +1,10 @@
 #include "agent/credentials/startup.h"
 
-#include <thread>
+#include <poll.h>
 
 #include "coordination/trust/setup.h"
 #include "coordination/trust/syncer.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
@@ -12,6 +13,8 @@
 
 namespace dkron::agent {
 namespace {
+
+constexpr int kJoinRetryMs = 1'000;
 
 Result<void> check_has_source(const config::Config& config) {
   const config::ManagedCredentials& settings = config.credentials;
@@ -36,9 +39,28 @@ Result<void> check_usable(const config::Config& config, const trust::Credentials
   return {};
 }
 
+// Servers that missed a recovery and a rotation need the new keys to learn of that recovery, and
+// must do so before they elect a leader among themselves.
+Result<trust::Credentials> sync_at_startup(const trust::CredentialStore& store,
+                                           const trust::Credentials& own) {
+  std::vector<std::string> addresses;
+  for (const store::ServerAddress& server : own.state.servers()) addresses.push_back(server.rpc());
+  const Duration deadline = system_clock().steady() + seconds(2);
+  const auto responses =
+      trust::call_servers(addresses, own, trust::make_sync_request(own),
+                          [deadline] { return system_clock().steady() >= deadline; });
+  return store.update([&responses](trust::Credentials* credentials) {
+    for (const auto& response : responses) {
+      if (response && response->refusal() != store::EnrollResponse::REFUSED)
+        trust::take_response(*response, credentials);
+    }
+    return Result<void>();
+  });
+}
+
 Result<trust::Credentials> join_at_startup(const config::Config& config) {
   DK_TRY(check_has_source(config));
-  for (net::LogLimit log_limit;; std::this_thread::sleep_for(seconds(1))) {
+  for (net::LogLimit log_limit;; ::poll(nullptr, 0, kJoinRetryMs)) {
     auto joined =
         trust::read_configured_token(config.credentials)
             .and_then([&config](const trust::JoinToken& token) -> Result<trust::Credentials> {
@@ -71,7 +93,8 @@ Result<void> obtain_credentials(const config::Config& config) {
             adopts || store.has_joined()
                 ? store.update(std::bind_front(trust::adopt, std::cref(config)))
                 : join_at_startup(config));
-  return check_usable(config, credentials);
+  DK_ASSIGN(const auto synced, sync_at_startup(store, credentials));
+  return check_usable(config, synced);
 }
 
 Result<config::Loaded> load_with_credentials(const config::Sources& sources,

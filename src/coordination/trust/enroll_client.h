@@ -2,7 +2,9 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "coordination/trust/credential_store.h"
 #include "coordination/trust/join_token.h"
@@ -14,6 +16,14 @@ Result<store::EnrollResponse> call_server(const std::string& address, const Cred
                                           const store::EnrollRequest& request,
                                           const std::atomic<bool>* is_canceled,
                                           const JoinToken* token = nullptr);
+
+store::EnrollRequest make_sync_request(const Credentials& own);
+
+// Calls them all at once, until they have responded or `gives_up` returns true.
+std::vector<Result<store::EnrollResponse>> call_servers(const std::vector<std::string>& addresses,
+                                                        const Credentials& own,
+                                                        const store::EnrollRequest& request,
+                                                        const std::function<bool()>& gives_up);
 
 // Pure. The response is not a refusal, unless it says that the node was removed.
 void take_response(const store::EnrollResponse& response, Credentials* own);

@@ -50,8 +50,6 @@ Result<store::NodeCredentials> enroll_node(const NodeUser& user,
       }
       const Error& error = own.error();
       if (error.code == ErrorCode::Conflict && !std::exchange(has_new_key, true)) {
-        // A busy lock is a conflict too, and must not cost the node its key.
-        DK_TRY(store.update([](trust::Credentials*) { return Result<void>(); }));
         DK_TRY(store.forget());
         continue;
       }
