@@ -54,7 +54,11 @@ class LogReplica {
       store::with_generations(std::unique_ptr<store::Store>(disk_)).value();
   std::unique_ptr<Machine> machine_ =
       Machine::open(*store_, [this](const Changes& changes, std::uint64_t) {
-        for (const Change& change : changes) changes_ += static_cast<char>(change.index());
+        // New kinds of change come before StateReplaced, which the recording knows by this number.
+        constexpr std::size_t kStateReplaced = 22;
+        for (const Change& change : changes)
+          changes_ += static_cast<char>(
+              std::holds_alternative<StateReplaced>(change) ? kStateReplaced : change.index());
       }).value();
 };
 

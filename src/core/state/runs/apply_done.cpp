@@ -115,6 +115,7 @@ Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command
   const Admission skipped{store::LedgerRow::PARENT_LOST, {parent.name(), command.group()}};
   const Instant now = get_time(command.now());
   for (const std::string& name : parent.dependent_jobs()) {
+    if (name == parent.name()) continue;  // The caller would overwrite its state.
     DK_ASSIGN(auto child, txn.find_job(name));
     if (!child || child->definition.disabled() || child->state.has_next() ||
         follows(child->definition, "failed"))
