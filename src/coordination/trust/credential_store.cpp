@@ -17,9 +17,15 @@ Result<secrets::Keyring> read_keyring(const Path& file) {
   return read_file(file, secrets::Keyring::kFileLimitBytes).and_then(secrets::Keyring::parse);
 }
 
-Result<void> write_if_changed(const Path& file, const std::string& text, unsigned mode = 0600) {
+Result<void> write_if_changed(const Path& file, const std::string& text) {
   if (read_file(file, kCredentialFileLimitBytes).value_or("") == text) return {};
-  return write_file_durably(file, text, mode);
+  return write_file_durably(file, text);
+}
+
+// Not synced, which could delay the Raft log on the same disk. A start writes these files again.
+Result<void> write_derived(const Path& file, const std::string& text) {
+  if (read_file(file, kCredentialFileLimitBytes).value_or("") == text) return {};
+  return write_file(file, text, 0644);
 }
 
 // A file that cannot be examined must not be taken for a missing one.
@@ -120,9 +126,9 @@ Result<Credentials> CredentialStore::update(const Change& change) const {
   if (!credentials.has_joined()) return credentials;
   DK_TRY(write_if_changed(key_file, credentials.private_key));
   if (state.SerializeAsString() != before) DK_TRY(save(state));
-  DK_TRY(write_if_changed(directory_ / Files::kTrustedFile, trusted_text(state.keys()), 0644));
-  DK_TRY(write_if_changed(directory_ / Files::kRevokedFile, revoked_text(state.keys()), 0644));
-  DK_TRY(write_if_changed(directory_ / Files::kCertificateFile, state.certificate(), 0644));
+  DK_TRY(write_derived(directory_ / Files::kTrustedFile, trusted_text(state.keys())));
+  DK_TRY(write_derived(directory_ / Files::kRevokedFile, revoked_text(state.keys())));
+  DK_TRY(write_derived(directory_ / Files::kCertificateFile, state.certificate()));
   return credentials;
 }
 

@@ -75,7 +75,14 @@ std::vector<Result<Response>> call_servers(const std::vector<std::string>& addre
 }
 
 void remember_server(const store::ServerAddress& server, store::NodeCredentials* own) {
-  if (server.rpc().empty()) return;
+  const auto is_same = [&server](const auto& known) {
+    return known.SerializeAsString() == server.SerializeAsString();
+  };
+  const auto is_removed = [own](const auto& known) { return is_revoked(own->keys(), known.key()); };
+  // A sync without news must not cost a write.
+  if (server.rpc().empty() || (std::ranges::any_of(own->servers(), is_same) &&
+                               std::ranges::none_of(own->servers(), is_removed)))
+    return;
   store::NodeCredentials next;
   *next.add_servers() = server;
   for (const store::ServerAddress& known : own->servers()) {

@@ -28,7 +28,7 @@ std::vector<Result<store::EnrollResponse>> call_servers(const std::vector<std::s
 // Pure. The response is not a refusal, unless it says that the node was removed.
 void take_response(const store::EnrollResponse& response, Credentials* own);
 
-// Makes this server the first of the known ones.
+// Adds or updates a known server, and drops those that were removed.
 void remember_server(const store::ServerAddress& server, store::NodeCredentials* own);
 
 // Joins, or joins again with the same key, through the first of the token's servers that responds.

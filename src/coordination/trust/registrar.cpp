@@ -182,9 +182,11 @@ void Registrar::grant(const Call& call, const store::NodeIdentity& identity) {
   *response.mutable_identity() = identity;
   *response.mutable_keys() =
       identity.is_server() ? view.keys() : without_server_secrets(view.keys());
-  store::NodeCredentials known = view.state;
-  remember_server(services_.own_address(), &known);
-  *response.mutable_servers() = known.servers();
+  *response.add_servers() = services_.own_address();
+  for (const store::ServerAddress& known : view.state.servers()) {
+    if (known.key() != view.fingerprint && !is_revoked(view.keys(), known.key()))
+      *response.add_servers() = known;
+  }
   response.set_server_name(authority_.own_name());
   response.set_lifetime_s(view.state.lifetime_s());
   response.set_is_registered(call.is_join() || registry_.has(identity.name(), key));

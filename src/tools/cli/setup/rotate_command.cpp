@@ -108,7 +108,10 @@ Result<json::object> await_rotation(CredentialsClient& client, const std::string
       if (stage == goal && nodes.empty()) return status;
       obstacle = "waiting for " + (nodes.empty() ? "the leader" : nodes);
       if (std::exchange(shown, stage) != stage)
-        print_line(joined(std::array{kind, stage, obstacle}, ": "));
+        print_line(joined(
+            std::array<std::string, 3>{kind, stage == "complete" ? "retiring the old key" : stage,
+                                       obstacle},
+            ": "));
       std::fflush(stdout);
     }
     if (system_clock().steady() - start >= timeout) {
