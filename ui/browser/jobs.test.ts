@@ -275,7 +275,7 @@ test('one long line of output does not freeze the page', async () => {
   const browser = await page.context().newCDPSession(page);
   await browser.send('Performance.enable', { timeDomain: 'threadTicks' }); // CPU time, not wall time.
   await page.getByRole('link', { name: 'minified', exact: true }).click();
-  await page.locator('.excerpt').waitFor();
+  await page.locator('.excerpt', { hasNotText: 'head -n' }).waitFor();
   await page.getByRole('link', { name: /^Failed, / }).click();
   await page.getByLabel('Search the log').fill('end');
   await page.locator('.chosen .found').waitFor();
