@@ -167,6 +167,9 @@ class FullNode(ClusterTest):
         cluster = self.cluster(servers=3)
         full, *others = cluster.servers
         data = self.put_on_small_disk(full)
+        # Only the log must run out of space. On the same disk, the store can fail first.
+        (full.directory / "store").mkdir()
+        (data / "store").symlink_to(full.directory / "store")
         cluster.start()
         if cluster.wait_leader() is full:
             self.assertEqual(full.dkron("raft", "transfer-leadership").returncode, 0)
