@@ -120,7 +120,7 @@ class ServerDaemon final : public Daemon {
         [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
-        [this] { return managed_ ? managed_->authority().findings() : cluster::Findings(); }});
+        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },

@@ -37,6 +37,12 @@ Result<void> ManagedServer::open() {
   return {};
 }
 
+cluster::Findings ManagedServer::findings() const {
+  cluster::Findings found = authority_.findings();
+  cluster::add_findings(&found, reconciler_.findings());
+  return found;
+}
+
 cluster::Admission ManagedServer::admit(const std::string& name, gossip::Tags* tags) {
   if (name == core_.config().node_name) return cluster::Admission::Admitted;
   const auto admission = trust::admit_member(registry_, authority_.view().keys(), name, tags);

@@ -18,6 +18,7 @@ class ManagedServer {
   Result<void> open();
 
   trust::Authority& authority() { return authority_; }
+  cluster::Findings findings() const;
 
  private:
   cluster::Admission admit(const std::string& name, gossip::Tags* tags);

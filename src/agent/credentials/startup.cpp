@@ -23,6 +23,12 @@ Result<void> check_has_source(const config::Config& config) {
                  " has no credentials. Run `dkron init` or `dkron join`, or set a join token");
 }
 
+// `dkron init` and `dkron join` write the managed files into the TLS settings.
+bool has_manual_credentials(const config::Config& config) {
+  return trust::can_adopt(config) &&
+         config.credentials.manual.certificate != config.tls.certificate;
+}
+
 Result<void> check_usable(const config::Config& config, const trust::Credentials& credentials) {
   if (credentials.is_removed())
     return invalid(
@@ -85,12 +91,8 @@ trust::CredentialStore credential_store_of(const config::Config& config) {
 
 Result<void> obtain_credentials(const config::Config& config) {
   const trust::CredentialStore store = credential_store_of(config);
-  const config::ManagedCredentials& settings = config.credentials;
-  // `dkron init` and `dkron join` write the managed files into the TLS settings.
-  const bool adopts =
-      trust::can_adopt(config) && settings.manual.certificate != config.tls.certificate;
   DK_ASSIGN(const auto credentials,
-            adopts || store.has_joined()
+            has_manual_credentials(config) || store.has_joined()
                 ? store.update(std::bind_front(trust::adopt, std::cref(config)))
                 : join_at_startup(config));
   DK_ASSIGN(const auto synced, sync_at_startup(store, credentials));
@@ -127,8 +129,7 @@ Result<void> check_credentials(const config::Config& config) {
   trust::Credentials credentials;
   if (store.has_joined()) {
     DK_ASSIGN(credentials, store.load());
-  } else if (!trust::can_adopt(config) ||
-             config.credentials.manual.certificate == config.tls.certificate) {
+  } else if (!has_manual_credentials(config)) {
     const auto token = trust::read_configured_token(config.credentials);
     if (!token && token.error().code != ErrorCode::NotFound) return fail(token.error());
     return check_has_source(config);

@@ -88,14 +88,18 @@ store::RegisterNodeCommand Authority::make_registration(const store::NodeIdentit
   node.add_keys(key);
   node.set_expires_at(expiry.unix_seconds());
   node.set_lineage(view().keys().lineage());
+  node.set_authority(primary_key(view().keys(), Key::CA).id());
   return command;
 }
 
 Result<void> Authority::check_removal(const std::string& name) const {
   if (services_.registry.find(name) == nullptr) {
     if (services_.peers.find(name) == nullptr)
-      return fail(ErrorCode::NotFound,
-                  "node " + go::quote(name) + " not found; see `dkron node list`");
+      return fail(
+          ErrorCode::NotFound,
+          "node " + go::quote(name) +
+              " not found; see `dkron node list`. A node that a recovery or a restore forgot is "
+              "listed when it reconnects, and `dkron rotate ca` locks it out before that");
     return fail(ErrorCode::Conflict,
                 "node " + go::quote(name) +
                     " is not registered. Revoke a manual certificate with `dkron tls cert revoke`");
@@ -194,6 +198,12 @@ cluster::Findings Authority::findings() const {
     found.push_back(cluster::make_finding(
         "recovery_kit_unsaved", "",
         "nobody has confirmed that a recovery kit with the current keys is saved off the cluster"));
+  }
+  if (trusts_adopted_authority(keys)) {
+    found.push_back(cluster::make_finding(
+        "insecure_setting", "",
+        "manual certificates are still trusted, and their holders choose their own tags",
+        "Run `dkron rotate ca` once `dkron node list` shows every node"));
   }
   for (const Key::Kind kind : kKeyKinds) {
     if (!is_rotating(keys, kind)) continue;

@@ -27,8 +27,17 @@ void Reconciler::schedule(Duration delay) {
     const bool has_started = import_revocations() || (is_leader && record_revocations()) ||
                              register_self() ||
                              (is_leader && (remove_raft_servers() || advance_rotations()));
-    if (!has_started) schedule(kReconcileInterval);
+    if (has_started) return;
+    failures_ = 0;
+    schedule(kReconcileInterval);
   });
+}
+
+cluster::Findings Reconciler::findings() const {
+  constexpr int kToleratedFailures = 5;
+  if (failures_ <= kToleratedFailures) return {};
+  return {cluster::make_finding("credentials_stuck", "",
+                                "a node's removal or a key rotation keeps failing: " + error_)};
 }
 
 OnDone Reconciler::after_step() {
@@ -36,6 +45,7 @@ OnDone Reconciler::after_step() {
     const std::string error = done ? "" : done.error().message;
     if (std::exchange(error_, error) != error && !done)
       log::warning("credentials: A step failed, and will be retried", {{"error", error}});
+    failures_ = done ? 0 : failures_ + 1;
     schedule(done ? milliseconds(20) : seconds(1));
   };
 }
@@ -94,6 +104,7 @@ bool Reconciler::register_self() {
   const std::string& name = authority_.own_name();
   const bool is_current =
       registry.has(name, view.fingerprint) &&
+      registry.find(name)->authority() == primary_key(view.keys(), Key::CA).id() &&
       registry.find(name)->expires_at() == view.certificate.expires_at.unix_seconds();
   const Duration now = system_clock().steady();
   // The pause lets the write reach this replica, and keeps a refused one from blocking other steps.

@@ -17,6 +17,7 @@ class Reconciler {
  public:
   using HandOver = std::function<void(OnDone)>;
   Reconciler(const Authority& authority, const secrets::Vault& vault, HandOver hand_over);
+  cluster::Findings findings() const;
 
  private:
   void schedule(Duration delay);
@@ -35,6 +36,7 @@ class Reconciler {
   const secrets::Vault& vault_;
   const HandOver hand_over_;
   std::string error_;
+  int failures_ = 0;  // In a row.
   Duration registered_at_{0};
   std::unique_ptr<Timer> timer_;
 };

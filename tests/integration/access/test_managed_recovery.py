@@ -1,6 +1,7 @@
 """The recovery procedures on clusters with managed credentials."""
 
 import json
+import time
 
 import cases
 from cluster import start_together
@@ -142,6 +143,21 @@ class Restore(ManagedTest):
         server.cli("snapshot", "restore", "--yes", snapshot)
         self.assertEqual(server.registered(), {"server1", "late"})
         cluster.wait_working([late])
+
+    def test_a_kit_from_before_a_rotation_is_recognized(self):
+        cluster = self.managed()
+        old, snapshot = cluster["server1"], cluster.directory / "snapshot"
+        kit = old.config_dir / "recovery-kit"
+        old.cli("rotate", "ca")
+        old.cli("rotate", "gossip-key")
+        wait_until(time.time() + 2.5)  # A server registers at most every two seconds.
+        old.cli("snapshot", "save", str(snapshot))
+        succeed(run_dkron("snapshot", "verify", str(snapshot), f"--secrets-key-file={kit}"))
+        restored = cluster.add("new", True).set_up("init", f"--restore={snapshot}", f"--recovery-kit={kit}")
+        self.assertIn("The kit lacks the CA", succeed(restored))
+        old.cli("rotate", "secrets-key")
+        old.cli("snapshot", "save", f"{snapshot}2")
+        self.assertEqual(run_dkron("snapshot", "verify", f"{snapshot}2", f"--secrets-key-file={kit}").returncode, 1)
 
     def test_a_kit_that_was_saved_again_restores_under_the_old_name(self):
         cluster = self.managed(agents=1)

@@ -131,6 +131,7 @@ class Adoption(ManagedTest):
             cluster.wait_working(cluster.agents)
         leader = cluster.wait_leader()
         eventually(lambda: leader.registered() == set(cluster.nodes), "all nodes are registered")
+        eventually(lambda: "manual certificates" in leader.call("GET", "/v1/cluster/health").text, "status warns")
         cluster.add("new", False).join(cluster["server3"].join_token("--agent", WORKER)).start()
         cluster.rotate_all()
         cluster.wait_working(cluster.agents)

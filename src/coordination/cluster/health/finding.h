@@ -55,6 +55,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Replace the certificate, and send SIGHUP to the node"},
     {"renewal_failing", Severity::Degraded, "A node cannot renew its credentials",
      "Check its log, its credentials-dir and its connections to the servers"},
+    {"credentials_stuck", Severity::Degraded, "A removal or a rotation keeps failing",
+     "See the leader's log, and check its credentials-dir"},
     {"clock_skew", Severity::Degraded, "A clock is wrong", "Synchronize all clocks with NTP"},
     {"disk_full", Severity::Degraded, "A disk is full or cannot be written",
      "Free some space, or repair the disk"},

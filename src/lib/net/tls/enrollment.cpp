@@ -10,6 +10,7 @@
 #include <array>
 
 #include "lib/base/clock.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "lib/net/tls/certificate_check.h"
 #include "lib/net/tls/certificate_info.h"
@@ -32,9 +33,7 @@ std::string to_frame(const std::string& message) {
 
 Result<bool> has_whole_frame(const std::string& bytes) {
   if (bytes.size() < kFrameHeaderBytes) return false;
-  std::size_t size = 0;
-  for (std::size_t i = 0; i < kFrameHeaderBytes; ++i)
-    size = size << 8U | static_cast<unsigned char>(bytes[i]);
+  const std::size_t size = big_endian(std::string_view(bytes).substr(0, kFrameHeaderBytes));
   if (size > kEnrollmentLimitBytes) return fail(ErrorCode::TooLarge, "the message exceeds 1 MiB");
   return bytes.size() >= kFrameHeaderBytes + size;
 }

@@ -4,10 +4,12 @@
 #include <boost/json.hpp>
 
 #include "agent/secret_store.h"
+#include "coordination/trust/key_set.h"
 #include "core/archive/compare.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/setup/kit_file.h"
 
 namespace dkron::cli {
 namespace {
@@ -39,6 +41,13 @@ Result<std::optional<secrets::Keyring>> read_key_file(const Flags& flags) {
   config::Config server;
   server.server = true;
   server.secrets_key_file = flags.get("secrets-key-file", {&kSecretsKeyFile, 1});
+  // A pipe can be read only once.
+  std::error_code error;
+  const bool is_file = std::filesystem::is_regular_file(server.secrets_key_file, error);
+  if (const auto kit = is_file ? read_kit_file(server.secrets_key_file) : invalid("")) {
+    DK_ASSIGN(auto keys, secrets::Keyring::parse(trust::secrets_keys_text(kit->keys())));
+    return std::optional(std::move(keys));
+  }
   std::vector<std::string> ignored;
   DK_ASSIGN(auto keys, agent::read_secrets_keys(server, &ignored));
   return std::optional(std::move(keys));

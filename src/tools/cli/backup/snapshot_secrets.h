@@ -11,7 +11,7 @@
 namespace dkron::cli {
 
 inline constexpr Option kSecretsKeyFile{"secrets-key-file", Type::String, "",
-                                        "Check the secrets against the keys in this file"};
+                                        "Check the secrets against this key file or recovery kit"};
 
 // Nullopt without kSecretsKeyFile.
 Result<std::optional<secrets::Keyring>> read_key_file(const Flags& flags);

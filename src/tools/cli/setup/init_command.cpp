@@ -11,6 +11,7 @@
 #include "coordination/recover/apply.h"
 #include "coordination/trust/setup.h"
 #include "core/archive/new_cluster.h"
+#include "core/state/nodes/registry.h"
 #include "domain/auth/token.h"
 #include "domain/config/address.h"
 #include "domain/config/file.h"
@@ -32,6 +33,7 @@ struct RestoreSource {
   Path snapshot{};  // The node's user can read it.
   Instant time{};
   store::RecoveryKit kit{};
+  bool lacks_authority = false;  // The snapshot's nodes use a CA that is not in the kit.
 };
 
 Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& user) {
@@ -51,6 +53,14 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
                 "the recovery kit cannot decrypt the snapshot's secrets. It is from another "
                 "cluster, or from before a rotation of the secrets key");
   }
+  const auto authorities = trust::keys_of(source.kit.keys(), trust::Key::CA);
+  DK_TRY(archive::decode(source.snapshot, [&](const archive::Row& row) {
+    store::RegisteredNode node;
+    if (!row.key.starts_with(state::kNodeRows) || !node.ParseFromString(row.value)) return;
+    if (!node.authority().empty() &&
+        std::ranges::count(authorities, node.authority(), &trust::Key::id) == 0)
+      source.lacks_authority = true;
+  }));
   if (!user.is_service()) return source;
   DK_ASSIGN(source.scratch, Scratch::make());
   source.snapshot = source.scratch->path() / "snapshot";
@@ -243,7 +253,12 @@ class ClusterInit {
     print_line(kServerExecutorsNote);
     DK_ASSIGN(const bool is_started, files_.start(flags_));
     if (source_) {
-      print_line("\nAdd this server's address to retry-join on the old agents, and restart them.");
+      print_line(
+          source_->lacks_authority
+              ? "\nThe kit lacks the CA of the snapshot's nodes: it is from before a rotation, or\n"
+                "from another cluster. Delete credentials-dir on the old agents, and join them "
+                "again."
+              : "\nAdd this server's address to retry-join on the old agents, and restart them.");
       if (flags_.is_on("paused"))
         print_line("The scheduler is paused until `dkron scheduler resume`.");
     } else {
