@@ -121,13 +121,13 @@ class ManagedCluster(Cluster):
         self.add_probe()
         return self
 
-    def add_probe(self):
+    def add_probe(self, workers=None):
         leader = self.wait_leader()
         leader.cli("secret", "set", "password", stdin=SECRET)
         leader.set_job("probe", tags={"kind": "worker"}, secrets={"env": {"P": "password"}},
                        executor_config={"command": f'test "$P" = {SECRET}', "shell": "true"})
         if self.agents:
-            self.wait_working(self.agents)
+            self.wait_working(workers or self.agents)
 
     def wait_working(self, agents):
         """Waits until a job with a secret succeeds on these workers, and on no others."""
