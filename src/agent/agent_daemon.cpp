@@ -26,7 +26,7 @@ Result<void> AgentDaemon::open() {
 
 // To any server; it passes the result on to the leader.
 void AgentDaemon::deliver(rpc::RunResult result, rpc::ServerService::OnResult done) {
-  const auto servers = core_.peers().alive_servers();
+  const auto servers = core_.peers().nearest_servers();
   if (servers.empty()) {
     done(fail(ErrorCode::Unavailable, "no suitable server found to send the request, aborting"));
     return;
@@ -49,7 +49,8 @@ void AgentDaemon::on_peer_change(const std::string& name) {
   const cluster::Peer* peer = core_.peers().find(name);
   const bool has_cluster =
       peer != nullptr && peer->is_server && peer->is_alive() && !peer->cluster_id.empty();
-  if (cluster_id_.empty() && has_cluster) belong_to(peer->cluster_id);
+  if (cluster_id_.empty() && has_cluster && peer->region == core_.config().region)
+    belong_to(peer->cluster_id);
   look_for_servers();
 }
 

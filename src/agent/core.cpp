@@ -345,6 +345,12 @@ void Core::on_member_event(const gossip::MemberEvent& event) {
   if (is_change && cluster::has_renamed_tag(config().tags)) refresh_tags();
 }
 
+void Core::set_regions(const store::Regions& regions) {
+  if (!peers_.set_regions(regions) || membership_ == nullptr) return;
+  for (const gossip::Member& member : membership_->serf().members())
+    loop_.post([this, name = member.name] { review_member(name); });
+}
+
 void Core::review_member(const std::string& name) {
   const gossip::Member* member = membership_->serf().find(name);
   if (member == nullptr || name == config().node_name) return;

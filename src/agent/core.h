@@ -107,6 +107,7 @@ class Core {
   node::OwnRuns& own_runs() { return *own_runs_; }
   const cluster::PeerTable& peers() const { return peers_; }
   void set_drained_nodes(const std::set<std::string>& names) { peers_.set_drained(names); }
+  void set_regions(const store::Regions& regions);
   // A node has connected and says where it answers.
   void on_contact(const std::string& node_name, const std::string& rpc_address);
   rpc::Client& client() { return *client_; }

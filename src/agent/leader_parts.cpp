@@ -59,6 +59,10 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
   };
 }
 
+void propose_one(leader::Leader& leader, raft::Command command, raft::ProposeCallback done) {
+  leader.runner_services().propose({std::move(command)}, std::move(done), false);
+}
+
 leader::Processing::ProcessorList all_processors(const Core& core,
                                                  const processor::EntriesPtr& entries) {
   leader::Processing::ProcessorList all = leader::Processing::make_processors();
@@ -84,14 +88,16 @@ LeaderParts::LeaderParts(const Services& services)
                  std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),
       version_keeper({services.core.loop(), services.version_gate, services.core.peers(),
                       services.core.client(), services.core.config().node_name,
-                      [this](raft::Command command, raft::ProposeCallback done) {
-                        leader.runner_services().propose({std::move(command)}, std::move(done),
-                                                         false);
-                      }}),
+                      std::bind_front(propose_one, std::ref(leader))}),
       group_keeper({services.core.loop(), system_clock(), services.replica.raft(),
                     services.core.peers(), services.core.client(), services.core.config().node_name,
                     services.core.config().dead_server_limit,
                     [this] { return version_keeper.required_to_join(); }}),
+      region_keeper({services.core.loop(), system_clock(), services.replica.raft(),
+                     services.core.peers(),
+                     [&replica = services.replica] { return replica.cluster_version(); },
+                     std::bind_front(propose_one, std::ref(leader)),
+                     [this](const auto& done) { hand_over.start("", done); }}),
       snapshots({services.core.loop(), system_clock(), services.core.workers(),
                  services.replica.store(), services.core.metrics(),
                  [&replica = services.replica] { return replica.describe(version()); }},
@@ -100,6 +106,7 @@ LeaderParts::LeaderParts(const Services& services)
       zone_watch(leader.runner_services()) {
   Core& core = services.core;
   services.replica.watch_drained_nodes(std::bind_front(&Core::set_drained_nodes, &core));
+  services.replica.watch_regions(std::bind_front(&Core::set_regions, &core));
   leader.add_duty({[&instruments = services.instruments] { instruments.scheduler_started(); }});
   // The election may mark the end of a partition.
   leader.add_duty({[&core] { core.membership().reach_failed(); }});
@@ -110,6 +117,7 @@ LeaderParts::LeaderParts(const Services& services)
                    },
                    [this] { group_keeper.stop(); }});
   leader.add_duty(leader::Duty::of(version_keeper));
+  leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty(leader::Duty::of(snapshots));
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));

@@ -9,6 +9,7 @@
 #include "agent/metrics/instruments.h"
 #include "coordination/cluster/group_keeper.h"
 #include "coordination/cluster/hand_over.h"
+#include "coordination/cluster/regions/region_keeper.h"
 #include "coordination/cluster/version_keeper.h"
 #include "coordination/recover/online/epoch_guard.h"
 #include "core/runner/zone_watch.h"
@@ -43,6 +44,7 @@ struct LeaderParts {
   cluster::HandOver hand_over;
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;
+  cluster::RegionKeeper region_keeper;
   leader::SnapshotSchedule snapshots;
   leader::CalendarExtender calendar_extender;
   runner::ZoneWatch zone_watch;

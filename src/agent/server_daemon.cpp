@@ -173,7 +173,8 @@ class ServerDaemon final : public Daemon {
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
     metrics_.emplace(ServerMetrics::Services{
         core_, instruments_, *replica_, parts_->leader, parts_->snapshots,
-        [this] { return assess_cluster(health_->facts(rpc_->raft_configuration())); }});
+        [this] { return assess_cluster(health_->facts(rpc_->raft_configuration())); },
+        health_->regions()});
     auto opened = core_.open_calls(
         {&*node_calls_, &*rpc_,
          [&raft](UniqueFd connection) { raft.accept(std::move(connection)); },
@@ -232,7 +233,8 @@ class ServerDaemon final : public Daemon {
                                &recovery_->online.coordinator(),
                                &core_.security().secrets().vault(),
                                &core_.plugins(),
-                               managed_ ? &managed_->authority() : nullptr},
+                               managed_ ? &managed_->authority() : nullptr,
+                               &health_->regions()},
                  core_.security().api_access());
     const auto followed = core_.security().follow(*replica_, writes_->for_clients(), *backend_);
     auto http = followed.and_then([this] { return listen_for_api(core_, *api_); });

@@ -37,6 +37,13 @@ ServerHealth::ServerHealth(const Services& services)
              const auto need = leader::executor_need(job, core.executors(), core.peers());
              return !core.peers().select(job.tags, system_random(), nullptr, version, need).empty();
            }}),
+      regions_({services.core.loop(), system_clock(), services.core.request_workers(),
+                services.replica.store(), services.replica.raft(), services.core.peers(),
+                [&replica = services.replica] { return replica.cluster_version(); },
+                [&core = services.core](const model::Job& job) {
+                  return leader::executor_need(job, core.executors(), core.peers());
+                },
+                std::bind_front(&ServerHealth::can_decrypt, this)}),
       timer_(services.core.loop().make_timer()) {
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
@@ -45,7 +52,9 @@ ServerHealth::ServerHealth(const Services& services)
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
-  if (change.definition_changed) coverage_.on_job_saved(change.summary.name);
+  if (!change.definition_changed) return;
+  coverage_.on_job_saved(change.summary.name);
+  regions_.on_jobs_changed();
 }
 
 ServerHealth::SnapshotFile ServerHealth::find_snapshot_file(const config::Snapshots& settings,
@@ -86,10 +95,12 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
                               .last_snapshot = last_snapshot(),
                               .is_read_only = services_.replica.is_paused(),
                               .drained_nodes = services_.core.peers().drained()};
+  facts.regions = std::make_shared<cluster::RegionStatus>(regions_.status());
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
+    add_findings(&facts.reported, facts.regions->findings);
   } else {
     facts.no_leader = services_.leaderless.finding();
   }
@@ -103,6 +114,14 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   for (const store::FencedServer& server : services_.recovery.fenced_servers())
     facts.fenced_servers.push_back(server.name());
   return facts;
+}
+
+std::optional<bool> ServerHealth::can_decrypt(const std::string& server) const {
+  if (server == services_.core.config().node_name)
+    return services_.core.security().secrets().count_undecryptable() == 0;
+  const cluster::Findings* report = monitor_.find_report(server);
+  if (report == nullptr) return std::nullopt;
+  return !has_finding(*report, "secrets_undecryptable", server);
 }
 
 void ServerHealth::steer_leadership() {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "agent/core.h"
@@ -15,6 +16,7 @@
 #include "coordination/cluster/health/job_coverage.h"
 #include "coordination/cluster/health/monitor.h"
 #include "coordination/cluster/leaderless.h"
+#include "coordination/cluster/regions/region_monitor.h"
 #include "coordination/recover/online/coordinator.h"
 
 namespace dkron::agent {
@@ -32,11 +34,18 @@ class ServerHealth {
   explicit ServerHealth(const Services& services);
 
   const cluster::HealthMonitor& monitor() const { return monitor_; }
+  cluster::RegionMonitor& regions() { return regions_; }
   cluster::ClusterFacts facts(const model::RaftConfiguration& peers) const;
 
   void on_change(const state::JobChanged& change);
-  void on_change(const state::JobDeleted&) { coverage_.on_job_deleted(); }
-  void on_change(const state::StateReplaced&) { coverage_.on_state_replaced(); }
+  void on_change(const state::JobDeleted&) {
+    coverage_.on_job_deleted();
+    regions_.on_jobs_changed();
+  }
+  void on_change(const state::StateReplaced&) {
+    coverage_.on_state_replaced();
+    regions_.on_jobs_changed();
+  }
 
  private:
   struct SnapshotFile {
@@ -46,12 +55,14 @@ class ServerHealth {
   static SnapshotFile find_snapshot_file(const config::Snapshots& settings, const Path& data);
   std::optional<Instant> last_snapshot() const;
   cluster::Findings own_findings() const;
+  std::optional<bool> can_decrypt(const std::string& server) const;
   void steer_leadership();
 
   Services services_;
   Sampled<SnapshotFile> snapshot_file_;
   cluster::HealthMonitor monitor_;
   cluster::JobCoverage coverage_;
+  cluster::RegionMonitor regions_;
   std::unique_ptr<Timer> timer_;
   Duration leading_since_{0};  // Steady time, like the next one.
   Duration next_transfer_at_{0};

@@ -74,6 +74,7 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       commit_time_(metrics.timer("dkron.raft.commitTime")),
       last_contact_(metrics.timer("dkron.raft.leader.lastContact")),
       peers_(metrics.gauge("dkron.raft.peers")),
+      voters_(metrics.gauge("dkron.raft.voters", "Number of voters in the Raft configuration.")),
       term_(metrics.gauge("dkron.raft.term", "Current Raft term.")),
       log_bytes_(metrics.gauge("dkron.raft.log_bytes",
                                "Size of the Raft log since the last Raft snapshot, in bytes.")),
@@ -169,6 +170,8 @@ void Instruments::show(const Moment& moment) const {
   set(commit_index_, moment.raft.commit_index);
   set(applied_index_, moment.raft.applied_index);
   set(peers_, moment.raft.configuration.size());
+  set(voters_, static_cast<std::size_t>(
+                   std::ranges::count_if(moment.raft.configuration, &raft::Server::is_voter)));
   set(term_, moment.raft.term);
   set(log_bytes_, moment.raft.log_bytes);
   set(cluster_version_, moment.cluster_version);

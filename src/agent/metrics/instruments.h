@@ -78,6 +78,7 @@ class Instruments {
   telemetry::Timer last_contact_;
   raft::Status::Role role_ = raft::Status::Role::Unavailable;
   telemetry::Gauge peers_;
+  telemetry::Gauge voters_;
   telemetry::Gauge term_;
   telemetry::Gauge log_bytes_;
   telemetry::Gauge jobs_;

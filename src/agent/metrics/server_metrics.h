@@ -9,6 +9,8 @@
 
 #include "agent/core.h"
 #include "agent/metrics/instruments.h"
+#include "agent/metrics/standby_gauges.h"
+#include "coordination/cluster/regions/region_monitor.h"
 #include "roles/api/backend.h"
 #include "roles/leader/leader.h"
 #include "roles/leader/snapshot_schedule.h"
@@ -25,6 +27,7 @@ class ServerMetrics final : public api::MetricsBackend {
     leader::Leader& leader;
     const leader::SnapshotSchedule& snapshots;
     std::function<cluster::ClusterHealth()> assess;
+    const cluster::RegionMonitor& regions;
   };
   explicit ServerMetrics(const Services& services) : services_(services) {}
 
@@ -42,6 +45,7 @@ class ServerMetrics final : public api::MetricsBackend {
 
  private:
   Services services_;
+  StandbyGauges standbys_{services_.core.metrics()};
 };
 
 }  // namespace dkron::agent

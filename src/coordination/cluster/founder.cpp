@@ -8,6 +8,11 @@
 namespace dkron::cluster {
 namespace {
 
+// Other regions bootstrap clusters of their own, but a passive server's cluster may be ours.
+bool affects_bootstrap(const Peer& peer) {
+  return peer.is_passive ? !peer.cluster_id.empty() : !peer.is_standby;
+}
+
 tl::unexpected<Error> refuse(std::string why) {
   return fail(ErrorCode::Conflict, std::move(why));
 }
@@ -57,7 +62,8 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
   std::vector<std::string> names;
   std::vector<std::string> without_number;
   for (const auto& [name, peer] : services_.peers.all()) {
-    if (!peer.is_server || peer.is_alive() || peer.cluster_id.empty() || peer.leaves_for_good)
+    if (!peer.is_server || peer.is_alive() || peer.cluster_id.empty() || peer.leaves_for_good ||
+        !affects_bootstrap(peer))
       continue;
     say("Not bootstrapping: server " + name +
         " belongs to an existing cluster but is unreachable. If it is permanently lost, stop all "
@@ -65,6 +71,7 @@ std::optional<std::vector<std::string>> Founder::founders(int expect) {
     return std::nullopt;
   }
   for (const Peer* peer : services_.peers.alive_servers()) {
+    if (!affects_bootstrap(*peer)) continue;
     if (!peer->has_journal() || !peer->cluster_id.empty()) {
       say("Not bootstrapping: server " + peer->name +
           " belongs to an existing cluster; waiting for its leader to add this server");

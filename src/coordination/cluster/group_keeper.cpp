@@ -4,6 +4,7 @@
 
 #include "coordination/cluster/bootstrap_relay.h"
 #include "coordination/cluster/voters.h"
+#include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
 
 namespace dkron::cluster {
@@ -41,7 +42,9 @@ std::string why_dead(const GroupView& view, const raft::Server& server, Duration
   for (const Peer* peer : view.peers.alive_servers()) {
     if (takes_address_of(view, *peer, server)) return peer->name + " has taken its address";
   }
-  if (view.dead_server_limit == Duration(0)) return "";
+  if (view.dead_server_limit == Duration(0) ||
+      state::is_standby(view.peers.regions(), server.node_name))
+    return "";
   if (view.replaced.contains(server.node_name)) return "a new server has replaced it";
   if (view.now - since < view.dead_server_limit) return "";
   return "it has been unreachable for " + format_duration(view.now - since);
@@ -79,6 +82,9 @@ std::optional<GroupStep> admission(const GroupView& view, const Peer& peer) {
     return std::nullopt;
   if (peer.max_version < view.required_version) return std::nullopt;
   if (peer.is_draining || peer.leaves_for_good) return std::nullopt;  // It is about to go.
+  // RegionKeeper decides which servers of other regions may join, and who votes during a switch.
+  const bool is_standby = state::is_standby(view.peers.regions(), peer.name);
+  if (peer.is_standby && !is_standby) return std::nullopt;
   // Otherwise one machine would count as two voters.
   for (const raft::Server& old : view.raft.configuration) {
     if (takes_address_of(view, peer, old)) return std::nullopt;
@@ -92,7 +98,8 @@ std::optional<GroupStep> admission(const GroupView& view, const Peer& peer) {
       peer.cluster_id == view.cluster_id && peer.recovery_epoch == view.recovery_epoch;
   if (!is_ours) return std::nullopt;
   if (known == nullptr) return GroupStep{Kind::Add, peer.name, peer.rpc_address, 0, {}};
-  if (!known->is_voter) return GroupStep{Kind::Promote, peer.name, {}, known->id, {}};
+  if (!known->is_voter && !is_standby)
+    return GroupStep{Kind::Promote, peer.name, {}, known->id, {}};
   return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "coordination/cluster/voters.h"
+#include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
 
 namespace dkron::cluster {
@@ -57,6 +58,11 @@ Finding Leaderless::finding() const {
   if (status.role == raft::Status::Role::Outside) {
     const std::string cause =
         "no leader: this server has not joined a cluster yet, so it has no quorum. ";
+    if (const Peer* self = services_.peers.find(name); self != nullptr && self->is_passive) {
+      return make_finding("no_leader", name,
+                          cause + "It is passive, so it waits for a leader to add it",
+                          "Check its retry-join, and `dkron status` in the active region");
+    }
     if (services_.peers.alive_servers().size() > 1) {
       return make_finding(
           "no_leader", name,
@@ -73,6 +79,13 @@ Finding Leaderless::finding() const {
     return make_finding(
         "no_leader", name,
         "no leader: this server " + state + " and cannot tell whether quorum is lost");
+  }
+  const store::Regions& regions = services_.peers.regions();
+  if (state::is_standby(regions, name) && !regions.has_unfinished_switch()) {
+    return make_finding("active_region_unreachable", "",
+                        "no leader: this standby has no contact with a leader in region " +
+                            regions.active() +
+                            ", and cannot tell whether quorum is lost there or the link is cut");
   }
   const Voters voters = count_voters(status, services_.peers, name);
   if (!voters.have_majority()) return explain_missing_voters(services_, voters);

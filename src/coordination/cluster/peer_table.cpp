@@ -20,6 +20,8 @@ Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   peer.status = member.status;
   peer.rpc_address = peer.told_address = tag_of(tags, "rpc_addr");
   peer.is_server = tag_of(tags, "server") == "true";
+  peer.is_passive = tags.contains(std::string(kPassiveTag));
+  peer.region = tag_of(tags, "region");
   peer.journal = leading_number<std::uint64_t>(tag_of(tags, kLedgerTag));
   peer.leaves_for_good = tags.contains(std::string(kLeavingTag));
   peer.is_draining = tags.contains(std::string(kDrainingTag));
@@ -61,12 +63,24 @@ gossip::Tags::const_iterator find_tag(const gossip::Tags& tags, const std::strin
       tags, [&](const auto& tag) { return net::is_same_header(tag.first, name); });
 }
 
-bool matches(const Peer& peer, const Wish& wish) {
+bool has_tags(const Peer& peer, const Wish& wish) {
   if (peer.is_unregistered) return false;
   return std::all_of(wish.tags.begin(), wish.tags.end(), [&peer](const auto& tag) {
     const auto own = find_tag(peer.tags, tag.first);
     return own != peer.tags.end() && own->second == tag.second;
   });
+}
+
+bool matches(const Peer& peer, const Wish& wish) {
+  return !peer.is_standby && has_tags(peer, wish);
+}
+
+bool takes_runs(const Peer& peer) {
+  return peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
+}
+
+bool supports(const Peer& peer, state::ClusterVersion version, const ExecutorNeed& executor) {
+  return peer.max_version >= version && peer.allows(executor.name) && peer.may_have(executor);
 }
 
 bool is_listed(const std::string& list, std::string_view name) {
@@ -76,6 +90,7 @@ bool is_listed(const std::string& list, std::string_view name) {
 std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
                          const ExecutorNeed& executor) {
   if (peer.is_unregistered) return "is not registered";
+  if (peer.is_standby) return "is in region " + go::quote(peer.region) + ", which is not active";
   for (const auto& [name, wanted] : wish.tags) {
     const auto own = find_tag(peer.tags, name);
     if (own == peer.tags.end()) return "has no tag " + go::quote(name);
@@ -191,21 +206,24 @@ void PeerTable::apply(const gossip::Member& member) {
     outsiders_[member.name] = "was removed";
     return;
   }
+  Peer peer = to_peer(member, std::move(tags));
+  const std::string role = tag_of(peer.tags, "role");
+  // Gossip refuses the servers of other clusters, so one with a cluster ID is ours.
+  const bool is_in_cluster = known_regions_.contains(peer.region) ||
+                             (peer.is_server && (peer.is_passive || !peer.cluster_id.empty()) &&
+                              !peer.region.empty() && model::is_valid_utf8(peer.region));
   // A name that is no text could not be stored with a run.
-  if (tag_of(tags, "role") != "dkron" || tag_of(tags, "region") != region_ ||
-      !model::is_valid_utf8(member.name)) {
+  if (role != "dkron" || !is_in_cluster || !model::is_valid_utf8(member.name)) {
     erase(member.name);
     outsiders_[member.name] =
-        tag_of(tags, "role") != "dkron"
-            ? "has the role " + go::quote(tag_of(tags, "role")) + ", not \"dkron\""
-        : tag_of(tags, "region") != region_
-            ? "is in region " + go::quote(tag_of(tags, "region")) +
-                  ", not in the leader's region " + go::quote(region_)
-            : "has a name that is not valid UTF-8";
+        role != "dkron"  ? "has the role " + go::quote(role) + ", not \"dkron\""
+        : !is_in_cluster ? "is in region " + go::quote(peer.region) +
+                               ", not in the leader's region " + go::quote(running_region_)
+                         : "has a name that is not valid UTF-8";
     return;
   }
   outsiders_.erase(member.name);
-  Peer peer = to_peer(member, std::move(tags));
+  peer.is_standby = peer.region != running_region_;
   peer.is_unregistered = admission == Admission::Unregistered;
   const Peer* before = find(member.name);
   peer.first_seen = before != nullptr ? before->first_seen : clock_.steady();
@@ -229,6 +247,34 @@ void PeerTable::heard_from(const std::string& name, const std::string& rpc_addre
   if (found == peers_.end() || found->second.rpc_address == rpc_address) return;
   on_change();
   found->second.rpc_address = rpc_address;
+}
+
+bool PeerTable::set_regions(const store::Regions& regions) {
+  regions_ = regions;
+  // During a switch, a leader uses the nodes that it can reach even if the link is cut.
+  const std::string& running =
+      regions.active().empty() || regions.has_unfinished_switch() ? region_ : regions.active();
+  if (std::exchange(running_region_, running) != running) {
+    on_change();
+    const std::lock_guard lock(hosts_mutex_);
+    for (auto* table : {&peers_, &plugin_hosts_}) {
+      for (auto& [name, peer] : *table) peer.is_standby = peer.region != running;
+    }
+  }
+  std::set<std::string> known(regions.former().begin(), regions.former().end());
+  known.insert(region_);
+  for (const store::Regions::Server& server : regions.servers()) known.insert(server.region());
+  return std::exchange(known_regions_, known) != known;
+}
+
+bool PeerTable::can_run_in(const std::string& region, const model::StringMap& tags,
+                           state::ClusterVersion min_version, const ExecutorNeed& executor) const {
+  const Wish wish = read_wish(tags);
+  return wish.count > 0 && std::ranges::any_of(peers_, [&](const auto& entry) {
+           const Peer& peer = entry.second;
+           return peer.region == region && takes_runs(peer) && has_tags(peer, wish) &&
+                  !is_drained(peer.name) && supports(peer, min_version, executor);
+         });
 }
 
 void PeerTable::set_drained(std::set<std::string> names) {
@@ -297,6 +343,13 @@ std::vector<const Peer*> PeerTable::alive_servers() const {
   return servers;
 }
 
+std::vector<const Peer*> PeerTable::nearest_servers() const {
+  std::vector<const Peer*> servers = alive_servers();
+  if (std::ranges::count(servers, region_, &Peer::region) > 0)
+    std::erase_if(servers, [this](const Peer* peer) { return peer->region != region_; });
+  return servers;
+}
+
 std::optional<Duration> PeerTable::dkron4_cluster_since() const {
   std::optional<Duration> since;
   for (const Peer* peer : alive_servers()) {
@@ -315,8 +368,7 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
   for (const auto& [name, peer] : peers_) {
     // A Dkron 4 node that appeared with Dkron 4 servers belongs to their cluster.
     if (merged_at && !peer.has_journal() && peer.first_seen + kMergeWindow >= *merged_at) continue;
-    const bool takes_runs = peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
-    if (!takes_runs || !matches(peer, wish)) continue;
+    if (!takes_runs(peer) || !matches(peer, wish)) continue;
     if (is_drained(name)) {
       match.has_drained = wish.count > 0;
     } else {
@@ -350,9 +402,7 @@ std::vector<std::string> PeerTable::select(
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
-    if (peers[i]->max_version < min_version || !peers[i]->allows(executor.name) ||
-        !peers[i]->may_have(executor))
-      continue;
+    if (!supports(*peers[i], min_version, executor)) continue;
     const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
     drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }

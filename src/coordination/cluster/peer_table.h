@@ -1,7 +1,7 @@
 // PeerTable: the nodes of the cluster as the rest of the program needs them: where they answer,
 // what they are, since when they are gone.
 //
-// Fed with the news of gossip; knows nodes of our region that say they are dkron's. A node is
+// Fed with the news of gossip; knows the dkron nodes of the cluster's regions. A node is
 // `gone` from the moment it stops being alive, by whatever way. Main loop's thread.
 #pragma once
 
@@ -21,6 +21,7 @@
 #include "domain/model/jobs/job.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "store.pb.h"
 
 namespace dkron::cluster {
 
@@ -50,6 +51,8 @@ inline constexpr std::string_view kPluginsTag = "dkron:plugins";
 inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
 // With managed credentials, the digest of the key set that the node uses.
 inline constexpr std::string_view kKeysTag = "dkron:keys";
+// Present on a server with federation-mode passive.
+inline constexpr std::string_view kPassiveTag = "dkron:passive";
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
@@ -74,6 +77,9 @@ struct Peer {
   bool is_draining = false;
   bool is_stalled = false;
   bool is_unregistered = false;  // It gets no runs.
+  bool is_standby = false;       // It gets none either, because another region is active.
+  bool is_passive = false;
+  std::string region;
   int expect = 0;          // Its bootstrap-expect.
   std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
   std::string recovery_epoch;
@@ -111,6 +117,17 @@ class PeerTable {
   // address before a crash for as long as it takes to give that one up.
   void heard_from(const std::string& name, const std::string& rpc_address);
 
+  // From the replicated state. If it returns true, the caller must apply all members again.
+  bool set_regions(const store::Regions& regions);
+  const store::Regions& regions() const { return regions_; }
+  const std::string& own_region() const { return region_; }
+  bool is_standby(const std::string& name) const {
+    return find(name) != nullptr && find(name)->is_standby;
+  }
+  // Whether select() would find a node if that region were active.
+  bool can_run_in(const std::string& region, const model::StringMap& tags,
+                  state::ClusterVersion min_version, const ExecutorNeed& executor) const;
+
   // The nodes that an operator has drained, from the replicated state. They need not be members.
   void set_drained(std::set<std::string> names);
   const std::set<std::string>& drained() const { return drained_; }
@@ -131,6 +148,8 @@ class PeerTable {
   std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;
   const std::map<std::string, Peer>& all() const { return peers_; }
   std::vector<const Peer*> alive_servers() const;
+  // Those of this node's region; if there is none, the others.
+  std::vector<const Peer*> nearest_servers() const;
   // Whether no live server has a name that sorts before this one: one server acts for all.
   bool is_first_server(const std::string& name) const;
   // Whether a server that has gone through this recovery, or a later one, is alive.
@@ -179,6 +198,9 @@ class PeerTable {
 
   const Clock& clock_;
   const std::string region_;
+  store::Regions regions_;
+  std::string running_region_ = region_;  // Whose nodes get the runs.
+  std::set<std::string> known_regions_{region_};
   Admit admit_;
   std::map<std::string, Peer> peers_;
   std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.

@@ -92,6 +92,7 @@ class FakeGroup final : public raft::Node {
   void adopt(std::uint64_t, std::uint64_t, OnDone) override {}
   void add_server(std::string name, std::string, OnDone) override { added.push_back(name); }
   void promote(std::string, OnDone) override {}
+  void demote(std::string, OnDone) override {}
   void transfer_leadership(raft::Successor, OnDone) override {}
   void propose(std::vector<raft::Command>, raft::ProposeCallback, bool) override {}
   void together(const Task& proposing) override { proposing(); }

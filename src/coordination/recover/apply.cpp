@@ -70,7 +70,7 @@ Result<void> count_state(const Path& data, Applied* applied) {
 
 Result<void> prepare_to_lead(const Plan& plan, const Path& data, const ApplyOptions& options,
                              const Clock& clock, Applied* applied) {
-  if (!options.is_paused) {
+  if (!options.is_paused.value_or(false)) {
     DK_TRY(check_not_outdated(plan.valid_until, clock.wall()));
     applied->start_by = plan.valid_until;
   }
@@ -119,7 +119,7 @@ Result<Applied> apply(const Plan& plan, const Path& data, const ApplyOptions& op
   if (auto checked = check_unchanged(plan, *found); !checked) return fail(checked.error());
   Applied applied;
   applied.leads = found->node_name == plan.chosen.node;
-  if (options.is_paused && !applied.leads) {
+  if (options.is_paused.value_or(false) && !applied.leads) {
     return fail(ErrorCode::InvalidArgument, "--paused has an effect only on " + plan.chosen.node +
                                                 ", the server that the plan chose");
   }

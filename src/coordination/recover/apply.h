@@ -21,7 +21,8 @@ struct ApplyOptions {
   std::string by;         // For the record.
   std::string address;    // Of the chosen server's RPC port; empty: the plan's.
   bool is_trial = false;  // Does everything in a scratch directory, which it removes.
-  bool is_paused = false;  // The cluster starts with its scheduler paused.
+  // Whether the cluster starts with its scheduler paused. By default, only a takeover does.
+  std::optional<bool> is_paused;
 };
 
 struct Applied {

@@ -57,7 +57,10 @@ std::string staleness_of(const Plan& plan) {
   if (last.is_zero()) return "Staleness:     unknown\n";
   const Duration age = std::max(plan.made_at - last, Duration(0));
   return "Staleness:     up to " + format_duration(age - age % seconds(1) + seconds(1)) + ". " +
-         plan.chosen.node + " received its last change at " + format_rfc3339(last.floor_seconds()) +
+         plan.chosen.node +
+         (plan.outlook.takeover ? " may be missing the changes since "
+                                : " received its last change at ") +
+         format_rfc3339(last.floor_seconds()) +
          ".\n               If the lost servers kept running after that, check whether a backup "
          "is newer.\n";
 }
@@ -92,6 +95,11 @@ std::string describe_effects(const Plan& plan, bool is_online) {
         "WARNING: The survivors are fenced, because the cluster was already recovered without "
         "them.\nThis plan undoes that recovery. It fences the servers that continued, and their "
         "later\nchanges do not take effect. To join them instead, run `dkron recover rejoin`.\n\n";
+  }
+  if (const auto& takeover = plan.outlook.takeover) {
+    text += "Takeover:      region " + takeover->to + " becomes active in place of " +
+            takeover->from +
+            ".\n               The scheduler starts paused, unless you choose otherwise.\n";
   }
   text += "Lost servers:  " +
           (chosen.address.empty() ? "unknown (the snapshot that lists them is damaged)"

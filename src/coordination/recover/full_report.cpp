@@ -11,7 +11,12 @@ namespace {
 
 void add_outlook(const Result<std::unique_ptr<store::Reader>>& state, Instant now,
                  Inspection* found) {
-  if (state) found->outlook = read_outlook(**state, found->configuration, now).value_or(Outlook());
+  if (!state) return;
+  auto outlook = read_outlook(**state, found->configuration, now);
+  if (!outlook || !read_takeover(**state, found->node_name, &*outlook)) return;
+  // A standby that was catching up received its last change long after it was made.
+  if (outlook->takeover) found->news_at = outlook->takeover->synced_at;
+  found->outlook = std::move(*outlook);
 }
 
 }  // namespace

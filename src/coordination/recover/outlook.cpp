@@ -6,9 +6,11 @@
 #include "coordination/recover/json_members.h"
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
+#include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "lib/base/text/lists.h"
 
 namespace dkron::recover {
@@ -121,6 +123,14 @@ void read_later_fields(Members* fields, Outlook* outlook) {
   outlook->is_paused = fields->flag("paused");
   outlook->objects = read_counts(fields, "objects");
   outlook->secrets = read_counts(fields, "secrets_by_key");
+  if (fields->value("takeover").is_null()) return;
+  Members entry(fields->value("takeover"));
+  Outlook::Takeover takeover{entry.text("from"), entry.text("to"),
+                             parse_rfc3339(entry.text("synced_at")).value_or(Instant())};
+  if (auto jobs = json::try_value_to<std::vector<std::string>>(entry.value("running")))
+    takeover.running = std::move(*jobs);
+  outlook->takeover = std::move(takeover);
+  fields->take_error(entry);
 }
 
 bool can_promise(Instant deadline, Instant now) {
@@ -172,6 +182,24 @@ std::string describe_due_jobs(const Outlook& outlook, Instant now) {
          "  reachable node remembers are not repeated. To decide later, recover with --paused.\n";
 }
 
+std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& takeover) {
+  std::vector<std::string> lines;
+  lines.reserve(outlook.due_jobs.size());
+  for (const runner::DueJob& job : outlook.due_jobs) {
+    lines.push_back(job.name + (job.is_one_off ? " (one-off)" : "") + ": due " +
+                    (job.count_is_minimum ? "at least " : "") +
+                    (job.due_count == 1 ? "at " : std::to_string(job.due_count) + " times since ") +
+                    format_rfc3339(job.first_due));
+  }
+  std::string text = "Jobs that may have run in region " + takeover.from +
+                     " (these times run again only if you backfill them):\n" +
+                     (lines.empty() ? "  none are due\n" : limited_lines(lines, outlook.due_total));
+  if (takeover.running.empty()) return text;
+  return text +
+         "Jobs that were running (those with retries might run a second time after the resume):\n" +
+         limited_lines(takeover.running, takeover.running.size());
+}
+
 std::string describe_interrupted(const Outlook& outlook, const std::vector<raft::Server>& lost) {
   std::set<std::string> jobs;
   for (const raft::Server& server : lost) {
@@ -208,6 +236,23 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
   return outlook;
 }
 
+Result<void> read_takeover(const store::Reader& state, const std::string& survivor,
+                           Outlook* outlook) {
+  DK_ASSIGN(const auto regions, state::read_regions(state));
+  if (!state::is_standby(regions, survivor)) return {};
+  const std::string& own = state::listed_server(regions, survivor).region();
+  const bool was_leaving = own == regions.active();
+  auto& takeover = outlook->takeover.emplace(
+      Outlook::Takeover{was_leaving ? regions.unfinished_switch().to() : regions.active(), own,
+                        model::get_time(regions.updated_at())});
+  outlook->deadlines.clear();
+  for (runner::DueJob& job : outlook->due_jobs) job.runs = 0;
+  return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
+    if (job.open_groups() > 0) takeover.running.push_back(job.name());
+    return takeover.running.size() < kOutlookJobsLimit;
+  });
+}
+
 json::value to_value(const Outlook& outlook) {
   if (!outlook.is_known) return nullptr;
   json::array running;
@@ -219,15 +264,23 @@ json::value to_value(const Outlook& outlook) {
     deadlines.push_back({{"job", job}, {"at", format_rfc3339(deadline)}});
   for (const Outlook::Pending& run : outlook.pending)
     pending.push_back({{"job", run.job}, {"kind", run.kind}});
-  return {{"due_jobs", parse_json(runner::due_jobs_json(outlook.due_jobs)).value_or(nullptr)},
-          {"due_total", outlook.due_total},
-          {"running", std::move(running)},
-          {"deadlines", std::move(deadlines)},
-          {"pending", std::move(pending)},
-          {"pending_total", outlook.pending_total},
-          {"paused", outlook.is_paused},
-          {"objects", json::value_from(outlook.objects)},
-          {"secrets_by_key", json::value_from(outlook.secrets)}};
+  json::object fields{
+      {"due_jobs", parse_json(runner::due_jobs_json(outlook.due_jobs)).value_or(nullptr)},
+      {"due_total", outlook.due_total},
+      {"running", std::move(running)},
+      {"deadlines", std::move(deadlines)},
+      {"pending", std::move(pending)},
+      {"pending_total", outlook.pending_total},
+      {"paused", outlook.is_paused},
+      {"objects", json::value_from(outlook.objects)},
+      {"secrets_by_key", json::value_from(outlook.secrets)}};
+  if (const auto& takeover = outlook.takeover) {
+    fields["takeover"] = {{"from", takeover->from},
+                          {"to", takeover->to},
+                          {"synced_at", format_rfc3339(takeover->synced_at)},
+                          {"running", json::value_from(takeover->running)}};
+  }
+  return fields;
 }
 
 Result<Outlook> parse_outlook(const json::value& value) {
@@ -273,6 +326,8 @@ std::string describe_objects(const Outlook& outlook) {
 }
 
 std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now) {
+  if (outlook.takeover)
+    return describe_takeover(outlook, *outlook.takeover) + describe_pending(outlook);
   if (outlook.is_known) {
     return describe_due_jobs(outlook, now) + describe_pending(outlook) +
            describe_interrupted(outlook, lost);

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,11 +47,23 @@ struct Outlook {
   bool is_paused = false;
   std::map<std::string, std::uint64_t> objects{};  // How many, by state::RowKind::json_name.
   state::SecretsByKey secrets{};
+
+  // Set if the survivor is a standby. None of the due jobs runs then.
+  struct Takeover {
+    std::string from;
+    std::string to;
+    Instant synced_at;                   // Later changes may be missing.
+    std::vector<std::string> running{};  // Jobs with unfinished runs.
+  };
+  std::optional<Takeover> takeover{};
 };
 
 // Reads every job, and so blocks on the disk.
 Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft::Server>& servers,
                              Instant now);
+
+Result<void> read_takeover(const store::Reader& state, const std::string& survivor,
+                           Outlook* outlook);
 
 boost::json::value to_value(const Outlook& outlook);
 // Null gives an outlook that is not known.

@@ -81,10 +81,12 @@ std::vector<std::string> warnings_about(const Inspection& chosen) {
   return warnings;
 }
 
-// Of two that hold the same, the one to which nothing happened.
+// Of two that hold the same, the one to which nothing happened, and then one of the active region.
 bool is_better(const Inspection& a, const Inspection& b) {
   const bool is_same = a.last_term == b.last_term && a.last_index == b.last_index;
   if (is_same && a.start_problem.empty() != b.start_problem.empty()) return a.start_problem.empty();
+  if (is_same && a.outlook.takeover.has_value() != b.outlook.takeover.has_value())
+    return !a.outlook.takeover;
   return holds_more(a, b);
 }
 
@@ -352,6 +354,14 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   plan.outlook = best.outlook;
   plan.valid_until = valid_until(best.outlook, now);
   plan.warnings = warnings_about(best);
+  const auto active = std::ranges::find_if(
+      sorted->usable, [](const Inspection& report) { return !report.outlook.takeover; });
+  if (best.outlook.takeover && active != sorted->usable.end()) {
+    plan.warnings.push_back(
+        active->node_name +
+        " survives in the active region, but the standby has newer data or the secrets key. "
+        "To move back afterwards, run `dkron region switch`.");
+  }
   if (*kept < best.last_index) {
     plan.warnings.emplace_back(
         "The objects and runs in this plan include the effects of the discarded entries. A run "

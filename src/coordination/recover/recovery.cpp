@@ -11,6 +11,7 @@
 #include "coordination/recover/new_epoch.h"
 #include "coordination/recover/replay.h"
 #include "coordination/recover/state_source.h"
+#include "core/state/cluster/regions.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
@@ -81,7 +82,9 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   store::RaiseFenceCommand raise;
   *raise.mutable_now() = record.at();
   commands.push_back(state::make_command(state::Kind::RaiseFence, raise));
-  if (order.is_paused)
+  DK_ASSIGN(const auto regions, state::read_regions((*store)->reader()));
+  report->is_paused = order.is_paused.value_or(state::is_standby(regions, order.node_name));
+  if (report->is_paused)
     commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
   std::vector<raft::CommandView> views;
   for (const raft::Command& one : commands)

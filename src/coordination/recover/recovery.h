@@ -50,7 +50,8 @@ struct Order {
   std::optional<std::uint64_t> up_to;
   // The operator knows that damage has cost entries that were committed. Else Corrupt.
   bool despite_losses = false;
-  bool is_paused = false;  // The cluster starts with its scheduler paused.
+  // Whether the cluster starts with its scheduler paused. By default, only a takeover does.
+  std::optional<bool> is_paused;
 
   // Of an online recovery; see rpc::RecoveryOrder. A fence in the data directory is overruled too.
   std::optional<std::uint64_t> expected_last_index{};  // Conflict when the log ends elsewhere.
@@ -70,6 +71,7 @@ struct Report {
   std::uint64_t certain_index = 0;  // Known to be committed.
   std::uint64_t kept_index = 0;
   std::uint64_t replayed_entries = 0;  // That the state had not seen yet.
+  bool is_paused = false;
 };
 
 // Tells whether two servers of one group have the same peers.json.

@@ -28,6 +28,7 @@ store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
     case scheduler::MissReason::PolicySkip: return store::LedgerRow::POLICY_SKIP;
     case scheduler::MissReason::Overload: return store::LedgerRow::OVERLOAD;
     case scheduler::MissReason::Restored: return store::LedgerRow::RESTORED;
+    case scheduler::MissReason::Failover: return store::LedgerRow::FAILOVER;
     case scheduler::MissReason::Paused: return store::LedgerRow::PAUSED;
     case scheduler::MissReason::UnknownTimeZone: return store::LedgerRow::UNKNOWN_TIMEZONE;
   }
@@ -334,27 +335,23 @@ Instant Launcher::decided_until(std::uint64_t uid) const {
 // once, because the next leader may not learn of them. Nullopt while the job waits for a node.
 std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& summary,
                                                     const Planned& planned, Instant now) const {
+  using scheduler::MissReason;
+  const auto missed_until = [&](Instant limit, MissReason reason) {
+    return std::vector{scheduler::missed_range(
+        planned.schedule, summary.next,
+        scheduler::newest_due(planned.schedule, summary.next, limit), reason)};
+  };
   // A limit far ahead of the clock is of a clock that was wrong.
   const Instant decided = decided_until(summary.uid);
-  const bool may_have_run = summary.next <= decided && decided - now <= state::kClockBack;
-  if (may_have_run) {
-    return std::vector{
-        scheduler::missed_range(planned.schedule, summary.next,
-                                scheduler::newest_due(planned.schedule, summary.next, decided),
-                                scheduler::MissReason::Restored)};
-  }
-  if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped) {
-    return std::vector{
-        scheduler::missed_range(planned.schedule, summary.next,
-                                scheduler::newest_due(planned.schedule, summary.next, skipped),
-                                scheduler::MissReason::Paused)};
-  }
+  const Instant takeover = state::takeover_limit(pauses_, now);
+  if (summary.next <= takeover && decided_.until < takeover)
+    return missed_until(takeover, MissReason::Failover);
+  if (summary.next <= decided && decided - now <= state::kClockBack)
+    return missed_until(decided, MissReason::Restored);
+  if (const Instant skipped = state::skip_limit(pauses_, now); summary.next <= skipped)
+    return missed_until(skipped, MissReason::Paused);
   if (pauses_.has_pause()) return std::vector<Step>();
-  if (planned.is_estimate) {
-    return std::vector{scheduler::missed_range(
-        planned.schedule, summary.next, scheduler::newest_due(planned.schedule, summary.next, now),
-        scheduler::MissReason::UnknownTimeZone)};
-  }
+  if (planned.is_estimate) return missed_until(now, MissReason::UnknownTimeZone);
   const model::Job& job = *planned.job;
   const scheduler::PlanInput input{planned.schedule, job.missed(),
                                    summary.next,     now,

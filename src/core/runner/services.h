@@ -38,7 +38,7 @@ class Nodes {
   virtual std::vector<state::RunTarget> select(const model::Job& job,
                                                const std::optional<model::StringMap>& tags) = 0;
   virtual bool is_alive(const std::string& node) const = 0;
-  // select() leaves out drained nodes.
+  // select() leaves out drained nodes. Those of a standby region count as drained.
   virtual bool is_drained(const std::string& /*node*/) const { return false; }
   virtual bool matches_drained_node(const model::Job&) const { return false; }
   // What excludes each node, for a job for which select() finds none.

@@ -14,13 +14,14 @@
 
 namespace dkron::scheduler {
 
-// plan() gives all but Restored, Paused and UnknownTimeZone.
+// plan() gives all but Restored, Failover, Paused and UnknownTimeZone.
 enum class MissReason {
   OutsideWindow,
   Superseded,
   PolicySkip,
   Overload,
   Restored,
+  Failover,
   Paused,
   UnknownTimeZone
 };

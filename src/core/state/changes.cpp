@@ -99,6 +99,7 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::EDITED: return "edited";
     case store::LedgerRow::QUEUED: return "queued";
     case store::LedgerRow::RESTORED: return "restored";
+    case store::LedgerRow::FAILOVER: return "failover";
     case store::LedgerRow::PAUSED: return "paused";
     case store::LedgerRow::DRAINED: return "drained";
     case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";

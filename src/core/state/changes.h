@@ -199,6 +199,10 @@ struct DrainChanged {
   store::DrainedNodes nodes;  // All that are drained now.
 };
 
+struct RegionsChanged {
+  store::Regions regions;
+};
+
 struct ClusterVersionRaised {
   std::uint64_t version = 0;
 };
@@ -236,7 +240,7 @@ using Change =
                  RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
-                 SecretChanged, RegistryChanged, StateReplaced>;
+                 SecretChanged, RegistryChanged, RegionsChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.
@@ -251,6 +255,10 @@ void notify(Subscriber& subscriber, const Change& change) {
 
 // The word for a reason in the API and in metrics ("overload"); "" for NONE.
 std::string_view reason_name(store::LedgerRow::Reason reason);
+// Whether the time has no known outcome, because the state that would have it was lost or replaced.
+constexpr bool may_have_run(store::LedgerRow::Reason reason) {
+  return reason == store::LedgerRow::RESTORED || reason == store::LedgerRow::FAILOVER;
+}
 
 // Sets the fields that follow from the definition alone.
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);

@@ -71,6 +71,8 @@ enum class Kind : std::uint16_t {
   DeleteJoinToken = 54,
   RegisterNode = 55,
   RemoveNode = 56,
+  UpdateRegions = 57,
+  SwitchRegion = 58,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -262,6 +262,13 @@ raft::Command RandomCommands::calendar_command() {
 }
 
 raft::Command RandomCommands::cluster_command() {
+  if (version_ >= 9 && one_in(3)) {
+    if (one_in(2)) return from_text(Kind::SwitchRegion, "to: {}", name("r", 3));
+    return from_text(Kind::UpdateRegions,
+                     "servers <name: 's0' region: 'r0'> servers <name: 's1' region: 'r1'> "
+                     "leader_region: {} completes_switch: true now {}",
+                     name("r", 2), time());
+  }
   switch (below(12)) {
     case 0:
       planned_ = {save_job(), from_text(Kind::SetPause, "paused: false")};

@@ -94,7 +94,7 @@ constexpr std::array kOptions = {
     Option{"fast", Type::Bool, "",
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
-           "Federation mode. Only \"active\" is supported."},
+           "With \"passive\", a server joins the cluster of another region as a standby."},
     Option{"http-addr", Type::String, ":8080",
            "Address on which a server serves the HTTP API and the web UI.\n"
            "Accepts address templates."},
@@ -194,7 +194,7 @@ constexpr std::array kOptions = {
            "At 1, the election timeout is 500 ms and the heartbeat interval is 100 ms.\n"
            "0 selects the default."},
     Option{"region", Type::String, "global",
-           "Region of this node. Jobs run only on nodes in the leader's region."},
+           "Region of this node. Jobs run only on nodes in the active region."},
     Option{"retry-interval", Type::String, "30s",
            "Maximum time between attempts to join the retry-join addresses"},
     Option{"retry-join", Type::Strings, "",

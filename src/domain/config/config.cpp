@@ -118,7 +118,7 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
                              &retry_max, &snapshots, &outputs}) {
     if (!*number) return fail(number->error());
   }
-  config->bootstrap_expect = *expect;
+  config->bootstrap_expect = config->is_passive ? 0 : *expect;
   config->rpc_port = *rpc_port;
   config->advertise_rpc_port = *advertise > 0 ? *advertise : *rpc_port;
   config->max_cluster_version = static_cast<std::uint64_t>(*max_version);
@@ -359,8 +359,11 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   config.otel_endpoint = text("otel-endpoint");
   config.join = read_list(*settings, "join");
   config.retry_join = read_list(*settings, "retry-join");
-  if (text("federation-mode") != "active")
-    return invalid("config: 'federation-mode' supports only \"active\"");
+  config.is_passive = text("federation-mode") == "passive";
+  if (!config.is_passive && text("federation-mode") != "active")
+    return invalid("config: 'federation-mode' must be \"active\" or \"passive\"");
+  if (config.is_passive && (config.bootstrap || config.devmode))
+    return invalid("config: a server with federation-mode passive cannot bootstrap a cluster");
   if (config.node_name.empty())
     return invalid("config: node-name is empty and the machine has no host name: set node-name");
   if (auto read = read_numbers(*settings, &config); !read) return fail(read.error());

@@ -63,6 +63,8 @@ struct Snapshots {
   std::size_t keep = 0;
   Path directory;
   std::string command;  // Gets each file's path; empty: none.
+  bool is_continuous = false;
+  Duration retention{0};  // Of the continuous backup.
 };
 
 // What a node keeps of outputs that are longer than their records; see node::KeptOutputs.
@@ -122,6 +124,7 @@ struct Config {
   Path data_dir;
   std::string datacenter;
   std::string region;
+  bool is_passive = false;  // The server never bootstraps, and may join another region's cluster.
   std::map<std::string, std::string> tags;  // The user's; reserved ones are refused.
 
   std::string bind_addr;  // Templates are not yet rendered (address.h).

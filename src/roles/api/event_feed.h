@@ -94,6 +94,7 @@ class EventFeed {
   void tell(std::uint64_t index, const state::PauseChanged& change);
   void tell(std::uint64_t, const state::SchedulerChanged&) {}
   void tell(std::uint64_t, const state::DrainChanged&) {}
+  void tell(std::uint64_t, const state::RegionsChanged&) {}
   void tell(std::uint64_t, const state::JobAutoDisabled&) {}
   void tell(std::uint64_t, const state::SuccessOverdue&) {}
   void tell(std::uint64_t, const state::BackfillChanged&) {}

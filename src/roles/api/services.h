@@ -19,6 +19,10 @@
 #include "roles/api/router.h"
 #include "storage/store/store.h"
 
+namespace dkron::cluster {
+class RegionMonitor;
+}
+
 namespace dkron::plugin {
 class Host;
 }
@@ -59,6 +63,7 @@ struct Services {
   const secrets::Vault* vault = nullptr;     // Null then too. Main loop's thread.
   const plugin::Host* plugins = nullptr;     // Null then too.
   trust::Authority* authority = nullptr;     // Also null without managed credentials.
+  cluster::RegionMonitor* regions = nullptr;  // Null on a server that does not run Raft.
 };
 
 }  // namespace dkron::api

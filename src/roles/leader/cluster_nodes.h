@@ -53,7 +53,9 @@ class ClusterNodes final : public runner::Nodes {
     return targets;
   }
   bool is_alive(const std::string& node) const override { return peers_.is_alive(node); }
-  bool is_drained(const std::string& node) const override { return peers_.is_drained(node); }
+  bool is_drained(const std::string& node) const override {
+    return peers_.is_drained(node) || peers_.is_standby(node);
+  }
   bool matches_drained_node(const model::Job& job) const override {
     return peers_.matches_drained_node(job.tags);
   }

@@ -45,6 +45,7 @@ bool is_missed(store::LedgerRow::Reason reason) {
     case store::LedgerRow::EDITED:
     case store::LedgerRow::UNKNOWN_TIMEZONE:
     case store::LedgerRow::PARENT_LOST:
+    case store::LedgerRow::FAILOVER:
     case store::LedgerRow::RESTORED: return true;
     default: return false;
   }
@@ -163,7 +164,8 @@ void RunNews::on_change(const state::InstantsSkipped& change) {
   run.job_name = change.job_name;
   run.scheduled_at = change.first;
   const std::string reason(state::reason_name(change.reason));
-  run.output = std::string("No run was launched for the scheduled ") +
+  run.output = std::string(state::may_have_run(change.reason) ? "It is unknown whether a" : "No") +
+               " run was launched for the scheduled " +
                (change.last == change.first ? "time " : "times ") + format_rfc3339(change.first);
   if (change.last != change.first) {
     run.output += " through " + format_rfc3339(change.last) + " (" + std::to_string(change.count) +

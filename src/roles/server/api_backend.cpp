@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/cluster/regions.h"
 #include "domain/config/secrets.h"
 #include "roles/server/process_variables.h"
 #include "roles/server/streamed_output.h"
@@ -130,14 +131,18 @@ api::Health ApiBackend::health() const {
   const bool is_voter = std::any_of(
       status.configuration.begin(), status.configuration.end(),
       [this](const raft::Server& s) { return s.is_voter && s.node_name == services_.node_name; });
+  const store::Regions& regions = services_.peers.regions();
+  const bool has_caught_up =
+      is_voter || (state::is_standby(regions, services_.node_name) &&
+                   state::listed_server(regions, services_.node_name).has_synced_at());
   api::Health health;
   health.is_leader = services_.locator.is_leader();
   health.has_state = is_voter || status.applied_index > 0;
   health.is_stopping = services_.is_stopping();
-  health.is_ready = status.has_leader && is_voter && !is_establishing && !health.is_stopping;
+  health.is_ready = status.has_leader && has_caught_up && !is_establishing && !health.is_stopping;
   health.leader = status.has_leader && !services_.locator.is_stalled() ? status.leader_name : "";
   health.raft_state = to_string(status.role);
-  if (!is_voter)
+  if (!has_caught_up)
     health.why_not_ready = "this server is not a voter yet: it is catching up with the leader";
   const cluster::Findings* of_leader = services_.monitor.find_report(status.leader_name);
   if (status.cannot_commit ||

@@ -5,7 +5,7 @@
 namespace dkron::server {
 
 bool LeaderLocator::is_stalled() const {
-  return services_.is_disk_full() && services_.peers.alive_servers().size() > 1;
+  return services_.is_disk_full() && services_.peers.nearest_servers().size() > 1;
 }
 
 std::string LeaderLocator::why_no_leader() const {

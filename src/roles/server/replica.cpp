@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/state/cluster/regions.h"
 #include "core/state/command_table.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -94,6 +95,8 @@ Result<void> Replica::load() {
   if (is_scheduler_paused_) log_pause(*pause);
   DK_ASSIGN(const auto drained, state::read_drained_nodes(store_->reader()));
   set_drained_nodes(drained);
+  DK_ASSIGN(const auto regions, state::read_regions(store_->reader()));
+  set_regions(regions);
   return {};
 }
 
@@ -112,6 +115,18 @@ void Replica::set_drained_nodes(const store::DrainedNodes& nodes) {
   for (const std::string& name : before)
     log::info("scheduler: Node is no longer drained", {{"target_node", name}});
   if (on_drained_) on_drained_(drained_nodes_);
+}
+
+void Replica::watch_regions(OnRegions on_regions) {
+  on_regions_ = std::move(on_regions);
+  on_regions_(regions_);
+}
+
+void Replica::set_regions(const store::Regions& regions) {
+  if (regions.active() != regions_.active())
+    log::info("region: A region is active", {{"region", regions.active()}});
+  regions_ = regions;
+  if (on_regions_) on_regions_(regions_);
 }
 
 void Replica::close() {
@@ -193,6 +208,8 @@ void Replica::update(const state::Change& change) {
     }
   } else if (const auto* drain = std::get_if<state::DrainChanged>(&change)) {
     set_drained_nodes(drain->nodes);
+  } else if (const auto* regions = std::get_if<state::RegionsChanged>(&change)) {
+    set_regions(regions->regions);
   } else if (const auto* raised = std::get_if<state::ClusterVersionRaised>(&change)) {
     cluster_version_ = std::max(cluster_version_, raised->version);
     log::info("dkron: Raised the cluster version", {{"cluster_version", raised->version}});

@@ -59,6 +59,8 @@ class Replica {
   // Calls back at once, and whenever the set may have changed, before the AfterIndex subscribers.
   using OnDrained = std::function<void(const std::set<std::string>& nodes)>;
   void watch_drained_nodes(OnDrained on_drained);
+  using OnRegions = std::function<void(const store::Regions& regions)>;
+  void watch_regions(OnRegions on_regions);
   state::ClusterVersion cluster_version() const { return cluster_version_; }
   // For the header of a snapshot archive: everything but its index and counts.
   archive::Meta describe(std::string_view program_version) const;
@@ -73,6 +75,7 @@ class Replica {
   void on_applied(const state::Changes& changes, std::uint64_t index);
   void update(const state::Change& change);
   void set_drained_nodes(const store::DrainedNodes& nodes);
+  void set_regions(const store::Regions& regions);
   void on_raft_change() const;
 
   TaskLoop& loop_;
@@ -85,6 +88,8 @@ class Replica {
   bool is_scheduler_paused_ = false;
   std::set<std::string> drained_nodes_;
   OnDrained on_drained_;
+  store::Regions regions_;
+  OnRegions on_regions_;
   state::ClusterVersion cluster_version_ = state::kFirstClusterVersion;
 
   std::vector<OnChange> before_index_;

@@ -274,6 +274,8 @@ class Node {
   // Lets it catch up, then vote; Ok when it does already. Its turn among the changes comes when it
   // has caught up, so a server that is slow or dead holds up nobody.
   virtual void promote(std::string node_name, OnDone done) = 0;
+  // Takes the vote of another server, which keeps replicating; Ok if it has none.
+  virtual void demote(std::string node_name, OnDone done) = 0;
   // Any server, this one included (which then leads no longer); but when one other voter is left,
   // this one hands over the leadership instead and answers Unavailable. Does not tell the server.
   virtual void remove_server(std::uint64_t id, OnDone done) = 0;

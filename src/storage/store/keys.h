@@ -10,6 +10,7 @@
 //   m/drained                          DrainedNodes
 //   m/fenced                           FencedServers
 //   m/recoveries                       Recoveries
+//   m/regions                          Regions
 //   m/restore                          RestoreState
 //   m/scheduler                        SchedulerState
 //   j/<name>                           JobDefinition
@@ -57,6 +58,7 @@ inline constexpr std::string_view kDeletedRunsByUid = "m/deleted-runs/u";
 inline constexpr std::string_view kDrained = "m/drained";
 inline constexpr std::string_view kFenced = "m/fenced";
 inline constexpr std::string_view kRecoveries = "m/recoveries";
+inline constexpr std::string_view kRegions = "m/regions";
 inline constexpr std::string_view kRestore = "m/restore";
 inline constexpr std::string_view kScheduler = "m/scheduler";
 inline constexpr std::string_view kRequests = "q/";

@@ -54,6 +54,7 @@ class LoneLeader final : public Headquarters, private raft::Node {
   void settle_initial_voter(std::string, OnDone) override {}
   void add_server(std::string, std::string, OnDone) override {}
   void promote(std::string, OnDone) override {}
+  void demote(std::string, OnDone) override {}
   void remove_server(std::uint64_t, OnDone) override {}
   void transfer_leadership(raft::Successor, OnDone) override {}
   void accept(UniqueFd) override {}

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +18,8 @@ namespace dkron::cluster {
 
 inline constexpr std::size_t kFindingsPerCode = 50;
 
+struct RegionStatus;
+
 struct ClusterFacts {
   model::RaftConfiguration peers{};
   std::optional<Finding> no_leader{};  // The reason, if the responding server knows no leader.
@@ -29,6 +32,7 @@ struct ClusterFacts {
   bool is_read_only = false;
   std::set<std::string> drained_nodes{};
   std::vector<std::string> fenced_servers{};  // That the cluster has recorded.
+  std::shared_ptr<const RegionStatus> regions{};
 };
 
 struct ServerHealth {

@@ -31,17 +31,6 @@ void JobCoverage::on_job_saved(const std::string& name) {
   }
 }
 
-void JobCoverage::count(const model::Job& job, Instant now, Census* census) {
-  const bool has_ended = (!job.expires_at.is_zero() && job.expires_at < now) ||
-                         (job.schedule.starts_with("@at ") && job.next.is_zero());
-  if (job.disabled || has_ended) return;
-  const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
-                            state::requirement_to_run(job).version};
-  if (census->size() == kMaxPlacements && !census->contains(placement)) return;
-  Jobs& jobs = (*census)[placement];
-  if (++jobs.count <= kExampleJobs) jobs.examples.push_back(job.name);
-}
-
 void JobCoverage::tick() {
   timer_->start(kTick, [this] { tick(); });
   check_placements();
@@ -55,7 +44,7 @@ void JobCoverage::tick() {
   if ((needs_scan_ || needs_count) && now >= next_scan_at_) {
     needs_scan_ = are_counts_stale_ = false;
     saved_.clear();
-    scan(std::make_shared<Census>(), "", now);
+    scan(now);
   } else if (!needs_scan_ && !saved_.empty()) {
     read_saved_jobs();
   }
@@ -71,12 +60,9 @@ void JobCoverage::check_placements() {
   std::ranges::sort(outdated, {}, [](const auto* entry) { return entry->second.peers_revision; });
   outdated.resize(std::min(outdated.size(), kChecksPerTick));
   for (auto* entry : outdated) {
-    model::Job job;
-    state::ClusterVersion version = 0;
-    std::tie(job.tags, job.executor, version) = entry->first;
     Verdict& verdict = entry->second;
     verdict.peers_revision = revision;
-    if (services_.has_node(job, version)) {
+    if (services_.has_node(job_of(entry->first), std::get<state::ClusterVersion>(entry->first))) {
       verdict.without_node_since.reset();
     } else if (!verdict.without_node_since) {
       verdict.without_node_since = services_.clock.steady();
@@ -90,7 +76,7 @@ void JobCoverage::read_saved_jobs() {
     Census census;
     for (const std::string& name : names) {
       DK_ASSIGN(const auto job, state::find_job(store.reader(), name));
-      if (job) count(*job, now, &census);
+      if (job) count_job(*job, now, &census);
     }
     return census;
   };
@@ -103,27 +89,12 @@ void JobCoverage::read_saved_jobs() {
   if (!is_reading_) needs_scan_ = true;
 }
 
-// In pages, so that neither requests nor a shutdown wait for the worker.
-void JobCoverage::scan(const std::shared_ptr<Census>& census, const std::string& from,
-                       Duration started_at) {
-  const auto read = [&store = services_.store, census, from,
-                     now = services_.clock.wall()]() -> Result<std::string> {
-    std::string next;
-    std::size_t jobs = 0;
-    const auto visit = [&](const model::Job& job) {
-      if (++jobs > kJobsPerRead) next = job.name;
-      if (next.empty()) count(job, now, census.get());
-      return next.empty();
-    };
-    DK_TRY(state::visit_jobs(store.reader(), visit, from));
-    return next;
-  };
-  const auto on_page = [this, census, started_at](const Result<std::string>& next) {
-    if (next && !next->empty()) return scan(census, *next, started_at);
+void JobCoverage::scan(Duration started_at) {
+  const auto on_census = [this, started_at](Result<Census> census) {
     is_reading_ = false;
     const Duration now = services_.clock.steady();
     next_scan_at_ = now + std::min(kRestPerScan * (now - started_at), kRecountInterval);
-    if (!next) {
+    if (!census) {
       needs_scan_ = true;
       return;
     }
@@ -132,21 +103,18 @@ void JobCoverage::scan(const std::shared_ptr<Census>& census, const std::string&
     std::erase_if(verdicts_, [this](const auto& entry) { return !census_.contains(entry.first); });
     for (const auto& entry : census_) verdicts_.try_emplace(entry.first);
   };
-  is_reading_ = run_on_worker(services_.workers, services_.loop, read, on_page);
-  if (!is_reading_) needs_scan_ = true;
+  is_reading_ = true;
+  take_census({services_.loop, services_.workers, services_.store, services_.clock.wall()},
+              on_census);
 }
 
 Findings JobCoverage::findings() const {
-  Jobs all;
+  JobSample all;
   for (const auto& [placement, verdict] : verdicts_) {
     const std::optional<Duration>& since = verdict.without_node_since;
     if (!since || *since > scanned_at_ || services_.clock.steady() - *since < kGrace) continue;
     const auto jobs = census_.find(placement);
-    if (jobs == census_.end()) continue;
-    all.count += jobs->second.count;
-    for (const std::string& name : jobs->second.examples) {
-      if (all.examples.size() < kExampleJobs) all.examples.push_back(name);
-    }
+    if (jobs != census_.end()) all.add(jobs->second, kExampleJobs);
   }
   if (all.count == 0) return {};
   Finding finding = make_finding("jobs_without_node", "",

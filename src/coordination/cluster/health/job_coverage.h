@@ -13,10 +13,10 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"
+#include "coordination/cluster/health/job_census.h"
 #include "coordination/cluster/peer_table.h"
 #include "lib/base/task_loop.h"
 #include "storage/store/store.h"
@@ -25,8 +25,6 @@ namespace dkron::cluster {
 
 class JobCoverage {
  public:
-  static constexpr std::size_t kMaxPlacements = 4'096;  // Further ones are not checked.
-  static constexpr std::size_t kJobsPerRead = 2'000;
   static constexpr std::size_t kChecksPerTick = 128;
   static constexpr std::size_t kExampleJobs = 10;
   static constexpr Duration kTick = milliseconds(250);
@@ -51,22 +49,15 @@ class JobCoverage {
   Findings findings() const;
 
  private:
-  using Placement = std::tuple<model::StringMap, std::string, state::ClusterVersion>;
-  struct Jobs {
-    std::size_t count = 0;  // As of the last scan.
-    std::vector<std::string> examples;
-  };
-  using Census = std::map<Placement, Jobs>;
   struct Verdict {
     std::optional<std::uint64_t> peers_revision;
     std::optional<Duration> without_node_since;
   };
 
-  static void count(const model::Job& job, Instant now, Census* census);
   void tick();
   void check_placements();
   void read_saved_jobs();
-  void scan(const std::shared_ptr<Census>& census, const std::string& from, Duration started_at);
+  void scan(Duration started_at);
 
   Services services_;
   std::unique_ptr<Timer> timer_;

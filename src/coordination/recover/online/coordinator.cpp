@@ -121,7 +121,8 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
   plan(std::move(targets), [this, confirmation = std::move(confirmation),
                             done = std::move(done)](Result<OnlinePlan> made) {
     if (!made) return done(std::move(made));
-    made->order.is_paused = confirmation.is_paused;
+    made->order.is_paused =
+        confirmation.is_paused.value_or(made->plan.outlook.takeover.has_value());
     if (!confirmation.plan_id.empty()) {
       const auto confirmed = confirm(confirmation.plan_id, services_.clock.wall(), &*made);
       if (!confirmed) return done(fail(confirmed.error()));

@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -56,7 +57,7 @@ class Coordinator {
   struct Confirmation {
     // Conflict unless the plan is still this one. Optional, except to undo a recovery.
     std::string plan_id;
-    bool is_paused = false;
+    std::optional<bool> is_paused;  // By default, only a takeover is.
     std::string by;
   };
   // Responds when the chosen survivor has accepted the plan.

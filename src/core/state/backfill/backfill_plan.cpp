@@ -7,6 +7,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/past_days.h"
+#include "core/state/changes.h"
 #include "core/state/jobs/job_versions.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
@@ -151,8 +152,7 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
         (earlier != backfilled.end() && earlier->second.result() != "cancelled"))
       continue;
     const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
-    if (has_row ? row->reason() == store::LedgerRow::RESTORED
-                : !was_disabled_at(time, job, versions)) {
+    if (has_row ? may_have_run(row->reason()) : !was_disabled_at(time, job, versions)) {
       ++unrecorded;
     } else if (!has_row || lacks_run(*row)) {
       missed.push_back(time);
@@ -160,9 +160,10 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
   }
   plan->times = std::move(missed);
   if (unrecorded == 0) return {};
-  plan->warnings.push_back("left out " + times_text(unrecorded) +
-                           " that may have run: the job did not exist or had another schedule, the "
-                           "ledger's rows have expired, or the cluster was restored");
+  plan->warnings.push_back(
+      "left out " + times_text(unrecorded) +
+      " that may have run: the job did not exist or had another schedule, the "
+      "ledger's rows have expired, or the cluster was restored or failed over");
   return {};
 }
 

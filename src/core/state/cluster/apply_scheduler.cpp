@@ -70,6 +70,13 @@ Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCom
   return accept(answer);
 }
 
+Result<void> record_takeover(Txn& txn, const store::Time& at) {
+  DK_ASSIGN(auto state, read_scheduler(txn.batch()));
+  *state.mutable_takeover_at() = at;
+  put_scheduler(txn, std::move(state));
+  return {};
+}
+
 Result<Outcome> check_not_held(Txn& txn) {
   DK_ASSIGN(const auto state, read_scheduler(txn.batch()));
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());

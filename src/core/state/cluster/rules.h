@@ -29,7 +29,14 @@ Result<void> prepare_set_fenced_server(const PrepareContext& context,
                                        store::SetFencedServerCommand* command);
 Result<Outcome> apply_set_fenced_server(Txn& txn, const store::SetFencedServerCommand& command);
 
+// apply_regions.cpp
+Result<Outcome> apply_update_regions(Txn& txn, const store::UpdateRegionsCommand& command);
+Result<void> prepare_switch_region(const PrepareContext& context, store::Regions::Switch* command);
+Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& command);
+Result<void> take_over_if_standby(Txn& txn, const store::Recovery& recovery);
+
 // apply_scheduler.cpp
+Result<void> record_takeover(Txn& txn, const store::Time& at);
 Result<void> prepare_pause_scheduler(const PrepareContext& context,
                                      store::PauseSchedulerCommand* command);
 Result<void> prepare_resume_scheduler(const PrepareContext& context,

@@ -10,6 +10,15 @@ namespace dkron::state {
 
 using model::get_time;
 
+namespace {
+
+// A limit far in the future was set by a wrong clock, and would stop all jobs until then.
+Instant credible_limit(Instant limit, Instant now) {
+  return limit.is_zero() || limit - now > kClockBack ? Instant() : limit;
+}
+
+}  // namespace
+
 raft::Command make_pause_command(Instant at, std::string by) {
   store::PauseSchedulerCommand command;
   model::set_time(command.mutable_now(), at);
@@ -27,9 +36,11 @@ const store::SchedulerPause* find_pause(const store::SchedulerState& state, Inst
 }
 
 Instant skip_limit(const store::SchedulerState& state, Instant now) {
-  const Instant limit = get_time(state.skip_until());
-  // A limit far in the future was set by a wrong clock, and would stop all jobs until then.
-  return limit.is_zero() || limit - now > kClockBack ? Instant() : limit;
+  return credible_limit(get_time(state.skip_until()), now);
+}
+
+Instant takeover_limit(const store::SchedulerState& state, Instant now) {
+  return credible_limit(get_time(state.takeover_at()), now);
 }
 
 std::string describe(const store::SchedulerPause& pause) {

@@ -26,6 +26,8 @@ const store::SchedulerPause* find_pause(const store::SchedulerState& state, Inst
 
 // Scheduled times up to here are not launched because a resume skipped them; zero: none.
 Instant skip_limit(const store::SchedulerState& state, Instant now);
+// The same for the times that a lost region may have run.
+Instant takeover_limit(const store::SchedulerState& state, Instant now);
 
 // "since TIME by CLIENT", or "from TIME to TIME by CLIENT".
 std::string describe(const store::SchedulerPause& pause);

@@ -64,6 +64,14 @@ Subject cluster_subject() {
             return "server " + c.server().name() +
                    (c.forget() ? " no longer listed as fenced" : " listed as fenced");
           }),
+      command_row<apply_update_regions>(Kind::UpdateRegions, "UpdateRegions", 9, Origin::Cluster,
+                                        [](auto&, auto& c) {
+                                          return c.completes_switch() ? "region switch completed"
+                                                                      : "standby heartbeat";
+                                        }),
+      command_row<apply_switch_region, prepare_switch_region>(
+          Kind::SwitchRegion, "SwitchRegion", 9, Origin::User,
+          [](auto&, auto& c) { return "switch to region " + c.to() + " started"; }),
   };
   subject.rows = {
       {.prefix = store::keys::kCluster,
@@ -73,6 +81,7 @@ Subject cluster_subject() {
       {.prefix = store::keys::kDrained, .restore = Restore::NotArchived},
       {.prefix = store::keys::kFenced, .restore = Restore::NotArchived},
       {.prefix = store::keys::kRecoveries, .restore = Restore::NotArchived},
+      {.prefix = store::keys::kRegions, .restore = Restore::NotArchived},
       {.prefix = store::keys::kScheduler, .restore = Restore::NotArchived},
       {.prefix = store::keys::kRequests, .restore = Restore::NotArchived},
       {.prefix = "r/", .restore = Restore::NotArchived},

@@ -7,6 +7,7 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "roles/api/cluster/finding_json.h"
+#include "roles/api/cluster/region_routes.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -56,6 +57,8 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
                            {"drained_nodes", boost::json::value_from(facts.drained_nodes)},
                            {"servers", std::move(servers)}};
   add_findings_json(health.findings, caller, &body);
+  if (facts.regions && (facts.regions->regions.size() > 1 || facts.regions->unfinished_switch))
+    body["federation"] = regions_json(*facts.regions, caller);
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   return boost::json::serialize(body);
 }

@@ -2,10 +2,10 @@
 // (docs/operations/outage-recovery.md). None of these routes needs a leader, except the last.
 #include <algorithm>
 #include <boost/json.hpp>
-#include <initializer_list>
 
 #include "coordination/recover/online/coordinator.h"
 #include "domain/model/rows.h"
+#include "roles/api/cluster/body_fields.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -13,40 +13,14 @@ namespace {
 
 using recover::Coordinator;
 
-// An empty body is an empty object. A misspelled field must not turn into a default.
-Result<boost::json::object> read_fields(const Exchange& exchange,
-                                        std::initializer_list<std::string_view> known) {
-  const std::string& body = exchange.request().body;
-  boost::system::error_code error;
-  boost::json::value value = body.empty() ? boost::json::object() : boost::json::parse(body, error);
-  if (error || !value.is_object()) return invalid("the body must be a JSON object");
-  for (const auto& field : value.get_object()) {
-    if (std::ranges::find(known, std::string_view(field.key())) == known.end())
-      return invalid("unknown field \"" + std::string(field.key()) + "\"");
-  }
-  return std::move(value.get_object());
-}
-
-Result<std::string> read_text_field(const boost::json::object& fields, std::string_view name) {
-  const boost::json::value* value = fields.if_contains(name);
-  if (value == nullptr) return std::string();
-  if (!value->is_string() || value->get_string().empty())
-    return invalid(std::string(name) + " must be a string that is not empty");
-  return std::string(value->get_string());
-}
-
 Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
-  for (const net::QueryParameter& parameter : exchange.request().query) {
-    if (parameter.name != "by" && parameter.name != "pretty")
-      return invalid("unknown parameter \"" + parameter.name + "\"; use the fields of the body");
-  }
+  DK_TRY(check_no_parameters(exchange));
   const auto fields = read_fields(exchange, {"id", "paused"});
   if (!fields) return fail(fields.error());
   auto id = read_text_field(*fields, "id");
   if (!id) return fail(id.error());
-  const boost::json::value* paused = fields->if_contains("paused");
-  if (paused != nullptr && !paused->is_bool()) return invalid("paused must be true or false");
-  return Coordinator::Confirmation{std::move(*id), paused != nullptr && paused->get_bool(),
+  DK_ASSIGN(const auto is_paused, read_bool_field(*fields, "paused"));
+  return Coordinator::Confirmation{std::move(*id), is_paused,
                                    state::caller_text(caller_of(exchange))};
 }
 

@@ -13,6 +13,7 @@ void add_cluster_version_route(Router& router, const Services& services);
 void add_peer_routes(Router& router, const Services& services);
 void add_health_routes(Router& router, const Services& services);
 void add_keyring_routes(Router& router, const Services& services);
+void add_region_routes(Router& router, const Services& services);
 void add_recovery_routes(Router& router, const Services& services);
 void add_online_recovery_routes(Router& router, const Services& services);
 
@@ -25,6 +26,7 @@ inline void add_cluster_routes(Router& router, const Services& services) {
   add_peer_routes(router, services);
   add_health_routes(router, services);
   add_keyring_routes(router, services);
+  add_region_routes(router, services);
   add_recovery_routes(router, services);
   add_online_recovery_routes(router, services);
 }

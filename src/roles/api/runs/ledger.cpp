@@ -22,6 +22,10 @@ using store::LedgerRow;
 constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
 constexpr Duration kLongestOutage = hours(24);
 
+bool is_uncertain(const LedgerEntry& entry) {
+  return !entry.is_backfill && !entry.has_run() && state::may_have_run(entry.row.reason());
+}
+
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
   if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
@@ -29,7 +33,8 @@ std::string_view outcome_name(const LedgerEntry& entry) {
     case LedgerRow::LAUNCHED: return "launched";
     case LedgerRow::LATE: return "late";
     case LedgerRow::SKIPPED: return "skipped";
-    case LedgerRow::MISSED: return "missed";
+    // Programs written for earlier releases expect "missed" with the reason "restored".
+    case LedgerRow::MISSED: return entry.row.reason() == LedgerRow::FAILOVER ? "unknown" : "missed";
     default: return "unknown";
   }
 }
@@ -58,9 +63,6 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
       return "it could not be launched in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";
     case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
-    case LedgerRow::RESTORED:
-      return "the cluster was restored or recovered with data from before that time (unless it had "
-             "already run before the restore or recovery)";
     default: return "of a reason that this version of dkron does not recognize";
   }
 }
@@ -79,6 +81,7 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
   model::append_json_member(out, "outcome", outcome_name(entry));
   model::append_json_member(out, "reason", state::reason_name(row.reason()));
+  if (is_uncertain(entry)) *out += ",\"may_have_run\":true";
   append_group(out, "group", row.group());
   append_group(out, "blocked_by", row.blocked_by());
   if (!row.blocked_by_job().empty())
@@ -167,6 +170,13 @@ std::string explain(const LedgerEntry& entry, Instant at, const store::Scheduler
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
+  if (is_uncertain(entry)) {
+    return std::string(row.reason() == LedgerRow::FAILOVER
+                           ? "It may have run in the lost region, before the standby took over."
+                           : "It may have run before the cluster was restored or recovered with "
+                             "data from before that time.") +
+           " It is not started again unless you backfill it or run the job.";
+  }
   if (row.reason() == LedgerRow::QUEUED) {
     return "It is waiting for " + name_blocker(row) + " to finish" +
            (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
@@ -177,8 +187,7 @@ std::string explain(const LedgerEntry& entry, Instant at, const store::Scheduler
 // The state does not know how long before a recovery its survivor had stopped receiving changes.
 std::string recovery_caveat(const LedgerEntry& entry, Instant at,
                             const store::Recoveries& recoveries) {
-  if (entry.is_pending || entry.row.outcome() != LedgerRow::MISSED ||
-      entry.row.reason() == LedgerRow::RESTORED)
+  if (entry.is_pending || entry.row.outcome() != LedgerRow::MISSED || is_uncertain(entry))
     return {};
   for (const store::Recovery& recovery : recoveries.list()) {
     const Instant recovered_at = model::get_time(recovery.at());
@@ -245,6 +254,7 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
+  if (entry && is_uncertain(*entry)) body += ",\"may_have_run\":true";
   model::append_json_member(&body, "text", *text);
   if (entry) {
     body += ",\"row\":";

@@ -8,6 +8,7 @@
 
 #include "core/scheduler/plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/changes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -90,7 +91,7 @@ class LedgerCorrector {
       for (auto run = begin; run != end; ++run) {
         entries.push_back(launched(*run));
         // The reason still shows that the run is known only from its node.
-        if (row.reason() == LedgerRow::RESTORED) entries.back().row.set_reason(row.reason());
+        if (state::may_have_run(row.reason())) entries.back().row.set_reason(row.reason());
       }
     }
     for (LedgerEntry& entry : entries) {

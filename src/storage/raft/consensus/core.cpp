@@ -58,6 +58,11 @@ void Core::promote(std::string node_name, Node::OnDone done) {
   changes_turn();
 }
 
+void Core::demote(const std::string& node_name, Node::OnDone done) {
+  changes_.demote(node_name, std::move(done));
+  changes_turn();
+}
+
 void Core::remove_server(std::uint64_t id, Node::OnDone done) {
   changes_.remove_server(id, std::move(done));
   changes_turn();

@@ -88,6 +88,7 @@ class Core {
 
   void add_server(std::string node_name, std::string address, Node::OnDone done);
   void promote(std::string node_name, Node::OnDone done);
+  void demote(const std::string& node_name, Node::OnDone done);
   void remove_server(std::uint64_t id, Node::OnDone done);
   void transfer_leadership(Successor successor, Node::OnDone done);
 

@@ -145,6 +145,11 @@ void CoreNode::promote(std::string node_name, OnDone done) {
         [name = std::move(node_name)](Core& core, OnDone d) { core.promote(name, std::move(d)); });
 }
 
+void CoreNode::demote(std::string node_name, OnDone done) {
+  order(std::move(done),
+        [name = std::move(node_name)](Core& core, OnDone d) { core.demote(name, std::move(d)); });
+}
+
 void CoreNode::remove_server(std::uint64_t id, OnDone done) {
   order(std::move(done), [id](Core& core, OnDone d) { core.remove_server(id, std::move(d)); });
 }

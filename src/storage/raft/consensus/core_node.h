@@ -26,6 +26,7 @@ class CoreNode : public Node {
   void settle_initial_voter(std::string node_name, OnDone done) override;
   void add_server(std::string node_name, std::string address, OnDone done) override;
   void promote(std::string node_name, OnDone done) override;
+  void demote(std::string node_name, OnDone done) override;
   void remove_server(std::uint64_t id, OnDone done) override;
   void transfer_leadership(Successor successor, OnDone done) override;
   void propose(std::vector<Command> commands, ProposeCallback callback, bool may_linger) override;

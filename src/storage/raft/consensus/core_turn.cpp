@@ -25,6 +25,17 @@ bool votes(const struct raft& raft) {
   return false;
 }
 
+// A non-voter starts no election, so libraft never forgets its leader.
+bool has_lost_contact(const struct raft& raft, const GroupChanges& contacts, Duration now) {
+  constexpr int kSilentTimeouts = 3;
+  const std::span servers(raft.configuration.servers, raft.configuration.n);
+  if (raft.state != RAFT_FOLLOWER || votes(raft) ||
+      std::ranges::count(servers, raft.id, &raft_server::id) == 0)
+    return false;
+  return now - contacts.heard_at(raft.follower_state.current_leader.id) >
+         milliseconds(raft.election_timeout) * kSilentTimeouts;
+}
+
 // libraft then refuses new entries, so the log does not show that nothing can be committed.
 bool followers_lack_space(const struct raft& raft) {
   unsigned voters = 0;
@@ -127,7 +138,9 @@ Status Core::read_status() const {
   now.last_snapshot_index = snapshots_.last_index();
   now.log_bytes = snapshots_.bytes_since_last();
   now.entries_in_flight = in_flight_.size();
-  now.leader_name = fatal_ ? "" : leader_name_of(raft);
+  now.leader_name = fatal_ || has_lost_contact(raft, changes_, options_.clock->steady())
+                        ? ""
+                        : leader_name_of(raft);
   now.has_leader = !now.leader_name.empty();
   now.configuration_index = raft.configuration_uncommitted_index != 0
                                 ? raft.configuration_uncommitted_index

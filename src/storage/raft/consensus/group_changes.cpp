@@ -114,6 +114,16 @@ void GroupChanges::promote(std::string node_name, Node::OnDone done) {
   promotions_.push_back(std::move(promotion));
 }
 
+void GroupChanges::demote(const std::string& node_name, Node::OnDone done) {
+  if (server_id(node_name) == raft_.id)
+    return answer(done, fail(ErrorCode::Conflict, "the leader cannot give up its own vote"));
+  auto change = std::make_unique<Change>();
+  change->kind = Kind::Demote;
+  change->id = server_id(node_name);
+  change->done = std::move(done);
+  push(std::move(change));
+}
+
 void GroupChanges::push(std::unique_ptr<Change> change) {
   if (!leads()) return answer(change->done, fail(not_leader()));
   if (queue_.size() >= Node::kWaitingChanges) {
@@ -306,7 +316,8 @@ void GroupChanges::step() {
   int status = 0;
   switch (change.kind) {
     case Kind::Add: status = step_add(); break;
-    case Kind::Promote: status = step_promote(); break;
+    case Kind::Promote: status = step_assign(RAFT_VOTER); break;
+    case Kind::Demote: status = step_assign(RAFT_STANDBY); break;
     case Kind::Remove: status = step_remove(); break;
     case Kind::Transfer: status = step_transfer(); break;
   }
@@ -343,8 +354,8 @@ int GroupChanges::step_add() {
   return status;
 }
 
-int GroupChanges::step_promote() {
-  const int status = assign(RAFT_VOTER);
+int GroupChanges::step_assign(int role) {
+  const int status = assign(role);
   current_->is_waiting = status == 0;
   return status;
 }

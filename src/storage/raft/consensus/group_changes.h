@@ -42,6 +42,7 @@ class GroupChanges {
 
   void add_server(std::string node_name, std::string address, Node::OnDone done);
   void promote(std::string node_name, Node::OnDone done);
+  void demote(const std::string& node_name, Node::OnDone done);
   void remove_server(std::uint64_t id, Node::OnDone done);
   void transfer_leadership(Successor successor, Node::OnDone done);
 
@@ -64,7 +65,7 @@ class GroupChanges {
   Duration heard_at(std::uint64_t id) const;
 
  private:
-  enum class Kind { Add, Promote, Remove, Transfer };
+  enum class Kind { Add, Promote, Demote, Remove, Transfer };
   struct Change;
   struct Promotion;
   struct Barrier;
@@ -81,7 +82,7 @@ class GroupChanges {
   void advance();
   void step();  // Takes current_ as far as it goes at once.
   int step_add();
-  int step_promote();
+  int step_assign(int role);
   int assign(int role);
   int step_remove();
   int step_transfer();

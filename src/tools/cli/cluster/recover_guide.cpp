@@ -109,7 +109,7 @@ Result<int> guide_recovery(const Flags& flags) {
                                           ". To recover running servers, use --api-addr"});
   recover::ApplyOptions options;
   options.by = recover::operator_name();
-  options.is_paused = config::read_bool(flags.get("paused", recover_options()));
+  options.is_paused = paused_flag(flags);
   const std::string file = (data / kPlanFile).string();
   std::error_code ignored;
   const recover::DataDirectories directories{
@@ -124,7 +124,10 @@ Result<int> guide_recovery(const Flags& flags) {
              (plan->others.empty() ? "." : ". Copy it to each of the other survivors."));
   if (plan->chosen.node != own->node_name) {
     print_line("Apply it first on " + plan->chosen.node + ", the server that the plan chose:\n  " +
-               "dkron recover apply --plan FILE" + (options.is_paused ? " --paused" : ""));
+               "dkron recover apply --plan FILE" +
+               (!options.is_paused   ? ""
+                : *options.is_paused ? " --paused"
+                                     : " --paused=false"));
     return 0;
   }
   return carry_out(*plan, data, options);

@@ -41,6 +41,11 @@ Result<json::object> request_plan(const ApiClient& client) {
   return std::move(plan->get_object());
 }
 
+bool is_takeover(const json::object& plan) {
+  const json::value* outlook = plan.if_contains("outlook");
+  return outlook != nullptr && outlook->is_object() && outlook->get_object().contains("takeover");
+}
+
 Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused) {
   const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
   const auto accepted =
@@ -57,8 +62,11 @@ Result<int> apply_online(const ApiClient& client, const json::object& plan, bool
   print_line("Recovered the cluster from " + chosen + ". The leader is " + *leader + ".");
   if (is_paused) print_line("The scheduler is paused. Start it with `dkron scheduler resume`.");
   print_line(
-      "Each survivor keeps its previous data in recovery.backup-<time>/ in its data directory.\n"
-      "Next, replace the lost servers with ones that have empty data directories.");
+      "Each survivor keeps its previous data in recovery.backup-<time>/ in its data directory.");
+  print_line(is_takeover(plan)
+                 ? "When the lost region returns, it is fenced. `dkron recover rejoin` makes it "
+                   "the standby."
+                 : "Next, replace the lost servers with ones that have empty data directories.");
   return 0;
 }
 
@@ -104,8 +112,8 @@ Result<int> recover_online(const Flags& flags) {
   }
   const ApiClient client = servers.pinned_to(servers.base_url());
   print_line(text_of(*plan, "text"));
-  const bool is_paused = config::read_bool(flags.get("paused", kOnlineOptions));
-  if (is_paused)
+  const bool is_paused = paused_flag(flags).value_or(is_takeover(*plan));
+  if (is_paused && !is_takeover(*plan))
     print_line("With --paused, none of these runs starts until you resume the scheduler.");
   if (config::read_bool(flags.get("dry-run", kOnlineOptions))) {
     print_line("\nThis was a dry run. Nothing was changed.");

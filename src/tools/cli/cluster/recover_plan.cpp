@@ -99,7 +99,7 @@ Result<int> apply_recovery(const Flags& flags) {
   options.by = recover::operator_name();
   options.address = flags.get("address", kApplyOptions);
   options.is_trial = config::read_bool(flags.get("dry-run", kApplyOptions));
-  options.is_paused = config::read_bool(flags.get("paused", kApplyOptions));
+  options.is_paused = paused_flag(flags);
   const auto directory = data_directory(flags);
   if (!directory) return fail(directory.error());
   const Path& data = *directory;

@@ -179,6 +179,8 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
            count_text(applied.jobs, "job") + ", " +
            count_text(applied.open_runs, "unfinished run") + " and all entries up to index " +
            std::to_string(applied.state->kept_index) + ".\n";
+    if (applied.state->is_paused)
+      text += "The scheduler is paused until `dkron scheduler resume`.\n";
   } else {
     text = is_trial ? "This server would be reset.\n" : "This server was reset.\n";
     text += "After a reset, it resyncs from " + plan.chosen.node + " when it starts.\n";

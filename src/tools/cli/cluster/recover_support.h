@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,7 +19,13 @@ inline constexpr Option kDataDir{
     "Data directory of the server.\n"
     "Defaults to the data-dir setting in the environment or the configuration file."};
 inline constexpr Option kRecoverPaused{
-    "paused", Type::Bool, "", "Start with the scheduler paused, until `dkron scheduler resume`"};
+    "paused", Type::Bool, "",
+    "Start with the scheduler paused, until `dkron scheduler resume`.\n"
+    "This is the default when a standby region takes over."};
+
+inline std::optional<bool> paused_flag(const Flags& flags) {
+  return flags.has("paused") ? std::optional(flags.is_on("paused")) : std::nullopt;
+}
 
 // From --data-dir, else as `dkron agent` with the same --config would have it.
 Result<Path> data_directory(const Flags& flags);

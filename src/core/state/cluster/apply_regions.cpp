@@ -1,0 +1,70 @@
+// Which region is active: the leader's updates, planned switches and takeovers.
+#include "core/state/cluster/regions.h"
+#include "core/state/cluster/rules.h"
+#include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::state {
+namespace {
+
+void activate_region(const std::string& name, store::Regions* regions) {
+  auto& former = *regions->mutable_former();
+  if (!regions->active().empty()) regions->add_former(regions->active());
+  former.erase(std::remove(former.begin(), former.end(), name), former.end());
+  if (former.size() > kRegionsLimit) former.DeleteSubrange(0, 1);
+  regions->set_active(name);
+  regions->clear_unfinished_switch();
+}
+
+void put_regions(Txn& txn, const store::Regions& regions) {
+  txn.put(store::keys::kRegions, regions);
+  txn.publish(RegionsChanged{regions});
+}
+
+}  // namespace
+
+Result<Outcome> apply_update_regions(Txn& txn, const store::UpdateRegionsCommand& command) {
+  DK_ASSIGN(auto regions, read_regions(txn.batch()));
+  *regions.mutable_servers() = command.servers();
+  *regions.mutable_updated_at() = command.now();
+  const std::string& own = command.leader_region();
+  if (!regions.has_unfinished_switch()) {
+    if (!has_servers_in(regions, regions.active())) activate_region(own, &regions);
+  } else if (!has_servers_in(regions, regions.unfinished_switch().to())) {
+    regions.mutable_unfinished_switch()->set_to(own);
+  } else if (command.completes_switch() && regions.unfinished_switch().to() == own) {
+    activate_region(own, &regions);
+  }
+  put_regions(txn, regions);
+  return Outcome{};
+}
+
+Result<void> prepare_switch_region(const PrepareContext& context, store::Regions::Switch* command) {
+  model::set_time(command->mutable_since(), context.now);
+  command->set_by(context.by);
+  return {};
+}
+
+Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& command) {
+  DK_ASSIGN(auto regions, read_regions(txn.batch()));
+  const bool is_switching = regions.has_unfinished_switch();
+  if (command.to() == (is_switching ? regions.unfinished_switch().to() : regions.active()))
+    return Outcome{};
+  if (!has_servers_in(regions, command.to()))
+    return refuse(ErrorCode::NotFound, "region " + go::quote(command.to()) + " has no servers");
+  if (is_switching && command.to() != regions.active())
+    return refuse(ErrorCode::Conflict, "another switch is unfinished");
+  *regions.mutable_unfinished_switch() = command;
+  put_regions(txn, regions);
+  return Outcome{};
+}
+
+Result<void> take_over_if_standby(Txn& txn, const store::Recovery& recovery) {
+  DK_ASSIGN(auto regions, read_regions(txn.batch()));
+  if (!is_standby(regions, recovery.node())) return {};
+  activate_region(listed_server(regions, recovery.node()).region(), &regions);
+  put_regions(txn, regions);
+  return record_takeover(txn, recovery.at());
+}
+
+}  // namespace dkron::state
