@@ -10,11 +10,12 @@ if(DKRON_SANITIZE)
   set(seeds 15)  # Each takes several times as long there.
 endif()
 add_test(NAME sim.leader COMMAND dkron_sim --seeds=${seeds} --minutes=10)
+add_test(NAME sim.regions COMMAND dkron_sim --regions --seeds=10 --minutes=5)
 add_test(NAME sim.determinism COMMAND dkron_sim --seeds=4 --twice)
 add_test(NAME sim.replication COMMAND dkron_sim --replication --seeds=${seeds})
 add_test(NAME sim.bootstrap COMMAND dkron_sim --bootstrap --seeds=${seeds}0)
 add_test(NAME sim.fencing COMMAND dkron_sim --fencing --seeds=${seeds})
 add_test(NAME sim.recovery COMMAND dkron_sim --recovery --seeds=${seeds})
-set_tests_properties(sim.bootstrap sim.fencing sim.leader sim.determinism sim.replication sim.recovery
+set_tests_properties(sim.bootstrap sim.fencing sim.leader sim.determinism sim.replication sim.recovery sim.regions
   PROPERTIES TIMEOUT 1800 LABELS "sim;batch" COST 100)
 add_dependencies(dkron_unit_tests dkron_sim)

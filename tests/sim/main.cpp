@@ -8,6 +8,7 @@
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
 //   --recovery    simulate recoveries under load instead (recovery/simulation.h)
+//   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --all         run every simulation with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
@@ -41,6 +42,7 @@ struct Wish {
   bool bootstrap = false;
   bool fencing = false;
   bool recovery = false;
+  bool regions = false;
   bool all = false;
   bool twice = false;
   bool raft = false;
@@ -70,6 +72,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->fencing = true;
     } else if (std::strcmp(argv[i], "--recovery") == 0) {
       wish->recovery = true;
+    } else if (std::strcmp(argv[i], "--regions") == 0) {
+      wish->regions = true;
     } else if (std::strcmp(argv[i], "--all") == 0) {
       wish->all = true;
     } else if (std::strcmp(argv[i], "--twice") == 0) {
@@ -80,11 +84,10 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--seed", &wish->seed) &&
                !read_number(argv[i], "--seconds", &wish->seconds) &&
                !read_number(argv[i], "--minutes", &wish->minutes)) {
-      std::fprintf(
-          stderr,
-          "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-          "[--replication] [--bootstrap] [--fencing] [--recovery] [--all] "
-          "[--job=NAME] [--raft] [--verbose]\n");
+      std::fprintf(stderr,
+                   "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
+                   "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--all] "
+                   "[--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -96,8 +99,8 @@ std::uint64_t any_seed() {
   return 1 + system_random().below(1'000'000'000);
 }
 
-Summary simulate(std::uint64_t seed, const Wish& wish) {
-  Simulation simulation(seed, minutes(static_cast<std::int64_t>(wish.minutes)));
+Summary simulate(std::uint64_t seed, const Wish& wish, bool has_standby) {
+  Simulation simulation(seed, minutes(static_cast<std::int64_t>(wish.minutes)), has_standby);
   simulation.trace(wish.job, wish.raft);
   return simulation.run();
 }
@@ -120,20 +123,25 @@ void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
   if (wish.twice && scenario(seed) != story) fail_simulation("the same seed tells another history");
 }
 
+void run_cluster(std::uint64_t seed, const Wish& wish, bool has_standby, Summary* total) {
+  announce(seed, "--minutes=" + std::to_string(wish.minutes) + (has_standby ? " --regions" : ""));
+  const Summary s = simulate(seed, wish, has_standby);
+  std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
+              describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
+  if (wish.twice && simulate(seed, wish, has_standby).fingerprint != s.fingerprint) {
+    fail_simulation("the same seed tells another history");
+  }
+  *total += s;
+}
+
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.replication || wish.all) run_scenario(seed, wish, "--replication", simulate_replication);
   if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (!runs_default(wish)) return;
-  announce(seed, "--minutes=" + std::to_string(wish.minutes));
-  const Summary s = simulate(seed, wish);
-  std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
-              describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
-  if (wish.twice && simulate(seed, wish).fingerprint != s.fingerprint) {
-    fail_simulation("the same seed tells another history");
-  }
-  *total += s;
+  if (!wish.regions || wish.all) run_cluster(seed, wish, false, total);
+  if (wish.regions || wish.all) run_cluster(seed, wish, true, total);
 }
 
 int run_all(const Wish& wish) {

@@ -25,7 +25,11 @@ void Simulation::change_group(SimServer& leader, Seat& seat) {
   if (seat.ordered_by == leader.life()) return;  // It is not done yet.
   const raft::Status status = leader.raft().status();
   const raft::Server* place = find_place(status, seat.name);
-  const bool is_right = seat.is_wanted ? place != nullptr && place->is_voter : place == nullptr;
+  // As in GroupKeeper, a server of another region waits until RegionKeeper has listed it.
+  const bool is_standby = state::is_standby(leader.regions(), seat.name);
+  if (leader.peers().is_standby(seat.name) && !is_standby) return;
+  const bool is_right =
+      seat.is_wanted ? place != nullptr && (place->is_voter || is_standby) : place == nullptr;
   if (is_right) return;
   seat.ordered_by = leader.life();
   const auto done = [this, &seat, life = leader.life()](const Result<void>& result) {
@@ -47,7 +51,7 @@ bool Simulation::is_group_complete() const {
   const raft::Status status = leader->raft().status();
   return std::all_of(seats_.begin(), seats_.end(), [&](const auto& seat) {
     const raft::Server* place = find_place(status, seat->name);
-    return place != nullptr && place->is_voter;
+    return place != nullptr && place->is_voter != state::is_standby(leader->regions(), seat->name);
   });
 }
 

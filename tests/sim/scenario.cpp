@@ -3,8 +3,20 @@
 #include "core/runner/admission.h"
 
 namespace dkron::sim {
+namespace {
 
-Scenario draw_scenario(Random& random) {
+void add_standby_region(Random& random, Scenario* s) {
+  s->sites = {{}, s->servers, s->nodes};
+  s->servers += random.below(2) == 0 ? 3 : 1 + random.below(2);
+  s->nodes += 1 + random.below(2);
+  for (std::size_t i = 1; i <= s->servers; ++i)
+    s->sites.servers.push_back("server" + std::to_string(i));
+  s->starts_at_version_1 = false;
+}
+
+}  // namespace
+
+Scenario draw_scenario(Random& random, bool has_standby) {
   const auto maybe = [&random] { return random.below(2) == 0; };
   const std::size_t sizes[] = {1, 3, 3, 3, 3, 3, 5, 5};
   Scenario s;
@@ -36,6 +48,7 @@ Scenario draw_scenario(Random& random) {
   s.restores = maybe();
   s.absent_nodes = maybe();
   s.starts_at_version_1 = random.below(6) == 0;
+  if (has_standby) add_standby_region(random, &s);
   return s;
 }
 

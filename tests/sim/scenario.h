@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "lib/base/random.h"
+#include "sites.h"
 
 namespace dkron::sim {
 
@@ -36,11 +37,14 @@ struct Scenario {
   bool restores = false;
   bool absent_nodes = false;
   bool starts_at_version_1 = false;
+  Sites sites;
 
   // Two may take themselves for the leader.
-  bool has_elections() const { return crashes || transfers || partitions || stalls; }
+  bool has_elections() const {
+    return crashes || transfers || partitions || stalls || sites.has_standby();
+  }
 };
 
-Scenario draw_scenario(Random& random);
+Scenario draw_scenario(Random& random, bool has_standby);
 
 }  // namespace dkron::sim

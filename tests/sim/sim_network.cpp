@@ -20,6 +20,7 @@ void SimNetwork::send(const std::string& from, const std::string& to,
 
 void SimNetwork::deliver_later(const Link& link, const std::shared_ptr<const Message>& message) {
   Duration at = time_.now() + any_duration(random_, microseconds(50), weather_.delay);
+  if (distance) at += distance(link.first, link.second);
   if (weather_.keeps_order) at = std::max(at, newest_[link]);
   newest_[link] = at;
   time_.after(at - time_.now(), [this, link, message] {

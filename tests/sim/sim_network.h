@@ -51,6 +51,8 @@ class SimNetwork {
 
   // If set, a message is dropped unless this holds when it is sent and when it arrives.
   std::function<bool(const std::string& from, const std::string& to)> admits;
+  // If set, it is added to the delay of the weather.
+  std::function<Duration(const std::string& from, const std::string& to)> distance;
 
   void attach(const std::string& name, Receiver* receiver) { receivers_[name] = receiver; }
   void detach(const std::string& name) { receivers_.erase(name); }

@@ -6,16 +6,34 @@ namespace dkron::sim {
 
 SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
                    SimRunClient::Surroundings world, std::size_t spare,
-                   std::function<void(const state::AttemptOpened&)> on_dispatch)
+                   std::function<void(const state::AttemptOpened&)> on_dispatch, Sites sites)
     : loop_(loop),
       faults_(faults),
       world_(std::move(world)),
       spare_(spare),
       on_dispatch_(std::move(on_dispatch)),
-      peers_(clock, "global"),
+      sites_(std::move(sites)),
+      peers_(clock, sites_.region_of(world_.server)),
       client_(world_, [this](const std::string& node, const RunKey& key) {
         under_way_.erase({node, key});
-      }) {}
+      }) {
+  for (const std::string& server : sites_.servers) add_server(server);
+}
+
+// It always seems alive, and gets no runs because it has no address.
+void SimNodes::add_server(const std::string& name) {
+  gossip::Member member;
+  member.name = name;
+  member.status = gossip::MemberStatus::Alive;
+  member.meta = gossip::encode_tags(
+      {{"role", "dkron"},
+       {"server", "true"},
+       {"region", sites_.region_of(name)},
+       {std::string(cluster::kPassiveTag), "1"},
+       {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
+       {std::string(cluster::kLedgerTag), "1"}});
+  peers_.apply(member);
+}
 
 std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
   // The leader owns its Nodes, and this object must exist before the leader does.
@@ -28,7 +46,7 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
     }
     bool is_alive(const std::string& node) const override { return nodes_.is_alive(node); }
     bool is_drained(const std::string& node) const override {
-      return nodes_.peers().is_drained(node);
+      return nodes_.peers().is_drained(node) || nodes_.peers().is_standby(node);
     }
     bool matches_drained_node(const model::Job& job) const override {
       return nodes_.peers().matches_drained_node(job.tags);
@@ -69,10 +87,10 @@ void SimNodes::believe(const std::string& node, bool alive) {
   member.status = alive ? gossip::MemberStatus::Alive : gossip::MemberStatus::Failed;
   member.meta = gossip::encode_tags(
       {{"role", "dkron"},
-       {"region", "global"},
+       {"region", sites_.region_of(node)},
        {"rpc_addr", node},
        {"pool", "main"},
-       {"host", node},
+       {"host", sites_.host_tag(node)},
        {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
        {std::string(cluster::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);

@@ -17,6 +17,7 @@
 #include "core/runner/services.h"
 #include "roles/leader/remote_runs.h"
 #include "sim_run_client.h"
+#include "sites.h"
 
 namespace dkron::sim {
 
@@ -28,7 +29,7 @@ class SimNodes {
   // `spare`: how many runs may wait before the launcher holds instants back.
   SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
            SimRunClient::Surroundings world, std::size_t spare,
-           std::function<void(const state::AttemptOpened&)> on_dispatch);
+           std::function<void(const state::AttemptOpened&)> on_dispatch, Sites sites = {});
 
   const cluster::PeerTable& peers() const { return peers_; }
   rpc::RunClient& client() { return client_; }
@@ -36,6 +37,7 @@ class SimNodes {
   std::unique_ptr<runner::Nodes> attach(leader::RemoteRuns& remote);
 
   void on_change(const state::DrainChanged& change);
+  void on_change(const state::RegionsChanged& change) { peers_.set_regions(change.regions); }
 
   std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags);
   std::uint64_t journal_of(const std::string& node) const;
@@ -52,6 +54,7 @@ class SimNodes {
   void stop();  // Leadership is over.
 
  private:
+  void add_server(const std::string& name);
   void watch(const std::string& node);
   void believe(const std::string& node, bool alive);
 
@@ -60,6 +63,7 @@ class SimNodes {
   const SimRunClient::Surroundings world_;
   const std::size_t spare_;
   const std::function<void(const state::AttemptOpened&)> on_dispatch_;
+  const Sites sites_;
   cluster::PeerTable peers_;
   SimRunClient client_;
   leader::RemoteRuns* remote_ = nullptr;

@@ -26,8 +26,9 @@ SimServer::SimServer(Environment environment)
     : env_(std::move(environment)), loop_(env_.time), workers_(loop_, env_.random, env_.faults) {
   const SimRunClient::Surroundings world{env_.time,  env_.random, env_.network,
                                          env_.fleet, env_.name,   loop_.poster()};
-  nodes_ = std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare,
-                                      std::bind_front(&Witness::on_dispatch, &env_.witness));
+  nodes_ =
+      std::make_unique<SimNodes>(loop_, env_.clock, env_.faults, world, env_.spare,
+                                 std::bind_front(&Witness::on_dispatch, &env_.witness), env_.sites);
   auto machine = state::Machine::open(*store_, [this](state::Changes changes, std::uint64_t) {
     loop_.post([this, changes = std::make_shared<state::Changes>(std::move(changes))] {
       on_changes(*changes);
@@ -49,7 +50,21 @@ SimServer::SimServer(Environment environment)
     raft_->propose(
         {state::make_command(state::Kind::SetClusterVersion, command)}, [](const auto&) {}, false);
   }});
+  if (env_.sites.has_standby()) add_region_keeper();
   loop_.post([this] { leader_->on_raft_change(); });
+}
+
+void SimServer::add_region_keeper() {
+  hand_over_ = std::make_unique<cluster::HandOver>(cluster::HandOver::Services{
+      loop_, env_.clock, peers(), [this] { return leader_->launcher().next_due(); },
+      std::bind_front(&raft::Node::transfer_leadership, raft_.get())});
+  region_keeper_ = std::make_unique<cluster::RegionKeeper>(cluster::RegionKeeper::Services{
+      loop_, env_.clock, *raft_, peers(), [this] { return machine_->cluster_version(); },
+      [this](raft::Command command, raft::ProposeCallback done) {
+        leader_->runner_services().propose({std::move(command)}, std::move(done), false);
+      },
+      [this](const auto& done) { hand_over_->start("", done); }});
+  leader_->add_duty(leader::Duty::of(*region_keeper_));
 }
 
 SimServer::~SimServer() {
@@ -97,6 +112,7 @@ void SimServer::stall(bool main, bool raft, Duration pause) {
 
 void SimServer::load_index() {
   nodes_->on_change(state::DrainChanged{must(state::read_drained_nodes(store_->reader()))});
+  nodes_->on_change(state::RegionsChanged{must(state::read_regions(store_->reader()))});
   if (auto loaded = state::load_index(store_->reader(), &index_); !loaded) {
     fail_simulation("the index cannot be loaded: " + loaded.error().message);
   }

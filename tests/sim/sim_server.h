@@ -9,6 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "coordination/cluster/hand_over.h"
+#include "coordination/cluster/regions/region_keeper.h"
 #include "roles/leader/leader.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
@@ -38,6 +40,7 @@ class SimServer final : public Headquarters {
     std::uint64_t trailing_entries = 0;
     std::function<SimRaft*(const std::string& name)> find_peer;
     bool may_keep_version = false;
+    Sites sites{};
   };
   explicit SimServer(Environment environment);
   ~SimServer() override;
@@ -53,6 +56,8 @@ class SimServer final : public Headquarters {
   // The process gets no time (a stopped or swapped-out one), or only one of its threads does.
   void stall(bool main, bool raft, Duration pause);
   const state::JobIndex& index() const { return index_; }
+  const cluster::PeerTable& peers() const { return nodes_->peers(); }
+  const store::Regions& regions() const { return peers().regions(); }
   const runner::Launcher& launcher() const { return leader_->launcher(); }
 
   const std::string& name() const override { return env_.name; }
@@ -66,6 +71,7 @@ class SimServer final : public Headquarters {
   leader::Leader::Services leader_services();
   void on_changes(const state::Changes& changes);
   void load_index();
+  void add_region_keeper();
 
   Environment env_;
   std::unique_ptr<store::Store> store_ = open_store(env_.store);
@@ -81,6 +87,8 @@ class SimServer final : public Headquarters {
   std::unique_ptr<WatchedMachine> watched_;
   std::unique_ptr<SimRaft> raft_;
   std::unique_ptr<leader::Leader> leader_;
+  std::unique_ptr<cluster::HandOver> hand_over_;
+  std::unique_ptr<cluster::RegionKeeper> region_keeper_;
 };
 
 }  // namespace dkron::sim

@@ -6,12 +6,12 @@
 
 namespace dkron::sim {
 
-Simulation::Simulation(std::uint64_t seed, Duration troubled)
+Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
     : random_(seed),
       troubled_(troubled),
-      scenario_(draw_scenario(random_)),
+      scenario_(draw_scenario(random_, has_standby)),
       network_(time_, random_),
-      witness_(time_),
+      witness_(time_, scenario_.sites),
       node_clock_(time_),
       // A former leader's launches may come on top of a new one's.
       fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
@@ -22,6 +22,11 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled)
              SimServer* leader = find_office();
              return leader != nullptr ? &leader->control() : nullptr;
            }}) {
+  if (has_standby) {
+    network_.distance = [&sites = scenario_.sites](const auto& from, const auto& to) {
+      return milliseconds(sites.region_of(from) == sites.region_of(to) ? 0 : 40);
+    };
+  }
   fleet_.is_backfill = [this](std::int64_t group) {
     return witness_.promises().is_backfill(group);
   };
@@ -67,7 +72,8 @@ void Simulation::start_server(Seat& seat) {
                                        SimServer* server = find_server(name);
                                        return server != nullptr ? &server->raft() : nullptr;
                                      },
-                                     scenario_.starts_at_version_1};
+                                     scenario_.starts_at_version_1,
+                                     scenario_.sites};
   seat.server = std::make_unique<SimServer>(std::move(environment));
 }
 
@@ -153,6 +159,7 @@ Summary Simulation::run() {
   be_client();
   administer();
   make_trouble();
+  if (scenario_.sites.has_standby()) keep_switching();
   time_.run_until(troubled_);
   end_troubles();
   for (int i = 0; i < 6; ++i) {
@@ -161,12 +168,14 @@ Summary Simulation::run() {
   }
   SimServer* office = find_office();
   if (office == nullptr) fail_simulation("nobody leads although all is well");
+  if (office->regions().has_unfinished_switch()) fail_simulation("a switch never finishes");
   if (!is_group_complete()) fail_simulation("the group does not become whole");
   witness_.check_nothing_overdue(office->clock().wall(), seconds(5));
   witness_.promises().check_deadlines(office->clock().wall());
   disable_jobs();
   wait_for_backfills();
   time_.run_until(time_.now() + minutes(4));
+  if (scenario_.sites.has_standby()) wait_for_heartbeat();
   check_end();
   summarise();
   return summary_;
@@ -185,6 +194,7 @@ void Simulation::summarise() {
   summary_.backfill_runs = witness_.promises().backfill_runs();
   summary_.restores = witness_.promises().restores();
   summary_.runs = fleet_.started();
+  summary_.switches = witness_.switches();
   summary_.moves = witness_.moves();
   summary_.lost = fleet_.lost();
   summary_.agent_crashes = fleet_.crashes();

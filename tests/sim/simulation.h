@@ -20,7 +20,7 @@ namespace dkron::sim {
 
 class Simulation {
  public:
-  Simulation(std::uint64_t seed, Duration troubled);
+  Simulation(std::uint64_t seed, Duration troubled, bool has_standby);
   ~Simulation();
   void trace(std::string job, bool raft) {
     witness_.trace(std::move(job));
@@ -60,6 +60,12 @@ class Simulation {
   void keep_group();
   void change_group(SimServer& leader, Seat& seat);
   bool is_group_complete() const;
+
+  // switches.cpp
+  void keep_switching();
+  void switch_region();
+  void cut_sites();
+  void wait_for_heartbeat();
 
   // troubles.cpp
   void make_trouble();

@@ -25,6 +25,7 @@ Summary& Summary::operator+=(const Summary& o) {
   partitions += o.partitions;
   installed_snapshots += o.installed_snapshots;
   group_changes += o.group_changes;
+  switches += o.switches;
   clock_steps += o.clock_steps;
   return *this;
 }
@@ -53,6 +54,7 @@ std::string describe(const Summary& s) {
   add(s.partitions, "partitions");
   add(s.installed_snapshots, "snapshots installed");
   add(s.group_changes, "changes of the group");
+  add(s.switches, "region switches");
   add(s.clock_steps, "clock steps");
   return text;
 }

@@ -29,6 +29,7 @@ struct Summary {
   std::uint64_t partitions = 0;
   std::uint64_t installed_snapshots = 0;
   std::uint64_t group_changes = 0;
+  std::uint64_t switches = 0;
   std::uint64_t clock_steps = 0;
   std::uint64_t fingerprint = 0;  // Of one history.
 

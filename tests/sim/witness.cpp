@@ -53,7 +53,7 @@ std::set<std::string> open_nodes(const store::OpenGroup& run) {
 
 }  // namespace
 
-Witness::Witness(const SimTime& time) : time_(time) {
+Witness::Witness(const SimTime& time, Sites sites) : time_(time), sites_(std::move(sites)) {
   machine_ = must(state::Machine::open(
       *state_, [this](state::Changes changes, std::uint64_t) { changes_ = std::move(changes); }));
 }
@@ -75,6 +75,7 @@ void Witness::read_entry(const Entry& entry) {
   promises_.check_entry(entry, changes_);
   std::set<std::uint64_t> touched;
   for (const state::Change& change : changes_) {
+    check_region(change);
     if (const auto* opened = std::get_if<state::AttemptOpened>(&change)) {
       if (groups_.insert(opened->group).second) admitted_[opened->job->uid] = opened->group;
       opened_.emplace(opened->job->uid, opened->group, opened->node, opened->attempt,

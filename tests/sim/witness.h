@@ -27,6 +27,7 @@
 #include "promises.h"
 #include "sim_disk.h"
 #include "sim_store.h"
+#include "sites.h"
 #include "storage/store/memory_store.h"
 #include "store.pb.h"
 
@@ -34,7 +35,7 @@ namespace dkron::sim {
 
 class Witness {
  public:
-  explicit Witness(const SimTime& time);
+  explicit Witness(const SimTime& time, Sites sites = {});
 
   // Prints what happens to the job of that name.
   void trace(std::string job) { traced_ = std::move(job); }
@@ -83,6 +84,7 @@ class Witness {
   std::uint64_t launches() const { return launches_; }
   std::uint64_t skips() const { return skips_; }
   std::uint64_t misses() const { return misses_; }
+  std::uint64_t switches() const { return switches_; }
   std::uint64_t moves() const { return moves_; }
   std::uint64_t refusals() const { return refusals_; }
 
@@ -137,6 +139,7 @@ class Witness {
   static bool keeps_its_times(const Watched& before, const model::Job& job, Instant now);
   void check_first(const Watched& before, const model::Job& job, Instant now, Instant next) const;
   void check_edit_lost_nothing(const Watched& before, Instant now);
+  void check_region(const state::Change& change);
   void check_open_runs(std::uint64_t uid) const;
   void check_alone(std::uint64_t uid, std::int64_t group) const;
   void check_counters(std::uint64_t uid) const;
@@ -144,6 +147,8 @@ class Witness {
   std::string say(const Watched& watched) const;
 
   const SimTime& time_;
+  const Sites sites_;
+  store::Regions regions_;
   std::deque<Entry> entries_;
   std::unordered_set<std::uint64_t> committed_;    // Checksums of commands.
   std::map<std::uint64_t, std::uint64_t> states_;  // Checksums of rows, by index.
@@ -168,6 +173,7 @@ class Witness {
   std::uint64_t launches_ = 0;
   std::uint64_t skips_ = 0;
   std::uint64_t misses_ = 0;
+  std::uint64_t switches_ = 0;
   std::uint64_t moves_ = 0;
   std::uint64_t refusals_ = 0;
 };

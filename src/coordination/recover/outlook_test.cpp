@@ -4,6 +4,7 @@
 
 #include "coordination/recover/json_members.h"
 #include "core/state/test_support.h"
+#include "domain/model/rows.h"
 
 namespace dkron::recover {
 namespace {
@@ -53,6 +54,30 @@ TEST_F(OutlookTest, frequent_jobs_leave_time_to_read_the_plan) {
   add("all", "@every 1s", store::MissedRuns::ALL);
   add("skip", "@every 10s", store::MissedRuns::SKIP);
   EXPECT_EQ(valid_until(outlook_at(second(100)), second(100)), second(100) + kLongestValidity);
+}
+
+TEST_F(OutlookTest, a_takeover_lists_what_may_have_run_and_launches_none_of_it) {
+  add("due", "@every 10s", store::MissedRuns::ALL);
+  add("busy", "@hourly", store::MissedRuns::ALL);
+  bench_.launch("busy", 0);
+  store::UpdateRegionsCommand heartbeat;
+  heartbeat.set_leader_region("east");
+  model::set_time(heartbeat.mutable_now(), second(-1));
+  store::Regions::Server& standby = *heartbeat.add_servers();
+  standby.set_name("w1");
+  standby.set_region("west");
+  bench_.apply(state::Kind::UpdateRegions, heartbeat);
+
+  Outlook outlook = outlook_at(second(25));
+  ASSERT_TRUE(read_takeover(bench_.store.reader(), "e1", &outlook));
+  EXPECT_FALSE(outlook.takeover);
+  ASSERT_TRUE(read_takeover(bench_.store.reader(), "w1", &outlook));
+  outlook = parse_outlook(to_value(outlook)).value();
+  const Outlook::Takeover takeover = outlook.takeover.value_or(Outlook::Takeover());
+  EXPECT_EQ(takeover.synced_at, second(-1));
+  EXPECT_THAT(takeover.running, testing::ElementsAre("busy"));
+  for (const runner::DueJob& job : outlook.due_jobs) EXPECT_EQ(job.runs, 0U);
+  EXPECT_THAT(describe(outlook, {}, second(25)), testing::HasSubstr("due: due 3 times since"));
 }
 
 TEST_F(OutlookTest, lists_child_runs_queued_runs_and_retries) {

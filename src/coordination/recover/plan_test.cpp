@@ -52,6 +52,17 @@ std::vector<std::uint64_t> indexes(const std::vector<ToldEntry>& entries) {
   return indexes;
 }
 
+TEST(Plan, chooses_a_standby_only_if_it_has_more_than_the_active_region) {
+  for (const std::uint64_t last : {100U, 101U}) {
+    std::vector reports{report("a", {{1, last}}, 98), report("b", {{1, 100}}, 98)};
+    reports[0].outlook.takeover = Outlook::Takeover{"east", "west", kNow};
+    for (Inspection& found : reports) found.configuration[0].is_voter = false;
+    const auto plan = make_plan(reports, {}, kNow);
+    ASSERT_TRUE(plan) << plan.error().message;
+    EXPECT_EQ(plan->chosen.node, last == 100 ? "b" : "a");
+  }
+}
+
 TEST(Plan, refuses_while_a_majority_is_left) {
   const auto plan = make_plan({report("a", {{1, 100}}, 98), report("b", {{1, 100}}, 98)}, {}, kNow);
   ASSERT_FALSE(plan);

@@ -116,6 +116,13 @@ class Lag(LoadTest):
         for name, values in (("reported", reported), ("observed", observed)):
             print(f"{name} lag: median {percentile(values, 50):.2f} s, maximum {max(values):.2f} s (target: 1 s)")
 
+        began = time.time()
+        leader = sites.switch_to("west")
+        end = time.time()
+        wait_until(end + 3)
+        print(f"a switch under this load settled in {end - began:.1f} s, "
+              f"with runs at most {max(self.start_lags(leader, began, end + 1)):.2f} s late")
+
 
 if __name__ == "__main__":
     own_namespace()
