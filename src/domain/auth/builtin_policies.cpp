@@ -17,7 +17,7 @@ constexpr std::string_view kDefaultRules = R"({
   "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}},
   "path": {
     "/v1": {"capabilities": ["read"]},
-    "/v1/{members,leader,isleader,peers,scheduler,cluster/*}": {"capabilities": ["read"]},
+    "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
     "/v1/{calendars,calendars/*}": {"capabilities": ["read"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
     "/v1/leave": {"capabilities": ["create"]}
@@ -28,7 +28,7 @@ constexpr std::string_view kOperatorRules = R"({
   "job": {"*": {"capabilities": ["read", "logs", "run", "cancel", "toggle", "write"]}},
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
-    "/v1/{members,leader,isleader,peers,scheduler,cluster/*}": {"capabilities": ["read"]},
+    "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
     "/v1/{recoveries,secrets}": {"capabilities": ["read"]},
     "/v1/{calendars,calendars/*}": {"capabilities": ["read", "update", "delete"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
@@ -40,7 +40,7 @@ constexpr std::string_view kReadOnlyRules = R"({
   "job": {"*": {"capabilities": ["read", "logs"]}},
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
-    "/v1/{members,leader,isleader,peers,scheduler,cluster/*}": {"capabilities": ["read"]},
+    "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
     "/v1/{recoveries,pause,calendars,calendars/*}": {"capabilities": ["read"]}
   }
 })";
