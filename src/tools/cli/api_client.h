@@ -51,6 +51,8 @@ class ApiClient {
   // The server in use. Before the first request, that is the first one. May hold credentials.
   const std::string& base_url() const { return base_urls_[current_.value_or(0)]; }
   std::vector<std::string> base_urls() const { return base_urls_; }
+  // The next request picks a server by rule 2.
+  void forget_server() { current_.reset(); }
   // A client with the same settings that never uses another server than this one.
   ApiClient pinned_to(const std::string& base_url) const;
 

@@ -36,6 +36,7 @@ Command plugins_command();
 Command raft_command();
 Command recover_command();
 Command recovery_kit_command();
+Command region_command();
 Command rotate_command();
 Command scheduler_command();
 Command secret_command();

@@ -36,6 +36,7 @@ int main(int argc, char** argv) {
                    dkron::cli::raft_command(),
                    dkron::cli::recover_command(),
                    dkron::cli::recovery_kit_command(),
+                   dkron::cli::region_command(),
                    dkron::cli::rotate_command(),
                    dkron::cli::scheduler_command(),
                    dkron::cli::secret_command(),

@@ -8,8 +8,10 @@
 
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/regions/region_text.h"
 #include "tools/cli/table.h"
 
 namespace dkron::cli {
@@ -46,6 +48,23 @@ std::string status_findings(const json::object& health) {
   return text;
 }
 
+std::string status_periods(const json::array& periods, const std::string& label) {
+  std::string text;
+  for (const json::value& value : periods) {
+    if (const json::object* period = value.if_object())
+      text += label + time_of(*period, "from") + " to " + time_of(*period, "until") + "\n";
+  }
+  return text;
+}
+
+std::string status_backup(const json::object& backup) {
+  const std::string label = "Restorable:         ";
+  const std::string ranges = status_periods(array_in(backup, "ranges"), label);
+  return "Continuous backup:  " + escape_control_characters(text_of(backup, "location")) + "\n" +
+         (ranges.empty() ? label + "nothing yet\n" : ranges) +
+         status_periods(array_in(backup, "gaps"), "Gap:                ");
+}
+
 std::string status_report(const json::object& health) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : array_in(health, "servers")) {
@@ -59,8 +78,12 @@ std::string status_report(const json::object& health) {
   text += "Failure tolerance:  " + text_of(health, "failure_tolerance") + "\n";
   text += "Last snapshot:      " + time_of(health, "last_snapshot_at") + " (on " +
           escape_control_characters(text_of(health, "answered_by")) + ")\n";
+  if (const json::object* backup = codec::find_object(&health, "backup"))
+    text += status_backup(*backup);
   if (!rows.empty())
     text += "\n" + format_table({"SERVER", "STATUS", "VOTER", "LAG", "VERSION"}, rows);
+  if (const json::object* federation = codec::find_object(&health, "federation"))
+    text += "\n" + regions_table(*federation);
   const std::string notes = status_findings(health);
   return notes.empty() ? text : text + "\n" + notes;
 }

@@ -27,8 +27,9 @@ std::string ledger_table(const json::array& ledger) {
     const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
     rows.push_back({time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
                     text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
-                    text_of(*row, "outcome"), text_or_dash(*row, "result"),
-                    text_or_dash(*row, "group"), text_or_dash(*row, "reason")});
+                    is_true(*row, "may_have_run") ? "may have run" : text_of(*row, "outcome"),
+                    text_or_dash(*row, "result"), text_or_dash(*row, "group"),
+                    text_or_dash(*row, "reason")});
   }
   return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
 }

@@ -103,6 +103,8 @@ class ClusterInit {
                                             : files_.config_dir / "recovery-kit") {}
 
   Result<int> run() {
+    if (given_value(flags_, "federation-mode") == "passive")
+      return usage_error("a standby cannot start a cluster. Add it with `dkron join`");
     DK_ASSIGN(config_, make_config(files_, flags_, name_, true));
     DK_ASSIGN(const auto loaded, load_config_text(config_));
     DK_ASSIGN(addresses_, agent::resolve_addresses(loaded.config));

@@ -12,9 +12,9 @@
 namespace dkron::cli {
 
 // The flags of `dkron agent` that are copied into dkron.yml.
-inline constexpr std::array kCopiedSettings{"advertise-addr", "advertise-rpc-port", "bind-addr",
-                                            "datacenter",     "http-addr",          "region",
-                                            "rpc-port"};
+inline constexpr std::array kCopiedSettings{
+    "advertise-addr",  "advertise-rpc-port", "bind-addr", "datacenter",
+    "federation-mode", "http-addr",          "region",    "rpc-port"};
 // The flags of both commands, after `own`.
 std::vector<Option> setup_options(std::vector<Option> own);
 // Empty if the flag was not given.

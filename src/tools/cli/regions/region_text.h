@@ -1,0 +1,15 @@
+// How `dkron region` and `dkron status` show the response of GET /v1/regions.
+#pragma once
+
+#include <string>
+
+#include "tools/cli/api_command.h"
+
+namespace dkron::cli {
+
+// One row for each region, and a line about a switch in progress.
+std::string regions_table(const json::object& federation);
+// The same, followed by the servers and by what would make a failover fail.
+std::string regions_report(const json::object& federation);
+
+}  // namespace dkron::cli
