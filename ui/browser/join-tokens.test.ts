@@ -84,5 +84,12 @@ test('the command is shown once, and adds nodes until its token is revoked', asy
   await button('Revoke token').click();
   await page.getByText('There are no join tokens.').waitFor();
   await expect(joinAs('worker2', token)).rejects.toThrow('revoked');
+
+  await button('Add a node').click();
+  await field('Server').check();
+  await field('In a standby region').check();
+  await field('Region').fill('west');
+  await button('Create join token').click();
+  expect(await field('Command').inputValue()).toMatch(/' --region='west' --federation-mode=passive$/);
   await finish(seen);
 });

@@ -4,6 +4,7 @@ import { get, getAnyway } from './client';
 import type { Job, Readiness, Schemas } from './types';
 
 export type ClusterHealth = Schemas['ClusterHealth'];
+export type Regions = Schemas['Regions'];
 export type DueJob = Schemas['DueJob'];
 export type SchedulerStatus = Schemas['Scheduler'];
 

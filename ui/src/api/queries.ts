@@ -206,3 +206,9 @@ export const useExecutors = () =>
 
 export const useCalendars = () =>
   useQuery({ queryKey: ['calendars'], queryFn: ({ signal }) => get<Calendar[]>('v1/calendars', signal) });
+
+/** The region whose nodes get the runs: that of the leader. */
+export function useActiveRegion() {
+  const leader = useReadiness().data?.leader;
+  return useMembers().data?.find(({ Name }) => Name === leader)?.Tags.region;
+}

@@ -366,6 +366,7 @@ test('a server that is gone is told with what it means', () => {
     title: 'c is unreachable',
     text: '2 of 3 servers reachable. Quorum requires 2.',
   });
+  expect(describeLoss([member('c', 'failed')], 'east')?.text).toBe('The active region is not affected.');
   expect(describeLoss([...all, member('y', 'failed', '')])).toEqual({
     title: 'y is unreachable',
     text: 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.',

@@ -1,4 +1,5 @@
 // How the servers are, in a few words.
+import type { Regions } from '../api/cluster';
 import type { Member, Peers } from '../api/types';
 import { formatCount } from './count';
 import { formatDuration } from './time';
@@ -19,9 +20,19 @@ export function describePeer(peers: Peers | undefined, name: string): string {
   return `${isBehind ? `${lag}, ` : ''}last contact ${formatDuration(silence)} ago`;
 }
 
+/** The server's region, if that is a standby. */
+export const standbyRegionOf = (federation?: Regions, server?: string) =>
+  federation?.regions.find(
+    ({ role, servers }) => role === 'standby' && servers.some(({ name }) => name === server),
+  )?.name;
+
 /** The nodes that went without leaving, servers first, and what that means; null when all are there. */
-export function describeLoss(members: Member[]): { title: string; text: string } | null {
-  const isServer = (one: Member) => one.Tags.server === 'true';
+export function describeLoss(
+  members: Member[],
+  activeRegion?: string,
+): { title: string; text: string } | null {
+  const isActive = (one: Member) => !activeRegion || one.Tags.region === activeRegion;
+  const isServer = (one: Member) => one.Tags.server === 'true' && isActive(one);
   const failed = members.filter((one) => one.statusText === 'failed');
   const servers = members.filter((one) => isServer(one) && one.statusText !== 'left');
   const lost = failed.filter(isServer).length;
@@ -34,6 +45,8 @@ export function describeLoss(members: Member[]): { title: string; text: string }
     text:
       lost > 0
         ? `${servers.length - lost} of ${servers.length} servers reachable. Quorum requires ${needed}.`
-        : 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.',
+        : failed.some(isActive)
+          ? 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.'
+          : 'The active region is not affected.',
   };
 }

@@ -62,6 +62,10 @@ const REASONS: Record<string, Reason> = {
     title: 'The schedule was changed',
     text: 'The job’s schedule was changed before this run was launched.',
   },
+  failover: {
+    title: 'Unknown after a takeover',
+    text: 'The lost region may have run the job. Check that before you backfill it.',
+  },
   restored: {
     title: 'Unknown after a restore',
     text: 'The cluster state was restored or recovered from before this time. The job may have run.',

@@ -22,6 +22,7 @@ function stateOf(row: LedgerRow, run?: Run): State {
   if (run) return run.state;
   if (row.result) return resultState(row.result);
   if (isLaunch(row)) return 'unknown';
+  if (row.may_have_run || row.outcome === 'unknown') return 'uncertain';
   if (row.outcome === 'pending' || row.outcome === 'waiting' || row.reason === 'queued') return 'waiting';
   return row.outcome === 'missed' || isMissed(row.reason) ? 'missed' : 'skipped';
 }

@@ -8,6 +8,7 @@ export type State =
   | 'partial'
   | 'lost'
   | 'missed'
+  | 'uncertain'
   | 'late'
   | 'running'
   | 'retrying'
@@ -24,6 +25,7 @@ export const STATE_NAMES: Record<State, string> = {
   partial: 'Partially failed',
   lost: 'Lost',
   missed: 'Missed',
+  uncertain: 'May have run',
   late: 'Late',
   running: 'Running',
   retrying: 'Waiting to retry',
@@ -70,6 +72,7 @@ export function jobState(job: Job, facts: Facts): State {
   if (facts.last?.retry_at) return 'retrying';
   if (job.disabled) return 'disabled';
   if (isLate(job, facts.now)) return 'late';
+  if (facts.outcome?.may_have_run) return 'uncertain';
   if (facts.outcome?.outcome === 'missed') return 'missed';
   if (job.status === 'failed') {
     const last = facts.last && executionState(facts.last);

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { Allowed } from '../parts/allowed';
 import { Fact } from '../parts/fact';
 import { isMissing } from '../api/client';
+import { useHealth } from '../api/cluster';
 import {
   useKeyring,
   useMembers,
@@ -26,10 +27,12 @@ import { RestoreButton, VerifyButton } from './cluster/files';
 import { Health, Scheduler } from './cluster/health';
 import { LeaveButton } from './cluster/leave';
 import { Members } from './cluster/members';
-import { RecoveryDialog } from './cluster/recovery-dialog';
 import { RecoveryGuide } from './cluster/recovery-guide';
 
 const JoinTokens = later(() => import('./cluster/join-tokens'));
+const RecoveryDialog = later(() => import('./cluster/recovery-dialog'));
+const Regions = later(() => import('./cluster/regions'));
+const Restorable = later(() => import('./cluster/restorable'));
 
 /** What this server knows of the log: how far behind it is, and what it would bring into a recovery. */
 function Data() {
@@ -219,6 +222,7 @@ function Recoveries() {
 export function ClusterPage() {
   const [isRecovering, setRecovering] = useState(false);
   const ready = useReadiness().data;
+  const health = useHealth().data;
   const members = useMembers().data ?? [];
   const servers = members.filter((member) => member.Tags.server === 'true');
   const alive = servers.filter((member) => member.statusText === 'alive').length;
@@ -244,6 +248,7 @@ export function ClusterPage() {
         )}
         <Fenced onUndo={() => setRecovering(true)} />
         {ready?.leader && <Health />}
+        {health?.federation && <Regions federation={health.federation} />}
         <Members />
         <Allowed to="GET /v1/join-tokens">
           <JoinTokens />
@@ -258,6 +263,7 @@ export function ClusterPage() {
           <Allowed to="POST /v1/restore">
             <Backup />
           </Allowed>
+          {health?.backup && <Restorable backup={health.backup} />}
           <Allowed to="GET /v1/recovery/report">
             <Data />
           </Allowed>

@@ -3,7 +3,7 @@ import { Link } from 'react-router-dom';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
-import { useJobCount, useJobs, useMembers, useReadiness } from '../api/queries';
+import { useActiveRegion, useJobCount, useJobs, useMembers, useReadiness } from '../api/queries';
 import { formatCount } from '../lib/count';
 import { type Filter, filterAddress, MISSED, searchOf } from '../lib/filter';
 import { noLeaderTitle } from '../lib/leaderless';
@@ -104,7 +104,7 @@ export function Overview() {
   const late = due.filter((job) => isLate(job, now));
   const total = counts.includes(undefined) ? undefined : counts.reduce((sum, value) => sum! + value!, 0);
   const failing = (counts[1] ?? 0) + (counts[2] ?? 0);
-  const loss = describeLoss(useMembers().data ?? []);
+  const loss = describeLoss(useMembers().data ?? [], useActiveRegion());
   const headline = useHeadline(failing, late.length, total, loss, isPaused);
   const next = due.find((job) => !isLate(job, now));
   return (

@@ -42,12 +42,15 @@ export function Icon({ name, size = 18 }: { name: IconName; size?: number }) {
   );
 }
 
+const QUESTION_MARK = 'M6.2 6.3a1.9 1.9 0 1 1 2.6 1.8c-.6.3-.8.6-.8 1.2M8 11.7h.01';
+
 // Each state has a shape of its own, for those who do not tell the colours apart.
 const SHAPES: Record<State, string> = {
   success: 'M4.8 8.3l2.2 2.2 4.2-4.7',
   failed: 'M5.4 5.4l5.2 5.2M10.6 5.4l-5.2 5.2',
   partial: 'M8 4.2v4.6M8 11.5h.01',
-  lost: 'M6.2 6.3a1.9 1.9 0 1 1 2.6 1.8c-.6.3-.8.6-.8 1.2M8 11.7h.01',
+  lost: QUESTION_MARK,
+  uncertain: QUESTION_MARK,
   missed: 'M5 5l3 3-3 3M8.3 5l3 3-3 3',
   late: 'M8 4.5V8l2.3 1.5',
   running: '',

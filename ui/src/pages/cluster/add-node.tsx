@@ -1,8 +1,9 @@
 // Creates a join token. Its command is shown once, and is kept only while the dialog is open.
 import { useState } from 'react';
 import { change } from '../../api/client';
+import { useActiveRegion } from '../../api/queries';
 import type { Schemas, StringMap } from '../../api/types';
-import { Choice, PairsField, TextField } from '../../parts/fields';
+import { Check, Choice, PairsField, TextField } from '../../parts/fields';
 import { Dialog } from '../../parts/overlay';
 import { Moment } from '../../parts/time';
 import { FormDialog } from '../security/parts';
@@ -11,7 +12,20 @@ type JoinToken = Schemas['JoinToken'];
 
 const USES_LIMIT = 100_000;
 
-const JoinCommand = ({ created, onClose }: { created: JoinToken; onClose: () => void }) => (
+function regionFlags(region: string, isPassive: boolean): string {
+  const quoted = `'${region.replaceAll("'", "'\\''")}'`;
+  return (region === 'global' ? '' : ` --region=${quoted}`) + (isPassive ? ' --federation-mode=passive' : '');
+}
+
+const JoinCommand = ({
+  created,
+  flags,
+  onClose,
+}: {
+  created: JoinToken;
+  flags: string;
+  onClose: () => void;
+}) => (
   <Dialog title="Join token created" onClose={onClose}>
     <div className="dialog-body stack">
       <p>
@@ -25,7 +39,7 @@ const JoinCommand = ({ created, onClose }: { created: JoinToken; onClose: () => 
         className="mono"
         aria-label="Command"
         // A shell would expand the brackets of an IPv6 address.
-        value={`sudo dkron join '${created.token}'`}
+        value={`sudo dkron join '${created.token}'${flags}`}
         onFocus={(event) => event.target.select()}
       />
       <p className="soft">
@@ -46,14 +60,20 @@ export function AddNode({ onClose }: { onClose: () => void }) {
   const [ttl, setTtl] = useState('1h');
   const [usesText, setUsesText] = useState('1');
   const [created, setCreated] = useState<JoinToken>();
-  if (created) return <JoinCommand created={created} onClose={onClose} />;
+  const [isStandby, setStandby] = useState(false);
+  const [standbyRegion, setStandbyRegion] = useState('');
+  const active = useActiveRegion() ?? 'global';
+  const region = isStandby ? standbyRegion.trim() : active;
+  const regionError = isStandby && region === active ? 'This is the active region.' : undefined;
+  const flags = regionFlags(region, isStandby && role === 'server');
+  if (created) return <JoinCommand created={created} flags={flags} onClose={onClose} />;
   const uses = Number(usesText);
   const isUsesValid = Number.isInteger(uses) && uses >= 1 && uses <= USES_LIMIT;
   const save = async () => {
     const body: Schemas['JoinTokenRequest'] = { role, tags: tags ?? {}, ttl: ttl.trim(), uses };
     setCreated((await change<JoinToken>('POST', 'v1/join-tokens', body)).value);
   };
-  const isReady = isUsesValid && ttl.trim() !== '';
+  const isReady = isUsesValid && ttl.trim() !== '' && region !== '' && !regionError;
   return (
     <FormDialog title="Add a node" action="Create join token" isReady={isReady} save={save} onClose={onClose}>
       <Choice<JoinToken['role']>
@@ -66,6 +86,18 @@ export function AddNode({ onClose }: { onClose: () => void }) {
         ]}
       />
       {role === 'server' && <p className="note">A server’s token gives full control of the cluster.</p>}
+      <Check value={isStandby} onChange={setStandby}>
+        In a standby region
+      </Check>
+      {isStandby && (
+        <TextField
+          label="Region"
+          value={standbyRegion}
+          onChange={setStandbyRegion}
+          hint="Its servers keep a copy of the data. Its nodes get no runs until it is active."
+          error={regionError}
+        />
+      )}
       <PairsField
         label="Tags"
         value={tags}

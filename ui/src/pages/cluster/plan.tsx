@@ -31,19 +31,27 @@ function Outlook({ outlook }: Pick<RecoveryPlan, 'outlook'>) {
   );
 }
 
-function Listing({ title, text, items }: { title: string; text: string; items: string[] }) {
+interface ListingProps {
+  title: string;
+  text: string;
+  items: string[];
+  total?: number;
+}
+
+function Listing({ title, text, items, total }: ListingProps) {
   if (items.length === 0) return null;
   return (
     <section>
       <h3>{title}</h3>
       <p className="soft">{text}</p>
-      <ShortList items={items} className="names mono" />
+      <ShortList items={items} total={total} className="names mono" />
     </section>
   );
 }
 
 export function Plan({ plan }: { plan: RecoveryPlan }) {
   const { chosen, others, stale_seconds: stale } = plan;
+  const takeover = plan.outlook?.takeover;
   return (
     <>
       {undoesRecovery(plan) && (
@@ -58,6 +66,11 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
         </p>
       ))}
       <dl className="facts narrow">
+        {takeover && (
+          <Fact name="Takeover">
+            <strong>{takeover.to}</strong> replaces {takeover.from} as the active region.
+          </Fact>
+        )}
         <Fact name="Lost servers">{plan.lost.map((server) => server.id).join(', ') || 'None'}</Fact>
         <Fact name="Chosen survivor">
           <strong>{chosen.node}</strong> has the most recent data and becomes the leader.
@@ -74,8 +87,9 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
             'Unknown.'
           ) : (
             <>
-              <strong>Up to {formatDuration(stale * 1000)}.</strong> {chosen.node} received its last change at{' '}
-              <Moment at={chosen.news_at} />.
+              <strong>Up to {formatDuration(stale * 1000)}.</strong> {chosen.node}{' '}
+              {takeover ? 'has all changes up to' : 'received its last change at'}{' '}
+              <Moment at={takeover?.synced_at ?? chosen.news_at} />.
             </>
           )}{' '}
           Changes that did not reach a survivor are lost.
@@ -86,7 +100,16 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
           </Fact>
         )}
       </dl>
-      <Outlook outlook={plan.outlook} />
+      {takeover ? (
+        <Listing
+          title={`Jobs that may have run in ${takeover.from}`}
+          text="Their scheduled times up to the takeover are not launched. You can backfill them."
+          items={plan.outlook!.due_jobs.map((due) => due.name)}
+          total={plan.outlook!.due_total}
+        />
+      ) : (
+        <Outlook outlook={plan.outlook} />
+      )}
       <Listing
         title="Due jobs that may be missed"
         text="These run only if scheduling starts by the given time."
@@ -102,9 +125,9 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
         items={(plan.outlook?.pending ?? []).map(({ job, kind }) => `${job}: ${kind}`)}
       />
       <Listing
-        title="Jobs that were running on a lost server"
+        title={`Jobs that were running ${takeover ? `in ${takeover.from}` : 'on a lost server'}`}
         text="Those with retries might run a second time."
-        items={interruptedJobs(plan)}
+        items={takeover?.running ?? interruptedJobs(plan)}
       />
       <Listing
         title="Uncertain changes"

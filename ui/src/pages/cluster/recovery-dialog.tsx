@@ -10,6 +10,7 @@ import { Plan } from './plan';
 import { Failure, Progress, useTransition } from './transition';
 
 function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }) {
+  const takeover = plan.outlook?.takeover;
   return (
     <ol className="steps">
       <li>
@@ -17,10 +18,13 @@ function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }
           ? 'Check your jobs, and then resume the scheduler. No scheduled runs start until you do.'
           : 'Check your jobs. The latest changes before the outage may be missing.'}
       </li>
+      {takeover && <li>Backfill the times that are marked “May have run”, if you find that they did not.</li>}
       <li>
         {undoesRecovery(plan)
           ? 'The servers of the undone recovery are fenced. Merge the jobs that you need, and let them rejoin.'
-          : 'Add new servers with empty data directories. An old server that starts with its data is fenced.'}
+          : takeover
+            ? `When the servers of ${takeover.from} return, they are fenced. Let them rejoin as standbys.`
+            : 'Add new servers with empty data directories. An old server that starts with its data is fenced.'}
       </li>
       <li>
         When everything works, delete <code>recovery.backup-*</code> in each survivor’s data directory.
@@ -29,7 +33,7 @@ function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }
   );
 }
 
-export function RecoveryDialog({ onClose }: { onClose: () => void }) {
+export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
   // The plan must not change while the operator reads it. The server refuses one that is out of date.
   const planning = useQuery({
     queryKey: ['recovery-plan'],
@@ -40,10 +44,12 @@ export function RecoveryDialog({ onClose }: { onClose: () => void }) {
     gcTime: 0,
   });
   const apply = useTransition('v1/recovery/apply');
-  const [isPaused, setPaused] = useState(false);
+  const [wantsPause, setPaused] = useState<boolean>();
   const [isConfirmed, setConfirmed] = useState(false);
   const error = planning.isFetching ? null : (apply.error ?? planning.error);
   const plan = planning.isFetching || error ? undefined : planning.data;
+  const takeover = plan?.outlook?.takeover;
+  const isPaused = wantsPause ?? !!takeover;
   const planAgain = () => {
     apply.reset();
     setConfirmed(false);
@@ -63,7 +69,9 @@ export function RecoveryDialog({ onClose }: { onClose: () => void }) {
             <Check value={isConfirmed} onChange={setConfirmed}>
               {undoesRecovery(plan)
                 ? 'I want to fence the recovered cluster and continue with the older data.'
-                : 'The missing servers are permanently lost, and not only cut off by the network. I understand that a recovery is final.'}
+                : takeover
+                  ? `The region ${takeover.from} is down, and not only cut off by the network. I understand that a takeover is final.`
+                  : 'The missing servers are permanently lost, and not only cut off by the network. I understand that a recovery is final.'}
             </Check>
           </>
         )}
@@ -92,7 +100,7 @@ export function RecoveryDialog({ onClose }: { onClose: () => void }) {
             disabled={!isConfirmed}
             onClick={() => apply.mutate({ id: plan.id, paused: isPaused })}
           >
-            Recover from {plan.chosen.node}
+            {takeover ? `Take over in ${takeover.to}` : `Recover from ${plan.chosen.node}`}
           </button>
         )}
       </footer>

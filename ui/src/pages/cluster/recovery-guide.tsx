@@ -3,6 +3,7 @@ import { useHealth } from '../../api/cluster';
 import { useRecoveryReport } from '../../api/queries';
 import type { Readiness } from '../../api/types';
 import { noLeaderReason, noLeaderTitle, offersRecovery } from '../../lib/leaderless';
+import { standbyRegionOf } from '../../lib/peers';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
 import { Findings } from './health';
@@ -11,6 +12,7 @@ export function RecoveryGuide({ ready, onRecover }: { ready: Readiness; onRecove
   const { data: report } = useRecoveryReport();
   const health = useHealth().data;
   const voters = health?.servers.filter((server) => server.voter) ?? [];
+  const standby = standbyRegionOf(health?.federation, health?.answered_by);
   return (
     <section className="card guide">
       <header>
@@ -45,7 +47,11 @@ export function RecoveryGuide({ ready, onRecover }: { ready: Readiness; onRecove
             <pre>systemctl start dkron</pre>
           </li>
           <li>
-            <h3>Recover only if their data is permanently lost</h3>
+            <h3>
+              {standby
+                ? `Take over in ${standby} only if the active region is down`
+                : 'Recover only if their data is permanently lost'}
+            </h3>
             <p>
               A recovery continues from the survivor with the most recent data, and needs no shell or restart.
               It is final, so first make sure that they are not only cut off by the network. You review a plan
@@ -54,7 +60,7 @@ export function RecoveryGuide({ ready, onRecover }: { ready: Readiness; onRecove
             <div className="row">
               <Allowed to="POST /v1/recovery/plan">
                 <button type="button" onClick={onRecover}>
-                  Plan a recovery …
+                  {standby ? 'Plan a takeover …' : 'Plan a recovery …'}
                 </button>
               </Allowed>
             </div>

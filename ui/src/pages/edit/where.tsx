@@ -1,6 +1,6 @@
 // The nodes that a job runs on.
 import { useState } from 'react';
-import { useMembers, useStatus } from '../../api/queries';
+import { useActiveRegion, useMembers } from '../../api/queries';
 import type { StringMap } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
 import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
@@ -15,10 +15,10 @@ function describeNodes({ nodes, count }: ReturnType<typeof matchingNodes>): stri
 
 export function Where({ draft, put }: { draft: Draft; put: Put }) {
   const members = useMembers().data ?? [];
-  const server = useStatus().data?.agent.name;
+  const region = useActiveRegion();
   const [round, setRound] = useState(0); // A choice rewrites the tags, so their rows start again.
   const tags = draft.tags ?? {};
-  const matching = matchingNodes(members, tags, members.find(({ Name }) => Name === server)?.Tags.region);
+  const matching = matchingNodes(members, tags, region);
   const count = nodeCount(tags);
   const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
   const options: [string, string][] = [
