@@ -9,10 +9,12 @@ groups:
   - name: dkron-cluster
     rules:
       # The look back of one day keeps this alert firing when every server is down.
+      # A standby region may be scraped alone. Only a leader keeps its lag low.
       - alert: DkronNoLeader
         expr: |
           group by (job, namespace) (last_over_time(dkron_build_info[1d]))
           unless on (job, namespace) dkron_is_leader == 1
+          unless on (job, namespace) dkron_standby_lag_seconds < 10
         for: 1m
         labels:
           severity: critical
@@ -29,11 +31,12 @@ groups:
           summary: "{{ $value }} servers are leaders, so jobs may run twice."
           runbook: docs/operations/outage-recovery.md#fenced-servers
 
-      # A single server never has any tolerance, and is left out.
+      # A single voter never has any tolerance, and is left out.
       - alert: DkronNoFailureTolerance
         expr: |
           max by (job, namespace) (
             dkron_cluster_failure_tolerance and dkron_is_leader == 1 and dkron_raft_peers > 1
+            unless dkron_raft_voters == 1
           ) == 0
         for: 5m
         labels:
@@ -58,6 +61,25 @@ groups:
         annotations:
           summary: "Nodes that are unreachable: {{ $value }}."
           runbook: docs/operations/cluster.md#removing-a-node
+
+      # A server that is cut off has an outdated view, so the best report counts in these two rules.
+      - alert: DkronStandbyLagging
+        expr: min by (job, namespace, region) (dkron_standby_lag_seconds) > 30
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The standby region {{ $labels.region }} is {{ $value | humanizeDuration }} behind.
+          runbook: docs/operations/troubleshooting.md#standby_lagging
+
+      - alert: DkronStandbyNotReady
+        expr: max by (job, namespace, region) (dkron_standby_ready) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A failover to {{ $labels.region }} would not work. Run dkron region status for the cause.
+          runbook: docs/operations/troubleshooting.md#standby_not_ready
 
       - alert: DkronDegraded
         expr: max by (job, namespace, code) (dkron_health_findings{severity!="warning"}) > 0
@@ -210,6 +232,15 @@ groups:
         annotations:
           summary: Automatic snapshots keep failing.
           runbook: docs/operations/backup.md#automatic-snapshots
+
+      - alert: DkronBackupLagging
+        expr: max by (job, namespace) (dkron_backup_lag_seconds and dkron_is_leader == 1) > 60
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The continuous backup is {{ $value | humanizeDuration }} behind.
+          runbook: docs/operations/troubleshooting.md#continuous_backup_failing
 
       - alert: DkronDiskLow
         expr: dkron_disk_free_bytes / dkron_disk_size_bytes < 0.1

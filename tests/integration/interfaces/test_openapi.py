@@ -7,6 +7,7 @@ import unittest
 
 from addresses import take_address
 from administered_server import ManagedServer
+from cluster import Cluster
 from golden_schema import call_described
 from harness import BINARY, DEADLINE_S, ROOT, Server, eventually
 
@@ -80,6 +81,20 @@ class OpenApi(unittest.TestCase):
                 call_described(s, "GET", path)
         call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)
         call_described(s, "DELETE", "/v1/calendars/holidays")
+
+    def test_responses_about_disaster_recovery_match_their_schemas(self):
+        cluster = Cluster(servers=1, arguments=["--snapshot-continuous"])
+        self.addCleanup(cluster.close)
+        active = cluster.start()["server1"]
+        standby = cluster.add("west1", True, arguments=["--region=west", "--federation-mode=passive"]).start()
+        eventually(lambda: any(region.get("failover_ready")
+                               for region in call_described(active, "GET", "/v1/regions")["regions"]), "west is ready")
+        eventually(lambda: call_described(standby, "GET", "/v1/cluster/health").get("backup", {}).get("ranges"),
+                   "a restorable range")
+        call_described(active, "POST", "/v1/regions/switch", {"region": "west", "dry_run": True})
+        active.kill()
+        eventually(lambda: standby.call("POST", "/v1/recovery/plan").status == 200, "a plan")
+        self.assertEqual(call_described(standby, "POST", "/v1/recovery/plan")["outlook"]["takeover"]["to"], "west")
 
     def test_responses_about_credentials_match_their_schemas(self):
         s = ManagedServer()

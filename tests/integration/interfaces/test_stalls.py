@@ -17,6 +17,7 @@ import urllib.parse
 import cases
 import golden_grpc
 from administered_server import AdministeredServer, ManagedServer
+from cluster import Cluster
 from harness import SEED, eventually
 from receivers import open_web
 
@@ -221,6 +222,19 @@ class Stalls(unittest.TestCase):
                            ("padding", '[{"name": "job", "schedule": "@manually"' + " " * FILE_BYTES + "}]")):
             self.assertEqual(self.send(what, "POST", "/v1/restore", body).status, 200)
         self.send("not an archive", "POST", "/v1/snapshot/verify", b"a" * FILE_BYTES)
+
+    def test_regions_with_many_jobs_that_match_no_standby(self):
+        cluster = Cluster(servers=1, arguments=["--log-level=debug"])
+        self.addCleanup(cluster.close)
+        self.s = cluster.start()["server1"]
+        cluster.add("west1", True, arguments=["--region=west", "--federation-mode=passive"]).start()
+        jobs = [job(name=name, schedule="@yearly", tags={"region": "global"}) for name in names(20_000, 0)]
+        self.assertEqual(self.s.call("POST", "/v1/restore", json.dumps(jobs)).status, 200)
+        request = "POST", "/v1/regions/switch", {"region": "west", "dry_run": True}
+        eventually(lambda: self.s.call(*request).status == 200, "west is current")
+        self.assertEqual(self.send("plan", *request).json["jobs_without_node"]["count"], len(jobs))
+        for path in ("/v1/regions", "/v1/cluster/health"):
+            self.assertEqual(self.send("status", "GET", path).status, 200)
 
     def test_grpc(self):
         address = self.s.get("/v1/leader")["Tags"]["rpc_addr"]

@@ -100,7 +100,8 @@ class Prometheus(ClusterTest):
 
     def test_the_dashboard_and_the_rules_find_the_metrics_of_a_cluster(self):
         cluster = self.cluster(servers=3, arguments=["--enable-prometheus", "--disable-http-tls",
-                                                     "--snapshot-interval=1h"])
+                                                     "--snapshot-interval=1h", "--snapshot-continuous"])
+        cluster.add("west1", True, arguments=["--region=west", "--federation-mode=passive"])
         authority = Authority(cluster.directory / "ca", "monitored")  # It expires in two days.
         for server in cluster.servers:
             certificate, key = authority.issue(server.name, server.ip)

@@ -9,12 +9,15 @@ DAY = 86400
 FAILED = 'dkron_job_executions_failed_total{job_name="report"}'
 LATE = 'dkron_launches_total{late="true"}'
 PROCESSOR = 'dkron_processor_failures_total{processor="slack"}'
+STANDBY_LAG = 'dkron_standby_lag_seconds{region="west"}'
+STANDBY_READY = 'dkron_standby_ready{region="west"}'
 START = "process_start_time_seconds"
 EXPIRY = "dkron_certificate_expiry_time_seconds"
 LIFETIME = "dkron_certificate_lifetime_seconds"
 
 ON_EVERY_SERVER = {
     "dkron_build_info": 1, "dkron_is_leader": 0, "dkron_cluster_failure_tolerance": 1, "dkron_raft_peers": 3,
+    "dkron_raft_voters": 3,
     "dkron_server_fenced": 0, 'dkron_members{status="failed"}': 0, 'dkron_members{status="left"}': 1, LATE: 0,
     "dkron_jobs_held_back": 0, "dkron_executions_lost_total": 2, START: -DAY, "dkron_notifications_lost_total": 2,
     "dkron_snapshot_age_seconds": -1, "dkron_snapshot_interval_seconds": 3600, "dkron_snapshot_failures_total": 2,
@@ -44,6 +47,17 @@ CASES = {
                        {4: [], 6: ["DkronNoFailureTolerance"], 11: ["DkronNoFailureTolerance", "DkronNodeFailed"]}),
     "a single server": ({**on_leader("dkron_cluster_failure_tolerance", 0), **on_leader("dkron_raft_peers", 1)},
                         {45: []}),
+    "a single voter with standbys": ({("a", "dkron_cluster_failure_tolerance"): 0, ("a", "dkron_raft_voters"): 1},
+                                     {45: []}),
+    "a standby region is scraped alone, and loses the active one": (
+        {("a", "dkron_is_leader"): 0, ("a", STANDBY_LAG): "1x34 60+60x15"},
+        {34: [], 38: ["DkronNoLeader", "DkronStandbyLagging"]}),
+    "a standby lags": (on_leader(STANDBY_LAG, "1x4 60+60x9 1x30"), {6: [], 8: ["DkronStandbyLagging"], 16: []}),
+    "one standby server is cut off": ({("a", STANDBY_LAG): 1, ("a", STANDBY_READY): 1,
+                                       ("c", STANDBY_LAG): "0+60x50", ("c", STANDBY_READY): 0}, {20: []}),
+    "a standby is not ready": (on_leader(STANDBY_READY, 0), {9: [], 11: ["DkronStandbyNotReady"]}),
+    "the continuous backup lags": (on_leader("dkron_backup_lag_seconds", "5x4 65+60x45"),
+                                   {6: [], 8: ["DkronBackupLagging"]}),
     "a fenced server": ({("c", "dkron_server_fenced"): 1, ("c", "dkron_cluster_failure_tolerance"): 0},
                         {10: ["DkronServerFenced"]}),
     "a finding": (on_leader('dkron_health_findings{code="clock_skew",severity="degraded"}', "1x9 0x50"),
