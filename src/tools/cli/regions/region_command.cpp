@@ -48,16 +48,6 @@ std::string switch_request(const std::string& region, bool is_dry_run) {
   return json::serialize(json::object{{"region", region}, {"dry_run", is_dry_run}});
 }
 
-void print_switch_plan(const json::object& plan) {
-  const std::string text = text_of(plan, "text");
-  print_line(text);
-  for (const json::value& value : array_in(plan, "warnings")) {
-    const std::string warning = value.is_string() ? std::string(value.get_string()) : "";
-    if (text.find(warning) == std::string::npos) print_line("Warning: " + warning);
-  }
-  std::fflush(stdout);
-}
-
 Result<void> confirm_switch(const Flags& flags) {
   if (flags.is_on("yes")) return {};
   if (::isatty(STDIN_FILENO) == 0)
@@ -152,7 +142,8 @@ Result<int> switch_region(const Flags& flags) {
             object_from(client.call("POST", kSwitchPath, switch_request(region, true))));
   if (!plan.contains("changed"))
     return fail(ErrorCode::Corrupt, "the server's response has no plan");
-  print_switch_plan(plan);
+  print_line(switch_plan_text(plan));
+  std::fflush(stdout);
   if (!is_true(plan, "changed")) return 0;
   if (flags.is_on("dry-run")) {
     print_line("\nThis was a dry run, so nothing was changed.");

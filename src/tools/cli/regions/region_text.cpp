@@ -24,18 +24,23 @@ std::string yes_no_or_dash(const json::object& object, std::string_view name) {
   return is_true(object, name) ? "yes" : "no";
 }
 
-std::string region_problems(const json::object& region) {
+std::string labeled_lines(const std::string& label, const json::array& lines) {
   std::string text;
-  const auto add = [&text](const std::string& label, const json::array& lines) {
-    for (const json::value& line : lines) {
-      if (line.is_string())
-        text += escape_control_characters(label + std::string(line.get_string())) + "\n";
-    }
-  };
-  add("Problem in " + text_of(region, "name") + ": ", array_in(region, "problems"));
-  if (const json::object* jobs = codec::find_object(&region, "jobs_without_node"))
-    add("  Job without a node: ", array_in(*jobs, "examples"));
+  for (const json::value& line : lines) {
+    if (line.is_string())
+      text += escape_control_characters(label + std::string(line.get_string())) + "\n";
+  }
   return text;
+}
+
+std::string jobs_without_node_text(const json::object& object) {
+  const json::object* jobs = codec::find_object(&object, "jobs_without_node");
+  return jobs != nullptr ? labeled_lines("  Job: ", array_in(*jobs, "examples")) : "";
+}
+
+std::string region_problems(const json::object& region) {
+  const std::string label = "Problem in " + text_of(region, "name") + ": ";
+  return labeled_lines(label, array_in(region, "problems")) + jobs_without_node_text(region);
 }
 
 }  // namespace
@@ -76,6 +81,12 @@ std::string regions_report(const json::object& federation) {
   return regions_table(federation) + "\n" +
          format_table({"SERVER", "REGION", "STATUS", "VOTER", "LAG", "DECRYPTS"}, rows) +
          (problems.empty() ? "" : "\n" + problems);
+}
+
+std::string switch_plan_text(const json::object& plan) {
+  const std::string warnings = labeled_lines("Warning: ", array_in(plan, "warnings"));
+  if (warnings.empty()) return text_of(plan, "text");
+  return text_of(plan, "text") + "\n" + warnings + jobs_without_node_text(plan);
 }
 
 }  // namespace dkron::cli

@@ -1,4 +1,4 @@
-// How `dkron region` and `dkron status` show the response of GET /v1/regions.
+// How `dkron region` and `dkron status` show regions and the plan of a switch.
 #pragma once
 
 #include <string>
@@ -11,5 +11,6 @@ namespace dkron::cli {
 std::string regions_table(const json::object& federation);
 // The same, followed by the servers and by what would make a failover fail.
 std::string regions_report(const json::object& federation);
+std::string switch_plan_text(const json::object& plan);
 
 }  // namespace dkron::cli

@@ -4,6 +4,7 @@ import { get, post } from '../../api/client';
 import type { ClusterHealth } from '../../api/cluster';
 import type { Schemas } from '../../api/types';
 import { Dialog } from '../../parts/overlay';
+import { ShortList } from '../../parts/short-list';
 import { Failure, Progress } from './transition';
 
 const PATH = 'v1/regions/switch';
@@ -34,19 +35,19 @@ export function SwitchDialog({ region, onClose }: { region: string; onClose: () 
   });
   const apply = useMutation({ mutationFn: switchTo, onSettled: () => void client.invalidateQueries() });
   const plan = apply.isIdle ? planning.data : undefined;
+  const jobs = plan?.jobs_without_node;
   return (
     <Dialog title={`Switch to ${region}`} wide onClose={onClose}>
       <div className="dialog-body stack">
         {planning.isFetching && <Progress>Checking the region. This changes nothing.</Progress>}
         <Failure error={apply.error ?? planning.error} />
         {plan && <p className="verbatim">{plan.text}</p>}
-        {plan?.warnings
-          .filter((warning) => !plan.text.includes(warning))
-          .map((warning) => (
-            <p key={warning} className="note">
-              {warning}
-            </p>
-          ))}
+        {plan?.warnings.map((warning) => (
+          <p key={warning} className="note">
+            Warning: {warning}.
+          </p>
+        ))}
+        {!!jobs?.count && <ShortList items={jobs.examples} total={jobs.count} className="names mono" />}
         {(apply.isPending || apply.isSuccess) && (
           <Progress isDone={apply.isSuccess}>
             {apply.isSuccess
