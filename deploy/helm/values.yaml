@@ -8,6 +8,13 @@ image:
 
 clusterDomain: cluster.local
 
+region: ""  # Of all pods. Defaults to "global". Do not change it later.
+
+# Joins the cluster of a release in another region instead of forming one. Needs region and tls.trustedSecret.
+federation:
+  token: ""  # The key `token` of the other release's Secret NAME-server-join.
+  servers: []  # DNS names or IP addresses of the other regions' server pods.
+
 # The next four sections each generate a Secret once, unless existingSecret names one.
 auth:
   enabled: true
@@ -16,7 +23,7 @@ tls:
   enabled: true
   existingSecret: ""  # A self-signed CA. Keys: tls.crt, tls.key.
   fingerprint: ""  # SHA-256 of that CA's certificate, for `helm template`, which cannot read the Secret.
-  trustedSecret: ""  # After `dkron rotate ca`, the CAs with which the chart's clients verify the API. Key: tls.crt.
+  trustedSecret: ""  # With federation, or after `dkron rotate ca`, the CAs that verify the API. Key: tls.crt.
   days: 730  # Validity of a pod's certificate.
   dnsNames: []  # Further names at which clients reach the API.
 gossipEncryption:
@@ -47,6 +54,9 @@ server:
   # Settings of dkron. They are stored in a ConfigMap, so pass credentials through env.
   config:
     executors-allow: [http]  # A shell job on a server could read the keys.
+    # snapshot-dir: s3://backups/dkron
+    # snapshot-continuous: true
+    # snapshot-retention: 168h
   # The contents of dkron-processor-NAME.yml, by NAME. Write a credential as ${VARIABLE}, and set that in env.
   processors: {}
   processorSecret: ""  # Or a Secret whose keys are such files.

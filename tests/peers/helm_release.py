@@ -36,11 +36,11 @@ class ReleaseTest(unittest.TestCase):
                               env={"KUBECONFIG": self.cluster.kubeconfig, "HOME": self.cluster.directory},
                               capture_output=True, text=True, timeout=2 * DEADLINE_S)
 
-    def try_deploy(self, *settings):
-        return self.helm("upgrade", "--install", "dkron", CHART, "--values=-", *(f"--set={s}" for s in settings))
+    def try_deploy(self, *settings, release="dkron"):
+        return self.helm("upgrade", "--install", release, CHART, "--values=-", *(f"--set={s}" for s in settings))
 
-    def deploy(self, *settings):
-        return self.output(self.try_deploy(*settings))
+    def deploy(self, *settings, release="dkron"):
+        return self.output(self.try_deploy(*settings, release=release))
 
     def deploy_with_hook(self, *settings):
         """Helm waits for the hook's pod, so the kubelet has to act meanwhile."""

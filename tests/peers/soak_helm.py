@@ -1,10 +1,11 @@
 """The procedures of docs/operations/kubernetes.md, on the chart's pods. `./dev soak -R soak.helm` runs them."""
 
 import json
+import re
 
 import cases
 from harness import eventually
-from helm_release import SERVERS, ReleaseTest
+from helm_release import NAMESPACE, SERVERS, ReleaseTest
 from kubernetes_pods import MERGE
 
 
@@ -230,6 +231,71 @@ class Variants(ReleaseTest):
         names = [secret["metadata"]["name"] for secret in self.kubelet.get("secrets")["items"]]
         self.assertEqual([name for name in names if name.startswith("dkron")],
                          ["dkron-agent-join", "dkron-server-join"])
+
+
+class Regions(ReleaseTest):
+    """Both releases share a namespace, because the stand-in kubelet runs only one."""
+
+    WEST = "west-dkron-server-0"
+
+    def joining(self, other, region):
+        token = self.kubelet.secret(f"{other}-server-join")["token"].replace(",", r"\,")
+        return (f"region={region},tls.trustedSecret=dkron-tls,federation.token={token},"
+                f"federation.servers={{{other}-peers.{NAMESPACE}.svc}}")
+
+    def west(self, *arguments):
+        return self.pods[self.WEST].dkron(*arguments)
+
+    def wait_standby(self, servers):
+        def is_ready():
+            if self.WEST not in self.pods or not all(pod.is_ready for pod in self.pods.values()):
+                return False
+            sets = self.cluster.request("GET", f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets").json["items"]
+            status = self.west("region", "status")
+            return (sum(item["status"].get("readyReplicas", 0) for item in sets) == servers
+                    and status.returncode == 0 and len(re.findall(r" current .* yes", status.stdout)) == servers)
+        self.kubelet.until(is_ready, f"a ready standby, and {servers} current servers")
+
+    def test_a_standby_takes_over_and_the_lost_release_is_installed_again(self):
+        small = "server.replicas=1,server.config.snapshot-continuous=true"
+        self.deploy(small)
+        self.wait_healthy(1)
+        self.save_job()
+        self.dkron("rotate", "gossip-key")
+        self.deploy(small, self.joining("dkron", "west"), release="west")
+        self.wait_standby(2)
+        self.assert_job_runs()
+        self.assertIn("Restorable:", self.dkron("status"))
+
+        first, before = self.joining("west-dkron", "global"), {self.pods[SERVERS[0]], *self.agents()}
+        self.deploy(small, first)
+        self.kubelet.until(lambda: not before & set(self.pods.values()), "the first release's pods are replaced")
+        self.wait_standby(2)
+
+        self.output(self.helm("uninstall", "dkron"))
+        self.kubelet.until(lambda: all(name.startswith("west") for name in self.pods), "the first site is gone")
+        self.kubelet.call("DELETE", f"persistentvolumeclaims/data-{SERVERS[0]}")
+        self.kubelet.until(lambda: self.west("recover", "--dry-run").returncode == 0, "a plan")
+        self.output(self.west("recover", "--yes", "--paused=false"))
+        self.kubelet.until(lambda: re.search("west-dkron-agent.* alive", self.west("members").stdout), "the agent")
+        self.output(self.west("job", "run", "report", "--wait"))
+        self.assertIn("on west-dkron-agent", self.output(self.west("job", "logs", "report")))
+
+        self.assertIn("could form a second cluster", self.try_deploy(small).stderr)
+        self.deploy(small, first)
+        self.wait_standby(2)
+        self.dkron("region", "switch", "global", "--yes")
+        self.assert_job_runs()
+
+    def test_a_standby_scales_down_although_its_names_are_part_of_the_others(self):
+        self.deploy("server.replicas=5")
+        self.wait_healthy(5)
+        self.deploy("server.replicas=5", self.joining("dkron", "west"), release="west")
+        self.wait_standby(10)
+        self.dkron("region", "switch", "west", "--yes")
+        self.wait_standby(10)
+        self.deploy_with_hook("server.replicas=3")
+        self.wait_standby(8)
 
 
 if __name__ == "__main__":

@@ -65,6 +65,22 @@ class Values(unittest.TestCase):
         label = objects["ServiceMonitor", "blue-dkron-server"]["spec"]["jobLabel"]
         self.assertEqual(objects["Service", "blue-dkron-peers"]["metadata"]["labels"][label], "blue")
 
+    def test_a_standby_has_nothing_to_form_a_cluster_with(self):
+        token = f"dkron1.server.{'a' * 64}.{'b' * 64}"
+        standby = (f"--set=region=west,tls.trustedSecret=ca,federation.token={token}@dkron-peers.x.svc:6868,"
+                   "federation.servers={east.test,::1}")
+        objects = render_objects("dkron-west", standby)
+        self.assertNotRegex(json.dumps(list(objects.values())), "issuer|dkron-west-tls|gossip-encryption")
+        self.assertEqual(secret_text(objects, "dkron-west-server-join", "token"),
+                         f"{token}@dkron-west-peers.default.svc:6868,east.test:6868,[::1]:6868")
+        self.assertIn("a release of the same name", render("dkron", standby).stderr)
+        for setting, error in (("region=", "set all of"), ("federation.token=", "set all of"),
+                               ("federation.token=dkron1", "not a server's join token"),
+                               ("federation.servers={east.test:8946}", "/federation/servers"),
+                               ("joinTokens.enabled=false", "federation needs join tokens")):
+            with self.subTest(setting):
+                self.assertIn(error, render("dkron-west", standby, f"--set={setting}").stderr)
+
     def test_values_that_cannot_work_are_refused(self):
         for setting, error in (("server.replicas=2", "/server/replicas"),
                                ("server.replica=3", "'replica' not allowed"),

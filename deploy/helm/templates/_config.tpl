@@ -4,15 +4,22 @@
 {{- $role := last . -}}
 {{- $values := get $root.Values $role -}}
 {{- $servers := printf "app.kubernetes.io/name=dkron,app.kubernetes.io/instance=%s,app.kubernetes.io/component=server" $root.Release.Name -}}
+{{- $isFederated := include "dkron.federationToken" $root -}}
+{{- $remote := include "dkron.federationAddresses" (list $root 8946) | fromJsonArray -}}
 {{- $config := dict
   "data-dir" "/dkron.data"
-  "retry-join" (list (printf "provider=k8s label_selector=%q" $servers))
+  "retry-join" (prepend $remote (printf "provider=k8s label_selector=%q" $servers))
   "drain-timeout" (printf "%ds" (int $values.drainSeconds))
   "acl-enabled" $root.Values.auth.enabled -}}
+{{- with $root.Values.region }}{{ $_ := set $config "region" . }}{{ end -}}
 {{- if eq $role "server" -}}
   {{- $_ := set $config "server" true -}}
   {{- /* With a lower number, empty servers could form a second cluster while the others are down. */ -}}
   {{- $_ := set $config "bootstrap-expect" (int $root.Values.server.replicas) -}}
+  {{- if $isFederated -}}
+    {{- $_ := set $config "bootstrap-expect" 0 -}}
+    {{- $_ := set $config "federation-mode" "passive" -}}
+  {{- end -}}
   {{- if $root.Values.serviceMonitor.enabled -}}
     {{- $_ := set $config "enable-prometheus" true -}}
   {{- end -}}
@@ -36,7 +43,7 @@
   {{- $_ := set $config "credentials-dir" "/dkron.data/credentials" -}}
   {{- $_ := set $config "join-token-file" "/run/dkron/join/token" -}}
   {{- if eq $role "server" -}}
-    {{- $_ := set $config "ca-key-file" "/run/dkron/issuer/tls.key" -}}
+    {{- if not $isFederated }}{{ $_ := set $config "ca-key-file" "/run/dkron/issuer/tls.key" }}{{ end -}}
     {{- $_ := set $config "preshared-join-tokens-file" "/run/dkron/join/accepted" -}}
     {{- $_ := set $config "cert-lifetime" (get $config "cert-lifetime" | default (printf "%dh" (mul 24 $root.Values.tls.days))) -}}
     {{- /* The certificate names these hosts. All five servers are listed, so that scaling restarts no pod. */ -}}

@@ -52,7 +52,7 @@
   {{ $variable }}
 {{- else if or (regexMatch "\\s" (join "" $tags)) (ge (len (join " " $tags)) 180) -}}
   the agents' tags contain a space or are longer than 180 bytes
-{{- else if and $all.tls.existingSecret (not (include "dkron.existingFingerprint" .)) -}}
+{{- else if and $all.tls.existingSecret (not (or (include "dkron.federationToken" .) (include "dkron.existingFingerprint" .))) -}}
   the chart cannot read tls.existingSecret, and tls.fingerprint is empty
 {{- end -}}
 {{- end -}}
@@ -73,12 +73,18 @@
 {{- $name := include "dkron.name" $root -}}
 {{- $stored := (lookup "v1" "Secret" $root.Release.Namespace (printf "%s-server-join" $name)).data | default dict -}}
 {{- if and $stored (not (get $stored "token" | b64dec | contains (last .))) -}}
+  {{- if include "dkron.federationToken" $root }}{{ fail "federation.token has another CA than this release; use the token of a release in the same cluster" }}{{ end -}}
   {{- fail "the CA's certificate has changed, but the servers keep the first one on their volumes; put it back, and use `dkron rotate ca`" -}}
 {{- end -}}
 {{- $seed := get $stored "seed" | b64dec | default (randAlphaNum 48) -}}
 {{- $tags := include "dkron.agentTags" $root | fromJsonArray | join " " -}}
 {{- $address := printf "%s-peers.%s.svc:6868" $name $root.Release.Namespace -}}
 {{- $server := printf "dkron1.server.%s.%s@%s" (last .) (printf "server %s" $seed | sha256sum) $address -}}
+{{- with include "dkron.federationToken" $root -}}
+  {{- /* All regions accept one token, so an empty server can join through whichever has survived. */ -}}
+  {{- $remote := include "dkron.federationAddresses" (list $root 6868) | fromJsonArray -}}
+  {{- $server = printf "%s@%s" . (prepend $remote $address | join ",") -}}
+{{- end -}}
 {{- /* Other tags give another token, so that a server with an outdated file cannot bind a new agent to the old tags. */ -}}
 {{- $agent := printf "dkron1.agent.%s.%s@%s" (last .) (printf "agent %s %s" $tags $seed | sha256sum) $address -}}
 ---

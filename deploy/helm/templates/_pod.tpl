@@ -9,6 +9,7 @@
 {{- $image := include "dkron.image" $root -}}
 {{- $joins := include "dkron.usesJoinTokens" $root -}}
 {{- $issuesAtStart := and $all.tls.enabled (not $joins) -}}
+{{- $adoptsCa := and $joins $isServer (not (include "dkron.federationToken" $root)) -}}
 {{- /* With --reuse-values, a release of an earlier chart has no such section. */ -}}
 {{- $plugins := $all.plugins | default dict -}}
 metadata:
@@ -82,7 +83,7 @@ spec:
         - --node-name=$(POD_NAME)
         - --bind-addr=[$(POD_IP)]:8946
         - --advertise-addr=[$(POD_IP)]:8946
-        {{- if and $joins $isServer }}
+        {{- if $adoptsCa }}
         # The CA that an empty server starts with. Commands use the variable, which follows rotations.
         - --trusted-ca-file=/run/dkron/issuer/tls.crt
         {{- end }}
@@ -113,7 +114,7 @@ spec:
         {{- end }}
         {{- if $joins }}
         - {name: join, mountPath: /run/dkron/join, readOnly: true}
-        {{- if $isServer }}
+        {{- if $adoptsCa }}
         - {name: issuer, mountPath: /run/dkron/issuer, readOnly: true}
         {{- end }}
         {{- else if $issuesAtStart }}
@@ -144,7 +145,7 @@ spec:
     {{- if not (or $isServer $all.agent.persistence.enabled) }}
     - {name: data, emptyDir: {}}
     {{- end }}
-    {{- if or $issuesAtStart (and $joins $isServer) }}
+    {{- if or $issuesAtStart $adoptsCa }}
     - name: issuer
       secret: {secretName: {{ include "dkron.secretName" (list $root "tls") }}, defaultMode: 0440}
     {{- end }}
@@ -218,7 +219,7 @@ imagePullSecrets:
 - {name: DKRON_KEY_FILE, value: "/run/dkron/tls/{{ $role }}-$(POD_NAME)-key.pem"}
 - {name: DKRON_TRUSTED_CA_FILE, value: /run/dkron/ca/ca.crt}
 {{- end }}
-{{- if and $root.Values.gossipEncryption.enabled (or (eq $role "server") (not $joins)) }}
+{{- if and $root.Values.gossipEncryption.enabled (or (eq $role "server") (not $joins)) (not (include "dkron.federationToken" $root)) }}
 - name: DKRON_ENCRYPT
   valueFrom: {secretKeyRef: {name: {{ include "dkron.secretName" (list $root "gossipEncryption") }}, key: key}}
 {{- end }}

@@ -32,7 +32,7 @@ spec:
             - |
               api=--api-addr=$0
               for server; do
-                until peers=`dkron raft list-peers "$api"` && ! echo "$peers" | grep -qw "$server"; do
+                until peers=`dkron raft list-peers "$api"` && ! echo "$peers" | grep -qF " $server "; do
                   dkron leave --node="$server" "$api" || :
                   sleep 1
                 done

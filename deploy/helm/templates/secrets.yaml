@@ -1,5 +1,7 @@
 {{- $certificate := "" }}
-{{- range $section := list "auth" "tls" "gossipEncryption" "jobSecrets" }}
+{{- include "dkron.checkFederation" . }}
+{{- $federationToken := include "dkron.federationToken" . }}
+{{- range $section := empty $federationToken | ternary (list "auth" "tls" "gossipEncryption" "jobSecrets") (list "auth" "jobSecrets") }}
 {{- $values := get $.Values $section }}
 {{- if and $values.enabled (not $values.existingSecret) }}
 {{- $metadata := include "dkron.metadata" (list $ (kebabcase $section)) }}
@@ -30,7 +32,9 @@ data:
 {{- end }}
 {{- end }}
 {{- if include "dkron.usesJoinTokens" . }}
-{{- if .Values.tls.existingSecret }}
+{{- if $federationToken }}
+{{ include "dkron.joinSecrets" (list . (index (splitList "." $federationToken) 2)) }}
+{{- else if .Values.tls.existingSecret }}
 {{ include "dkron.joinSecrets" (list . (include "dkron.existingFingerprint" .)) }}
 {{- else }}
 {{ include "dkron.joinSecrets" (list . (include "dkron.fingerprint" $certificate)) }}
