@@ -22,7 +22,8 @@ SHARED_FROM = 3  # A flag or parameter that this many commands or routes have in
 # These appear only after an event. A new metric of that kind needs its event in scrape_metrics(), and a line here.
 LATE_METRICS = ["dkron_job_cpu_usage", "dkron_job_exit_code", "dkron_job_executions_failed_total",
                 "dkron_job_executions_succeeded_total", "dkron_processor_failures_total", "dkron_scheduler_job_delete",
-                "dkron_raft_replication_heartbeat", "dkron_http_requests_total"]
+                "dkron_raft_replication_heartbeat", "dkron_http_requests_total", "dkron_standby_lag_seconds",
+                "dkron_backup_lag_seconds"]
 
 
 def table(header, rows):
@@ -179,11 +180,12 @@ def metrics(text):
 
 
 def generate():
-    cluster = Cluster(servers=2, arguments=["--enable-prometheus"])
+    cluster = Cluster(servers=2, arguments=["--enable-prometheus", "--snapshot-continuous"])
     try:
         for server in cluster.servers:
             server.arguments.append(f"--tag=test={server.name}")
         leader = cluster.start().wait_leader()
+        cluster.add("server3", True, arguments=["--region=west", "--federation-mode=passive"]).start()
         pages = {"api": endpoints(leader.get("/v1/openapi.json")), "metrics": metrics(scrape_metrics(leader)),
                  "executors": executors(leader.get("/v1/executors"))}
     finally:

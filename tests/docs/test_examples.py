@@ -14,6 +14,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration/support"))
 
+from fencing import wait_fenced  # noqa: E402
 from harness import BINARY, ROOT, eventually, run_dkron  # noqa: E402
 from pages import BLOCK, PageTest, configure, localize, systemctl  # noqa: E402
 from receivers import Receiver, Web, WebServer  # noqa: E402
@@ -228,6 +229,34 @@ class Examples(PageTest):
             self.run_command(shell_command(page, part), stale)
         recovered.get("/v1/jobs/backup-db")
 
+    def test_loss_of_a_site(self):
+        cluster = self.cluster(servers=3).start()
+        lost = cluster.servers
+        west = cluster.add("west1", True, arguments=["--region=west", "--federation-mode=passive"]).start()
+
+        def wait_for_standby():
+            eventually(lambda: run_dkron("region", "status", f"--api-addr={west.address}").returncode == 0, "a standby")
+
+        def lose_site():
+            wait_for_standby()
+            west.set_job("report", schedule="* * * * * *")
+            west.wait_finished("report")
+            for server in lost:
+                server.kill()
+            eventually(lambda: "report: due" in west.call("POST", "/v1/recovery/plan").text, "a plan")
+
+        def return_fenced():
+            wait_fenced([lost[0].start()])
+            eventually(lambda: west.get("/v1/recovery")["fenced_servers"], "server1 is known")
+
+        self.follow("docs/operations/outage-recovery.md", cluster, {
+            "the active site is lost": lose_site,
+            "scheduling continues": lambda: eventually(
+                lambda: any(row.get("may_have_run") for row in west.get("/v1/jobs/report/ledger")), "a ledger row"),
+            "the lost site returns": return_fenced,
+        }, sections=lambda heading: "loss of a site" in heading)
+        wait_for_standby()
+
     def test_migration(self):
         """A second dkron cluster stands in for Dkron 4, whose API it shares."""
         page = "docs/migrating-from-dkron.md"
@@ -260,7 +289,7 @@ class SecuredExamples(PageTest):
     MACHINE = """
         export HOME=$PWD; unset XDG_CONFIG_HOME DKRON_API_ADDR
         dkron() {
-          [ "$2" != TOKEN ] || set -- "$1" "$(cat ../token)"
+          [ "$2" != TOKEN ] || set -- "$1" "$(cat ../token)" "${@:3}"
           case $1 in
             init | join) command dkron "$@" --config-dir=etc --data-dir=data $flags;;
             join-token) command dkron "$@" | tee ../token;;
@@ -272,6 +301,21 @@ class SecuredExamples(PageTest):
     def run_block(self, body, node):
         self.exports = f"flags='--node-name={node.name} --bind-addr={node.ip} --http-addr={node.ip}'{self.MACHINE}"
         super().run_block(body, node)
+
+    def test_regions(self):
+        cluster = self.cluster(servers=1)
+        first, west = cluster["server1"], cluster.add("west1", True)
+
+        def start(node, *check):
+            node.command = [BINARY, "agent", "--config=etc/dkron.yml", "--profile=local"].copy
+            node.start()
+            home = {"HOME": str(first.directory), "XDG_CONFIG_HOME": ""}
+            eventually(lambda: run_dkron(*check, environment=home).returncode == 0, " ".join(check))
+
+        self.run_block("$ dkron init\n", first)
+        start(first, "status")
+        self.follow("docs/operations/regions.md", cluster,
+                    {"the standby starts": lambda: start(west, "region", "status")})
 
     def test_install_rotate_and_restore(self):
         cluster = self.cluster(servers=3, agents=1)

@@ -51,7 +51,7 @@ class Guide(PageTest):
             "server3 is switched off": self.switch_off,
             "all servers but server2 are lost": self.lose_the_rest,
             "server2 is stopped": self.servers["server2"].stop,
-        })
+        }, sections=lambda heading: "loss of a site" not in heading)  # docs.examples follows that one.
 
 
 if __name__ == "__main__":

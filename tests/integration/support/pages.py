@@ -69,9 +69,10 @@ def systemctl(verb, node):
 class PageTest(ClusterTest):
     exports = ""
 
-    def follow(self, page, cluster, events=None):
+    def follow(self, page, cluster, events=None, sections=lambda heading: True):
         events = dict(events or {})
-        for block in BLOCK.finditer((ROOT / page).read_text()):
+        parts = (ROOT / page).read_text().split("\n## ")
+        for block in BLOCK.finditer("\n".join(part for part in parts if sections(part.partition("\n")[0]))):
             if block["event"]:
                 events.pop(block["event"])()
             elif block["kind"] == "console":
