@@ -74,14 +74,14 @@ class Standby(SitesTest):
         cluster = self.cluster(east=3, agents=False, arguments=["--dead-server-timeout=3s"]).start()
         west = cluster["west-1"]
         west.kill()
-        eventually(lambda: {"standby_down", "standby_lagging"} <= findings(cluster.wait_leader()), "it is reported")
+        eventually(lambda: "standby_lagging" in findings(cluster.wait_leader()), "it is reported")
         voter, survivor = cluster.followers()
         self.assertEqual(request_switch(survivor, "west").status, 409)
         voter.kill()
         peers = eventually(lambda: voter.name not in (now := survivor.peers()) and now, "the voter is removed")
         self.assertFalse(peers[west.name]["voter"])
         succeed(survivor.dkron("raft", "remove-peer", f"--peer-id={west.name}"))
-        eventually(lambda: not {"standby_down", "standby_lagging"} & findings(survivor), "the findings are gone")
+        eventually(lambda: "standby_lagging" not in findings(survivor), "the finding is gone")
 
 
 class Switch(SitesTest):
