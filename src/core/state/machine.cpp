@@ -50,6 +50,11 @@ Result<std::unique_ptr<Machine>> Machine::open(store::Store& store, OnChanges on
   return machine;
 }
 
+void Machine::set_tap(Tap tap) {
+  tap_ = std::move(tap);
+  if (tap_) tap_(applied_index_, applied_index_, history_, {});
+}
+
 Result<void> Machine::load() {
   DK_ASSIGN(auto row, store_.reader().get(keys::kApplied));
   const std::string_view numbers = row ? std::string_view(*row) : std::string_view();
@@ -90,6 +95,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   keys::append_u64(&applied, history);
   store_.batch().put(keys::kApplied, applied);
   DK_TRY(store_.commit());
+  if (tap_) tap_(applied_index_, index, history, commands);
   applied_index_ = index;
   history_ = history;
   for (const Change& change : changes_) {
@@ -181,6 +187,7 @@ Result<void> Machine::restore(std::string_view bytes) {
                                         std::to_string(applied_index_));
   }
   log::info("state: Restored from a checkpoint", {{"index", applied_index_}});
+  if (tap_) tap_(applied_index_, applied_index_, history_, {});
   on_changes_({StateReplaced{}}, applied_index_);
   return {};
 }

@@ -57,6 +57,12 @@ class Machine final : public raft::StateMachine {
   static Result<std::unique_ptr<Machine>> open(store::Store& store, OnChanges on_changes);
   ~Machine() override;
 
+  // Sees every entry once it is applied. A call with `previous == index` has no entry: the state
+  // starts there, as it does now and after a Raft snapshot was installed. Set before Raft starts.
+  using Tap = std::function<void(std::uint64_t previous, std::uint64_t index, std::uint64_t history,
+                                 std::span<const raft::CommandView> commands)>;
+  void set_tap(Tap tap);
+
   Result<std::vector<raft::Outcome>> apply(std::uint64_t index,
                                            std::span<const raft::CommandView> commands) override;
   void publish() override;
@@ -81,6 +87,7 @@ class Machine final : public raft::StateMachine {
 
   store::Store& store_;
   OnChanges on_changes_;
+  Tap tap_;
   std::uint64_t applied_index_ = 0;
   std::uint64_t history_ = 0;
   ClusterVersion cluster_version_ = kFirstClusterVersion;

@@ -88,7 +88,7 @@ struct CancelRuns {
 struct RestoreSnapshot {
   using Response = void;
   RestoreStep step{};
-  WriteOptions options{};  // None applies, because each step is idempotent.
+  WriteOptions options{};  // Only `by` applies, because each step is idempotent.
 };
 
 using Request = std::variant<Write, SaveJob, RestoreJobs, DeleteJob, ToggleJob, DeleteExecutions,

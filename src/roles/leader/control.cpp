@@ -1,6 +1,7 @@
 #include "roles/leader/control.h"
 
 #include "core/runner/node_choice.h"
+#include "core/state/author.h"
 #include "core/state/commands.h"
 #include "core/state/jobs/transaction.h"
 #include "core/state/views.h"
@@ -201,7 +202,7 @@ void LeaderControl::propose_submission(const state::CommandInfo& info, Submissio
 
 void LeaderControl::execute(const state::RestoreSnapshot& request, OnDone done) {
   if (auto admitted = admit(); !admitted) return done(std::move(admitted));
-  restorer_.take(request.step, std::move(done));
+  restorer_.take(request.step, std::move(done), request.options.by);
 }
 
 // ---- Runs
@@ -217,13 +218,14 @@ void LeaderControl::execute(state::CancelRuns request,
   command.set_group(request.group);
   command.set_node(std::move(request.node));
   command.set_by(request.options.by.empty() ? "unknown" : state::caller_text(request.options.by));
-  propose(state::make_command(state::Kind::CancelRuns, command),
-          [done = std::move(done)](const Result<std::string>& outcome) {
-            if (!outcome) return done(fail(outcome.error()));
-            store::CancelRunsAnswer answer;
-            answer.ParseFromString(*outcome);
-            done(answer.count());
-          });
+  propose(
+      state::with_author(state::make_command(state::Kind::CancelRuns, command), request.options.by),
+      [done = std::move(done)](const Result<std::string>& outcome) {
+        if (!outcome) return done(fail(outcome.error()));
+        store::CancelRunsAnswer answer;
+        answer.ParseFromString(*outcome);
+        done(answer.count());
+      });
 }
 
 void LeaderControl::execute(const state::RunJob& request, OnRun done) {

@@ -1,5 +1,6 @@
 // What clients ask about definitions (see control.h).
 #include "core/scheduler/plan.h"
+#include "core/state/author.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/jobs/transaction.h"
@@ -154,14 +155,16 @@ void LeaderControl::restore_valid(state::RestoreJobs request, OnDone done) {
   const std::string by =
       options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
   make_set_commands(std::move(request.jobs), true, by,
-                    [this, options, done = std::move(done)](const Result<Commands>& commands) {
+                    [this, options, by, done = std::move(done)](const Result<Commands>& commands) {
                       if (!commands) return done(fail(commands.error()));
                       store::TransactionCommand all;
                       for (const raft::Command& command : *commands) state::add_step(command, &all);
                       all.set_fingerprint(options.repeatable.fingerprint);
-                      propose_void(state::make_command(state::Kind::Transaction, all,
-                                                       options.repeatable.request_id),
-                                   done);
+                      propose_void(
+                          state::with_author(state::make_command(state::Kind::Transaction, all,
+                                                                 options.repeatable.request_id),
+                                             by),
+                          done);
                     });
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/author.h"
 #include "core/state/check.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
@@ -82,7 +83,7 @@ void Restorer::propose(raft::Command command, OnOutcome done) {
       false);
 }
 
-void Restorer::take(const RestoreStep& step, OnDone done) {
+void Restorer::take(const RestoreStep& step, OnDone done, const std::string& by) {
   if (step.id == 0 || (step.kind == RestoreStep::Kind::Rows && step.page == 0)) {
     return done(fail(ErrorCode::InvalidArgument,
                      "the restore ID and the page number must be greater than 0"));
@@ -104,13 +105,14 @@ void Restorer::take(const RestoreStep& step, OnDone done) {
       return propose(make_command(Kind::GiveUpRestore, command), without_answer(std::move(done)));
     }
     case RestoreStep::Kind::Finish:
-      settle(step.id, [this, id = step.id, pages = step.page, done](const Result<void>& settled) {
-        if (settled) {
-          check(id, pages, done);
-        } else {
-          done(settled);
-        }
-      });
+      settle(step.id,
+             [this, id = step.id, pages = step.page, by, done](const Result<void>& settled) {
+               if (settled) {
+                 check(id, pages, by, done);
+               } else {
+                 done(settled);
+               }
+             });
   }
 }
 
@@ -127,13 +129,13 @@ void Restorer::settle(std::uint64_t id, OnDone done) {
           });
 }
 
-void Restorer::check(std::uint64_t id, std::uint64_t pages, OnDone done) {
+void Restorer::check(std::uint64_t id, std::uint64_t pages, const std::string& by, OnDone done) {
   const bool accepted = services_.workers.try_post(
-      [this, id, pages, done, store = &services_.store, index = &services_.index,
+      [this, id, pages, by, done, store = &services_.store, index = &services_.index,
        now = services_.clock.wall(), post = services_.loop.poster()] {
         auto checked = check_rows(*store->snapshot(), id, pages);
         post([this, id, done, checked,
-              found = Checked{pages, newest_outcome(store->reader(), *index, now)}] {
+              found = Checked{pages, newest_outcome(store->reader(), *index, now), by}] {
           if (checked) {
             finish(id, found, done);
           } else {
@@ -154,7 +156,8 @@ void Restorer::finish(std::uint64_t id, const Checked& checked, OnDone done) {
   command.set_pages(checked.pages);
   set_time(command.mutable_decided_until(),
            std::max(services_.clock.wall(), checked.newest_outcome));
-  propose(make_command(Kind::FinishRestore, command), without_answer(std::move(done)));
+  propose(state::with_author(make_command(Kind::FinishRestore, command), checked.by),
+          without_answer(std::move(done)));
 }
 
 }  // namespace dkron::leader

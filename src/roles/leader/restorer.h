@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "core/runner/services.h"
@@ -20,18 +21,19 @@ class Restorer {
  public:
   explicit Restorer(runner::Services services) : services_(std::move(services)) {}
 
-  void take(const state::RestoreStep& step, state::OnDone done);
+  void take(const state::RestoreStep& step, state::OnDone done, const std::string& by = {});
 
  private:
   struct Checked {
     std::uint64_t pages = 0;
     Instant newest_outcome;  // Of all jobs as they are now.
+    std::string by;
   };
   using OnOutcome = std::function<void(Result<raft::Outcome>)>;
 
   void propose(raft::Command command, OnOutcome done);
   void settle(std::uint64_t id, state::OnDone done);
-  void check(std::uint64_t id, std::uint64_t pages, state::OnDone done);
+  void check(std::uint64_t id, std::uint64_t pages, const std::string& by, state::OnDone done);
   void finish(std::uint64_t id, const Checked& checked, state::OnDone done);
 
   runner::Services services_;

@@ -418,7 +418,7 @@ class GrpcClient final : public Client {
     message.set_page(request.step.page);
     message.set_rows(std::move(request.step.rows));
     call<Empty>(address, {Service::Cluster, "Restore"}, std::move(message),
-                without_answer<Empty>(std::move(done)), {}, std::nullopt);
+                without_answer<Empty>(std::move(done)), metadata_of(request.options), std::nullopt);
   }
 
   void call_for(const std::string& address, state::CancelRuns request,

@@ -498,7 +498,7 @@ void Handlers::restore(const CallPtr& call, const ByteBuffer& bytes) const {
                           request->page(), std::move(*request->mutable_rows())};
   on_loop(call, [call, step = std::move(step)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .submit(state::RestoreSnapshot{step}, reply_empty(call));
+        .submit(state::RestoreSnapshot{step, {.by = write_options_of(call).by}}, reply_empty(call));
   });
 }
 

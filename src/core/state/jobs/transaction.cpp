@@ -1,5 +1,6 @@
 #include "core/state/jobs/transaction.h"
 
+#include "core/state/author.h"
 #include "core/state/commands.h"
 #include "domain/model/unicode.h"
 #include "lib/base/text/saved_text.h"
@@ -40,12 +41,14 @@ void add_step(const raft::Command& command, store::TransactionCommand* transacti
 raft::Command with_options(raft::Command command, const std::string& job,
                            const WriteOptions& options) {
   const Repeatable& repeatable = options.repeatable;
-  if (options.only_if.kind == Condition::Kind::None && repeatable.request_id == 0) return command;
+  if (options.only_if.kind == Condition::Kind::None && repeatable.request_id == 0)
+    return with_author(std::move(command), options.by);
   store::TransactionCommand transaction;
   add_condition(job, options.only_if, &transaction);
   add_step(command, &transaction);
   transaction.set_fingerprint(repeatable.fingerprint);
-  return make_command(Kind::Transaction, transaction, repeatable.request_id);
+  return with_author(make_command(Kind::Transaction, transaction, repeatable.request_id),
+                     options.by);
 }
 
 }  // namespace dkron::state

@@ -13,8 +13,8 @@ namespace dkron::state {
 
 void add_step(const raft::Command& command, store::TransactionCommand* transaction);
 
-// `command`, which writes the job of that name, as the options want it; itself when they want
-// nothing.
+// `command`, which writes the job of that name, with the author, the condition and the request ID
+// of the options.
 raft::Command with_options(raft::Command command, const std::string& job,
                            const WriteOptions& options);
 

@@ -12,6 +12,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/routes.h"
+#include "roles/api/write_options.h"
 
 namespace dkron::api {
 namespace {
@@ -118,7 +119,8 @@ void add_restore_steps(Router& router, const Services& services) {
       if (kind == Kind::Rows) step.page = read_number(exchange->parameter(1));
       if (kind == Kind::Finish) step.page = read_number(exchange->query("pages"));
       if (kind == Kind::Rows) step.rows = exchange->request().body;
-      services.control.submit(state::RestoreSnapshot{std::move(step)}, respond_when_done(exchange));
+      services.control.submit(state::RestoreSnapshot{std::move(step), {.by = caller_of(*exchange)}},
+                              respond_when_done(exchange));
     });
   };
   add(net::Method::Post, "/v1/snapshot/restore/:id", Kind::Begin);
