@@ -251,8 +251,8 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
     recover::probe_servers(client_->recovery(), addresses, std::move(done));
   };
   const auto report_health = [this](v1::NodeReport* report) {
-    cluster::write_report(network_.health_report ? network_.health_report() : own_findings(),
-                          system_clock().wall(), report);
+    if (network_.health_report) return network_.health_report(report);
+    cluster::write_report(own_findings(), system_clock().wall(), report);
   };
   auto rpc = rpc::Server::start(
       loop_, {*network_.node,

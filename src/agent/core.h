@@ -76,7 +76,7 @@ class Core {
       return state::kFirstClusterVersion;
     };
     rpc::RecoveryService* recovery = nullptr;
-    std::function<cluster::Findings()> health_report{};  // Null: own_findings().
+    std::function<void(v1::NodeReport*)> health_report{};  // Null: own_findings().
   };
   Result<void> open_calls(NetworkHooks hooks);
   // `lost` names members that a recovery has excluded, so that nothing waits for them.

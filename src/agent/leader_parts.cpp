@@ -119,6 +119,16 @@ LeaderParts::LeaderParts(const Services& services)
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty(leader::Duty::of(snapshots));
+  if (const config::Snapshots& settings = core.config().snapshots; settings.is_continuous) {
+    const Path staging = core.config().data_dir / "snapshot-uploads";
+    backup = std::make_unique<archive::Uploader>(
+        archive::Uploader::Settings{settings.directory, staging, settings.retention},
+        services.replica.store(), services.backup_entries);
+    leader.add_duty({[this, &raft = services.replica.raft()] {
+                       backup->start({raft.identity().cluster_id, raft.identity().recovery_epoch});
+                     },
+                     [this] { backup->stop(); }});
+  }
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));
 }

@@ -12,6 +12,7 @@
 #include "coordination/cluster/regions/region_keeper.h"
 #include "coordination/cluster/version_keeper.h"
 #include "coordination/recover/online/epoch_guard.h"
+#include "core/archive/continuous/uploader.h"
 #include "core/runner/zone_watch.h"
 #include "extensions/processor/pro_processors.h"
 #include "roles/leader/calendar_extender.h"
@@ -32,6 +33,7 @@ struct LeaderParts {
     Core::Deliver deliver_result;
     std::function<bool()> is_stalled;
     const recover::EpochGuard& epoch_guard;
+    std::shared_ptr<archive::EntryBuffer> backup_entries;
   };
   explicit LeaderParts(const Services& services);
 
@@ -46,6 +48,7 @@ struct LeaderParts {
   cluster::GroupKeeper group_keeper;
   cluster::RegionKeeper region_keeper;
   leader::SnapshotSchedule snapshots;
+  std::unique_ptr<archive::Uploader> backup;  // Null without snapshot-continuous.
   leader::CalendarExtender calendar_extender;
   runner::ZoneWatch zone_watch;
 };

@@ -88,8 +88,11 @@ class ServerDaemon final : public Daemon {
     if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
     if (opened && !fence_) {
       joins_only_ = recover::joins_only(data);
+      state::Machine::Tap tap;
+      if (config().snapshots.is_continuous)
+        tap = std::bind_front(&archive::EntryBuffer::add, backup_entries_);
       opened = server::Replica::open(core_.loop(), data / "store",
-                                     raft_options(core_, instruments_.raft(), joins_only_))
+                                     raft_options(core_, instruments_.raft(), joins_only_), tap)
                    .map([this](auto replica) { replica_ = std::move(replica); });
     }
     if (opened) return {};
@@ -108,9 +111,9 @@ class ServerDaemon final : public Daemon {
         *replica_,
         [this](auto write, auto done) { writes_->for_clients().submit(write, std::move(done)); },
         {[this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api}});
-    parts_.emplace(
-        LeaderParts::Services{core_, *replica_, instruments_, *version_gate_, deliver_result(),
-                              [this] { return locator_->is_stalled(); }, recovery_->guard});
+    parts_.emplace(LeaderParts::Services{
+        core_, *replica_, instruments_, *version_gate_, deliver_result(),
+        [this] { return locator_->is_stalled(); }, recovery_->guard, backup_entries_});
     leaderless_.emplace(cluster::Leaderless::Services{
         loop, system_clock(), raft, core_.peers(), name,
         [this](std::string why) {
@@ -186,7 +189,7 @@ class ServerDaemon final : public Daemon {
          [this] { metrics_->refresh_server_gauges(); },
          std::bind_front(&recover::EpochGuard::on_later_epoch, &recovery_->guard),
          [this] { return replica_->cluster_version(); }, &recovery_->online.service(),
-         [this] { return health_->monitor().report(); }});
+         [this](v1::NodeReport* report) { health_->write_report(report); }});
     return opened ? core_.join(recovery_->lost_servers(core_)) : opened;
   }
 
@@ -288,6 +291,8 @@ class ServerDaemon final : public Daemon {
   Instruments instruments_;
   bool joins_only_ = false;  // See recover/recovery.h.
   std::optional<recover::Fence> fence_;
+  const std::shared_ptr<archive::EntryBuffer> backup_entries_ =
+      std::make_shared<archive::EntryBuffer>(system_clock());
   std::unique_ptr<server::Replica> replica_;
   std::optional<cluster::VersionGate> version_gate_;
   std::optional<ServerRecovery> recovery_;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
@@ -29,7 +30,8 @@ ServerHealth::ServerHealth(const Services& services)
                   const raft::Status status = raft.status();
                   return status.has_leader ? status.leader_name : std::string();
                 },
-                [this] { return own_findings(); }}),
+                [this] { return own_findings(); },
+                std::bind_front(&ServerHealth::set_backup_status, this)}),
       coverage_(
           {services.core.loop(), system_clock(), services.core.request_workers(),
            services.replica.store(), services.core.peers(),
@@ -49,6 +51,42 @@ ServerHealth::ServerHealth(const Services& services)
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
   steer_leadership();
+  if (services.parts.backup == nullptr) return;
+  backup_timer_ = services.core.loop().make_timer();
+  set_backup_status(services.parts.backup->status());
+  watch_backup();
+}
+
+void ServerHealth::write_report(v1::NodeReport* report) const {
+  cluster::write_report(monitor_.report(), system_clock().wall(), report);
+  const auto backup = backup_status();
+  if (backup && services_.parts.leader.is_established())
+    cluster::write_backup_status(*backup, report);
+}
+
+// The lag grows while no leader reports, as when the leader lacks the setting.
+std::optional<archive::BackupStatus> ServerHealth::backup_status() const {
+  if (services_.parts.backup == nullptr) return std::nullopt;
+  if (services_.parts.leader.is_established()) return services_.parts.backup->status();
+  archive::BackupStatus status = backup_;
+  status.lag += system_clock().steady() - backup_reported_at_;
+  return status;
+}
+
+void ServerHealth::set_backup_status(archive::BackupStatus status) {
+  backup_ = std::move(status);
+  backup_reported_at_ = system_clock().steady();
+}
+
+void ServerHealth::watch_backup() {
+  backup_timer_->start(cluster::HealthMonitor::kTick, [this] { watch_backup(); });
+  set_backup_status(backup_status().value_or(backup_));
+  if (!backup_.ranges.empty())
+    services_.parts.backup->entries().release(backup_.ranges.back().last_index);
+  services_.core.metrics()
+      .gauge("dkron.backup_lag_seconds",
+             "Time for which changes are missing from the continuous backup.")
+      .set(to_seconds(backup_.lag));
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
@@ -60,6 +98,10 @@ void ServerHealth::on_change(const state::JobChanged& change) {
 ServerHealth::SnapshotFile ServerHealth::find_snapshot_file(const config::Snapshots& settings,
                                                             const Path& data) {
   const auto newest = archive::newest_snapshot(settings.directory);
+  if (settings.is_continuous && !config::is_s3_url(settings.directory.string())) {
+    return {newest ? std::optional(newest->written_at) : std::nullopt,
+            is_inside_directory(settings.directory / "continuous", data)};
+  }
   if (!newest) return {};
   return {newest->written_at, settings.command.empty() && is_inside_directory(newest->path, data)};
 }
@@ -84,7 +126,8 @@ cluster::Findings ServerHealth::own_findings() const {
                                      .newest = last_snapshot(),
                                      .is_failing = services_.parts.snapshots.is_failing(),
                                      .is_only_local = snapshot_file_.value().is_only_local,
-                                     .has_jobs = services_.replica.index().size() > 0};
+                                     .has_jobs = services_.replica.index().size() > 0,
+                                     .continuous = backup_status()};
   add_findings(&found, cluster::check_backups(backups, system_clock().wall()));
   return found;
 }
@@ -96,6 +139,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
                               .is_read_only = services_.replica.is_paused(),
                               .drained_nodes = services_.core.peers().drained()};
   facts.regions = std::make_shared<cluster::RegionStatus>(regions_.status());
+  facts.backup = backup_status();
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {

@@ -36,6 +36,7 @@ class ServerHealth {
   const cluster::HealthMonitor& monitor() const { return monitor_; }
   cluster::RegionMonitor& regions() { return regions_; }
   cluster::ClusterFacts facts(const model::RaftConfiguration& peers) const;
+  void write_report(v1::NodeReport* report) const;
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted&) {
@@ -57,6 +58,9 @@ class ServerHealth {
   cluster::Findings own_findings() const;
   std::optional<bool> can_decrypt(const std::string& server) const;
   void steer_leadership();
+  std::optional<archive::BackupStatus> backup_status() const;
+  void set_backup_status(archive::BackupStatus status);
+  void watch_backup();
 
   Services services_;
   Sampled<SnapshotFile> snapshot_file_;
@@ -66,6 +70,9 @@ class ServerHealth {
   std::unique_ptr<Timer> timer_;
   Duration leading_since_{0};  // Steady time, like the next one.
   Duration next_transfer_at_{0};
+  std::unique_ptr<Timer> backup_timer_;
+  archive::BackupStatus backup_;  // The latest that a leader has reported.
+  Duration backup_reported_at_{0};
 };
 
 }  // namespace dkron::agent

@@ -107,6 +107,26 @@ tl::unexpected<Error> s3_failure(std::string_view action, const config::S3Locati
               fmt::format("cannot {} {}: {}", action, location.url(), error.message));
 }
 
+Result<void> visit_listing(S3Client& client, const config::S3Location& prefix,
+                           const std::function<void(const pugi::xml_node&)>& visit) {
+  S3Request request{
+      "GET", "", {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix.child("").key}}};
+  for (int pages = 0; pages < kS3PageLimit; ++pages) {
+    const auto response = client.send(request);
+    if (!response) return s3_failure("list", prefix, response.error());
+    pugi::xml_document document;
+    if (!document.load_buffer(response->body.data(), response->body.size())) document.reset();
+    const pugi::xml_node page = document.child("ListBucketResult");
+    if (!page)
+      return s3_failure("list", prefix, {ErrorCode::Corrupt, "the response is not a list"});
+    visit(page);
+    const std::string next = page.child_value("NextContinuationToken");
+    if (next.empty()) return {};
+    request.query["continuation-token"] = next;
+  }
+  return s3_failure("list", prefix, {ErrorCode::TooLarge, "it has more than 1,000 pages"});
+}
+
 }  // namespace
 
 Result<void> upload_file(S3Client& client, const Path& file, const config::S3Location& to) {
@@ -131,16 +151,7 @@ Result<void> download_file(S3Client& client, const config::S3Location& from, con
 
 Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S3Location& prefix) {
   std::vector<SnapshotFile> files;
-  S3Request request{
-      "GET", "", {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix.child("").key}}};
-  for (int pages = 0; pages < kS3PageLimit; ++pages) {
-    const auto response = client.send(request);
-    if (!response) return s3_failure("list", prefix, response.error());
-    pugi::xml_document document;
-    if (!document.load_buffer(response->body.data(), response->body.size())) document.reset();
-    const pugi::xml_node page = document.child("ListBucketResult");
-    if (!page)
-      return s3_failure("list", prefix, {ErrorCode::Corrupt, "the response is not a list"});
+  DK_TRY(visit_listing(client, prefix, [&](const pugi::xml_node& page) {
     for (const pugi::xml_node& object : page.children("Contents")) {
       const config::S3Location location{prefix.bucket, object.child_value("Key")};
       if (location.key.ends_with('/')) continue;
@@ -148,14 +159,20 @@ Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S
       files.push_back(
           {location.url(), time.floor_seconds(), object.child("Size").text().as_ullong()});
     }
-    const std::string next = page.child_value("NextContinuationToken");
-    if (next.empty()) {
-      std::ranges::sort(files, {}, &SnapshotFile::path);
-      return files;
-    }
-    request.query["continuation-token"] = next;
-  }
-  return s3_failure("list", prefix, {ErrorCode::TooLarge, "it has more than 1,000 pages"});
+  }));
+  std::ranges::sort(files, {}, &SnapshotFile::path);
+  return files;
+}
+
+Result<std::vector<std::string>> list_names(S3Client& client, const config::S3Location& prefix) {
+  std::vector<std::string> names;
+  DK_TRY(visit_listing(client, prefix, [&](const pugi::xml_node& page) {
+    for (const pugi::xml_node& object : page.children("Contents"))
+      names.push_back(Path(object.child_value("Key")).filename());
+    for (const pugi::xml_node& folder : page.children("CommonPrefixes"))
+      names.push_back(Path(folder.child_value("Prefix")).parent_path().filename());
+  }));
+  return names;
 }
 
 Result<void> remove_old_objects(S3Client& client, const config::S3Location& prefix,

@@ -30,21 +30,6 @@ std::vector<Path> snapshots_in(const Path& directory) {
   return files;
 }
 
-// What a server left that was killed while it wrote. Others may be writing here.
-void remove_abandoned(const Path& directory) {
-  constexpr auto kAbandonedAfter = std::chrono::hours(1);
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
-    const std::string name = entry.path().filename().string();
-    const bool is_scratch = name.starts_with("dkron-") && entry.is_directory(error);
-    if (!is_scratch && !name.starts_with(kPartPrefix)) continue;
-    const auto written_at = entry.last_write_time(error);
-    if (error || std::filesystem::file_time_type::clock::now() - written_at < kAbandonedAfter)
-      continue;
-    std::filesystem::remove_all(entry.path(), error);
-  }
-}
-
 std::string file_name_of(Instant time) {
   std::string text = format_rfc3339(Instant::from_unix(time.unix_seconds()));
   std::erase_if(text, [](char c) { return c == ':' || c == '-'; });
@@ -76,6 +61,20 @@ std::optional<SnapshotFile> look_at(const Path& path) {
 }
 
 }  // namespace
+
+void remove_abandoned(const Path& directory) {
+  constexpr auto kAbandonedAfter = std::chrono::hours(1);
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory, error)) {
+    const std::string name = entry.path().filename().string();
+    const bool is_scratch = name.starts_with("dkron-") && entry.is_directory(error);
+    if (!is_scratch && !name.starts_with(kPartPrefix)) continue;
+    const auto written_at = entry.last_write_time(error);
+    if (error || std::filesystem::file_time_type::clock::now() - written_at < kAbandonedAfter)
+      continue;
+    std::filesystem::remove_all(entry.path(), error);
+  }
+}
 
 bool is_automatic_snapshot(const Path& file) {
   static const RE2 kName(R"(dkron-\d{8}T\d{6}Z-\d+\.snapshot)");

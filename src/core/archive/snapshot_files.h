@@ -30,6 +30,9 @@ std::optional<SnapshotFile> newest_snapshot(const Path& directory);
 Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Meta& meta,
                                     const Path& directory);
 
+// Deletes the temporary files that a killed server left over an hour ago.
+void remove_abandoned(const Path& directory);
+
 // Leaves `keep` ones: `newest`, which was written last, and those with the latest times.
 void remove_old_snapshots(const Path& directory, std::size_t keep, const Path& newest);
 

@@ -226,12 +226,16 @@ constexpr std::array kOptions = {
     Option{"snapshot-command", Type::String, "",
            "Command to run after each automatic snapshot.\n"
            "It receives the path of the snapshot as its last argument."},
+    Option{"snapshot-continuous", Type::Bool, "",
+           "Also send every change to snapshot-dir, so that any moment can be restored"},
     Option{"snapshot-dir", Type::String, "",
            "Directory or s3://BUCKET/PREFIX for automatic snapshots.\n"
            "Defaults to snapshots/ in data-dir."},
     Option{"snapshot-interval", Type::Duration, "0s",
            "How often the leader saves an automatic snapshot. 0 disables them."},
     Option{"snapshot-keep", Type::Int, "7", "Number of automatic snapshots to keep"},
+    Option{"snapshot-retention", Type::Duration, "168h",
+           "How far back the continuous backup reaches, from 10s to 840h"},
     Option{"statsd-addr", Type::String, "",
            "Address (host:port) of a StatsD server to send metrics to"},
     Option{"tag", Type::Strings, "", "Tag of this node, as key=value. Can be repeated."},

@@ -142,12 +142,12 @@ Result<void> read_logging(const Settings& settings, Config* config) {
   return {};
 }
 
-Result<void> check_snapshot_directory(const std::string& text, Duration interval,
+Result<void> check_snapshot_directory(const std::string& text, const Snapshots& snapshots,
                                       std::vector<std::string>* warnings) {
   if (is_s3_url(text)) {
     const auto location = parse_s3_url(text);
     if (!location) return invalid("config: snapshot-dir: " + location.error().message);
-    if (interval == Duration(0))
+    if (snapshots.interval == Duration(0) && !snapshots.is_continuous)
       warnings->emplace_back("nothing is saved to snapshot-dir without snapshot-interval");
   } else if (text.find(":/") != std::string::npos) {
     warnings->emplace_back(
@@ -169,6 +169,7 @@ Result<void> read_times(const Settings& settings, Config* config,
       {"agent-run-retry-initial-interval", &config->run_offers.first_pause},
       {"agent-run-retry-max-interval", &config->run_offers.longest_pause},
       {"snapshot-interval", &config->snapshots.interval},
+      {"snapshot-retention", &config->snapshots.retention},
       {"output-keep", &config->kept_outputs.age}};
   for (const auto& [name, target] : times) {
     const std::string& text = settings.at(name).back();
@@ -185,6 +186,8 @@ Result<void> read_times(const Settings& settings, Config* config,
                       is_seconds || !as_seconds ? "" : ", or " + text + "s if you mean seconds"));
     }
   }
+  if (config->snapshots.retention < seconds(10) || config->snapshots.retention > hours(840))
+    return undecodable("snapshot-retention", "must be from 10s to 840h");
   if (config->discovery_timeout == Duration(0))
     return undecodable("discovery-timeout", "must be greater than 0");
   return {};
@@ -346,6 +349,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   loaded.has_explicit_data_dir = directory && directory->has_value();
   config.snapshots.directory =
       text("snapshot-dir").empty() ? config.data_dir / "snapshots" : Path(text("snapshot-dir"));
+  config.snapshots.is_continuous = flag("snapshot-continuous");
   config.snapshots.command = text("snapshot-command");
   config.datacenter = text("datacenter");
   config.region = text("region");
@@ -370,8 +374,8 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_logging(*settings, &config); !read) return fail(read.error());
   if (auto read = read_times(*settings, &config, &loaded.warnings); !read)
     return fail(read.error());
-  if (auto checked = check_snapshot_directory(text("snapshot-dir"), config.snapshots.interval,
-                                              &loaded.warnings);
+  if (auto checked =
+          check_snapshot_directory(text("snapshot-dir"), config.snapshots, &loaded.warnings);
       !checked)
     return fail(checked.error());
   if (auto read = read_run_retries(sources, file, *settings, &config.run_offers); !read)

@@ -32,10 +32,10 @@ Replica::~Replica() {
 }
 
 Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store_directory,
-                                               raft::Options raft) {
+                                               raft::Options raft, const state::Machine::Tap& tap) {
   const auto log_end = std::make_shared<std::optional<std::uint64_t>>();
   raft.on_state_ahead = [log_end](std::uint64_t last_index) { *log_end = last_index; };
-  auto replica = open_as_is(loop, store_directory, raft);
+  auto replica = open_as_is(loop, store_directory, raft, tap);
   if (!replica && *log_end) {
     log::warning(
         "store: Rebuilding the store, which is ahead of the Raft log, probably because the disk "
@@ -44,22 +44,24 @@ Result<std::unique_ptr<Replica>> Replica::open(TaskLoop& loop, const Path& store
         {{"last_log_index", **log_end},
          {"old_database", store::aside_database_path(store_directory).string()}});
     DK_TRY(store::set_database_aside(store_directory));
-    replica = open_as_is(loop, store_directory, std::move(raft));
+    replica = open_as_is(loop, store_directory, std::move(raft), tap);
     if (!replica) store::put_database_back(store_directory);
   }
   return replica;
 }
 
 Result<std::unique_ptr<Replica>> Replica::open_as_is(TaskLoop& loop, const Path& store_directory,
-                                                     raft::Options raft) {
+                                                     raft::Options raft,
+                                                     const state::Machine::Tap& tap) {
   std::unique_ptr<Replica> replica(new Replica(loop, raft.on_fatal));
-  DK_TRY(replica->open_parts(store_directory, std::move(raft)));
+  DK_TRY(replica->open_parts(store_directory, std::move(raft), tap));
   return replica;
 }
 
 // Raft replays the log while it opens. Those changes wait in the loop's queue, and applying them to
 // an index that already has them is harmless.
-Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft) {
+Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft,
+                                 const state::Machine::Tap& tap) {
   DK_ASSIGN(auto store, store::Store::open(store_directory));
   store_ = std::move(store);
 
@@ -73,6 +75,7 @@ Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft
               });
             }));
   machine_ = std::move(machine);
+  machine_->set_tap(tap);
 
   raft.on_change = [weak] {
     if (const auto self = weak.lock()) (*self)->on_raft_change();

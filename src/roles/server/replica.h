@@ -28,7 +28,8 @@ class Replica {
   // `raft.post`, `raft.on_change` and `raft.on_state_ahead` are set here. A store that is ahead of
   // the Raft log is rebuilt from the snapshot and the log.
   static Result<std::unique_ptr<Replica>> open(TaskLoop& loop, const Path& store_directory,
-                                               raft::Options raft);
+                                               raft::Options raft,
+                                               const state::Machine::Tap& tap = {});
   ~Replica();
   // Stops Raft. The store can still be read. Idempotent.
   void close();
@@ -68,8 +69,10 @@ class Replica {
  private:
   Replica(TaskLoop& loop, std::function<void(Error)> on_fatal);
   static Result<std::unique_ptr<Replica>> open_as_is(TaskLoop& loop, const Path& store_directory,
-                                                     raft::Options raft);
-  Result<void> open_parts(const Path& store_directory, raft::Options raft);
+                                                     raft::Options raft,
+                                                     const state::Machine::Tap& tap);
+  Result<void> open_parts(const Path& store_directory, raft::Options raft,
+                          const state::Machine::Tap& tap);
   Result<void> load();
   Result<void> check_proposal(const std::vector<raft::Command>& commands) const;
   void on_applied(const state::Changes& changes, std::uint64_t index);

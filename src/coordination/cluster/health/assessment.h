@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"
+#include "core/archive/continuous/status.h"
 #include "domain/model/raft_servers.h"
 #include "lib/base/time.h"
 
@@ -33,6 +34,7 @@ struct ClusterFacts {
   std::set<std::string> drained_nodes{};
   std::vector<std::string> fenced_servers{};  // That the cluster has recorded.
   std::shared_ptr<const RegionStatus> regions{};
+  std::optional<archive::BackupStatus> backup{};
 };
 
 struct ServerHealth {

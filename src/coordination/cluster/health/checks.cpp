@@ -42,6 +42,28 @@ Finding stuck_voter(const std::string& name) {
                       "voter " + name + " is behind the leader and makes no progress");
 }
 
+// A gap cannot be repaired, so the warning ends before the gap expires.
+constexpr Duration kBackupGapWarningTime = hours(24);
+
+Findings check_continuous_backup(const std::string& node, const archive::BackupStatus& status,
+                                 Instant now) {
+  Findings found;
+  if (!status.problem.empty()) {
+    found.push_back(
+        make_finding("continuous_backup_failing", node,
+                     "the continuous backup is failing on " + node + ": " + status.problem));
+  }
+  const auto& ranges = status.ranges;
+  if (ranges.size() > 1 && now - ranges.back().from < kBackupGapWarningTime) {
+    found.push_back(
+        make_finding("backup_gap", node,
+                     "the continuous backup cannot restore the time from " +
+                         format_rfc3339(ranges[ranges.size() - 2].until.floor_seconds()) + " to " +
+                         format_rfc3339(ranges.back().from.floor_seconds())));
+  }
+  return found;
+}
+
 }  // namespace
 
 Findings check_node(const NodeFacts& node, Instant now) {
@@ -96,27 +118,31 @@ Findings check_replication(const std::string& name, const raft::Status& status, 
 
 Findings check_backups(const BackupFacts& backups, Instant now) {
   const std::string& node = backups.leader;
-  if (backups.interval == Duration(0)) {
+  if (backups.interval == Duration(0) && !backups.continuous) {
     if (!backups.has_jobs) return {};
     return {make_finding(
         "backup_off", node,
         "the leader " + node + " saves no snapshots, so there may be no recent backup")};
   }
   Findings found;
+  if (backups.continuous) found = check_continuous_backup(node, *backups.continuous, now);
   if (backups.is_failing)
     found.push_back(
         make_finding("backup_failing", node, "automatic snapshots are failing on " + node));
   const bool is_recent = backups.newest && (now - *backups.newest) / 2 <= backups.interval;
-  if (!is_recent && (backups.is_failing || backups.leading_for > kFirstSnapshotTime)) {
+  if (backups.interval > Duration(0) && !is_recent &&
+      (backups.is_failing || backups.leading_for > kFirstSnapshotTime)) {
     const std::string since =
         backups.newest ? " since " + format_rfc3339(backups.newest->floor_seconds()) : "";
     found.push_back(make_finding("backup_stale", node,
                                  "the leader " + node + " has saved no snapshot" + since));
   }
   if (backups.is_only_local) {
-    found.push_back(make_finding("backup_only_local", node,
-                                 "the only snapshots are inside the data directory of " + node +
-                                     ", and would be lost with it"));
+    const std::string what =
+        backups.continuous ? "the continuous backup is" : "the only snapshots are";
+    found.push_back(make_finding(
+        "backup_only_local", node,
+        what + " inside the data directory of " + node + ", and would be lost with it"));
   }
   return found;
 }

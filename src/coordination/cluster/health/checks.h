@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"
+#include "core/archive/continuous/status.h"
 #include "lib/base/time.h"
 
 namespace dkron::raft {
@@ -46,6 +47,7 @@ struct BackupFacts {
   bool is_failing = false;
   bool is_only_local = false;
   bool has_jobs = false;
+  std::optional<archive::BackupStatus> continuous{};
 };
 // Only the leader saves snapshots.
 Findings check_backups(const BackupFacts& backups, Instant now);

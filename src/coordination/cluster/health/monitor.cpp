@@ -81,6 +81,8 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
     if (!result) return;
     node.report = read_report(report, node.is_server ? "" : name);
+    if (report.has_backup() && name == services_.leader() && services_.on_backup)
+      services_.on_backup(read_backup_status(report));
     node.clock_error = (now - sent_at) / 2;
     node.clock_origin = Instant::from_unix_nanos(report.time_ns()) - (now - node.clock_error);
     return;

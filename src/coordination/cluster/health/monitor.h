@@ -17,6 +17,7 @@
 #include "coordination/cluster/health/finding.h"
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
+#include "core/archive/continuous/status.h"
 
 namespace dkron::cluster {
 
@@ -39,6 +40,8 @@ class HealthMonitor {
     std::string own_name;
     std::function<std::string()> leader;  // Empty if there is none.
     std::function<Findings()> own_findings;
+    std::function<void(archive::BackupStatus)>
+        on_backup{};  // As another server, the leader, reports it.
   };
   explicit HealthMonitor(Services services);
 

@@ -37,6 +37,22 @@ void add_findings_json(const cluster::Findings& findings, const auth::Principal&
   }
 }
 
+boost::json::object backup_status_json(const archive::BackupStatus& status) {
+  boost::json::array ranges, gaps;
+  for (const archive::RestorableRange& range : status.ranges) {
+    const std::string from = format_rfc3339(range.from);
+    if (!ranges.empty()) gaps.push_back({{"from", ranges.back().at("until")}, {"until", from}});
+    ranges.push_back({{"from", from},
+                      {"until", format_rfc3339(range.until)},
+                      {"first_index", range.first_index},
+                      {"last_index", range.last_index}});
+  }
+  return {{"location", status.location},
+          {"ranges", ranges},
+          {"gaps", gaps},
+          {"lag_seconds", status.lag / seconds(1)}};
+}
+
 std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name,
                                 const auth::Principal& caller) {
   const ClusterHealth health = assess_cluster(facts);
@@ -59,6 +75,7 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
   add_findings_json(health.findings, caller, &body);
   if (facts.regions && (facts.regions->regions.size() > 1 || facts.regions->unfinished_switch))
     body["federation"] = regions_json(*facts.regions, caller);
+  if (facts.backup) body["backup"] = backup_status_json(*facts.backup);
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   return boost::json::serialize(body);
 }

@@ -13,6 +13,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "store.pb.h"
+#include "tools/cli/backup/snapshot_continuous.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
@@ -33,7 +34,7 @@ constexpr std::array kSnapshotInspectOptions{
     kFormat, Option{"jobs", Type::Bool, "", "Also list the jobs"},
     Option{"objects", Type::Bool, "",
            "Also list every job, calendar, policy, token and secret by name"}};
-constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile};
+constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile, kTimeline};
 
 using recover::ToldEntry;
 
@@ -279,14 +280,30 @@ Result<int> list_snapshots(const Flags& flags) {
     objects.emplace_back(json::object{
         {"file", file.path.string()}, {"written_at", time}, {"bytes", file.size_bytes}});
   }
-  print_line(*as_json ? formatted(flags, json::serialize(objects))
-                      : format_table({"FILE", "WRITTEN", "BYTES"}, rows));
+  DK_ASSIGN(std::string text, list_continuous_backup(flags.positional.front(), &objects));
+  if (text.empty() || !rows.empty())
+    text.insert(0, format_table({"FILE", "WRITTEN", "BYTES"}, rows) + (text.empty() ? "" : "\n"));
+  print_line(*as_json ? formatted(flags, json::serialize(objects)) : text);
   return 0;
 }
 
 // ---- verify
 
+Result<int> verify_location(const Flags& flags) {
+  DK_ASSIGN(const auto keys, read_key_file(flags));
+  DK_ASSIGN(const auto scratch, Scratch::make());
+  const Path latest = keys ? scratch->path() / "snapshot" : Path();
+  DK_TRY(verify_continuous_backup(flags, latest));
+  if (!keys) return 0;
+  DK_ASSIGN(const auto problem, check_secrets(latest, *keys));
+  if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
+  print_line("the key file decrypts all secrets of the latest state");
+  return 0;
+}
+
 Result<int> verify(const Flags& flags) {
+  DK_ASSIGN(const auto name, single_file(flags));
+  if (flags.has("timeline") || is_backup_location(name)) return verify_location(flags);
   DK_ASSIGN(const auto keys, read_key_file(flags));
   const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
   if (!file) return fail(file.error());
@@ -315,6 +332,8 @@ Result<int> verify(const Flags& flags) {
   return 0;
 }
 
+}  // namespace
+
 Command snapshot_subcommand(std::string name, std::string summary, std::string description,
                             std::span<const Option> options,
                             std::function<Result<int>(const Flags&)> run) {
@@ -328,8 +347,6 @@ Command snapshot_subcommand(std::string name, std::string summary, std::string d
   command.run = std::move(run);
   return command;
 }
-
-}  // namespace
 
 Result<std::string> single_file(const Flags& flags) {
   if (flags.positional.size() == 1 && !flags.positional.front().empty())
@@ -359,7 +376,8 @@ Command snapshot_command() {
   Command listing = snapshot_subcommand(
       "list", "List the files in a snapshot directory or S3 prefix",
       "Lists the files in a directory or under s3://BUCKET/PREFIX, without reading them. Needs no\n"
-      "running server. The other snapshot commands accept these names as FILE.",
+      "running server. The other snapshot commands accept these names as FILE. Also shows the\n"
+      "restorable ranges and the gaps of a continuous backup.",
       kSnapshotListOptions, list_snapshots);
   listing.arguments = "LOCATION";
   Command saving =
@@ -384,19 +402,22 @@ Command snapshot_command() {
   group.commands = {
       std::move(saving),
       std::move(listing),
+      snapshot_log_command(),
+      snapshot_build_command(),
       snapshot_subcommand(
           "inspect", "Show the contents of a snapshot",
           "Shows the origin of a snapshot and a summary of its contents. Needs no running server.",
           kSnapshotInspectOptions, inspect_snapshot),
       std::move(jobs),
       std::move(calendar),
-      snapshot_subcommand("verify", "Check whether a snapshot can be restored",
-                          "Verifies the checksums of a snapshot, decodes all of its data, and "
-                          "checks that the data\n"
-                          "is consistent. Exits with status 1 if the snapshot cannot be restored. "
-                          "Needs no running\n"
-                          "server.",
-                          kSnapshotVerifyOptions, verify),
+      snapshot_subcommand(
+          "verify", "Check whether a snapshot can be restored",
+          "Verifies the checksums of a snapshot, decodes all of its data, and "
+          "checks that the data\n"
+          "is consistent. Exits with status 1 if the snapshot cannot be restored. "
+          "Needs no running\n"
+          "server. Given a directory or S3 prefix, it replays the continuous backup there.",
+          kSnapshotVerifyOptions, verify),
       std::move(restoring)};
   group.is_ours = true;
   return group;

@@ -34,6 +34,20 @@ Result<void> download(const ApiClient& client, const Path& file, bool is_stale) 
   return {};
 }
 
+Result<void> write_snapshot_rows(const store::Reader& rows, std::uint64_t cluster_id, Instant time,
+                                 const Path& file) {
+  auto opened = open_file(file, O_CREAT | O_TRUNC | O_WRONLY);
+  if (!opened) return fail(opened.error());
+  archive::Meta meta;
+  meta.version = agent::version();
+  meta.cluster_id = cluster_id;
+  meta.time = time;
+  auto written = archive::write(rows, meta, opened->get(), file);
+  if (!written) return fail(written.error());
+  if (::fsync(opened->get()) != 0) return fail_errno(file.string(), errno);
+  return {};
+}
+
 // What state and log hold together, or the state alone: the way out when the log is damaged.
 Result<void> write_state_of(const Path& data, const Path& file, std::string* problem) {
   if (auto known = recover::check_formats(data); !known) return known;
@@ -46,16 +60,8 @@ Result<void> write_state_of(const Path& data, const Path& file, std::string* pro
   const auto identity = raft::read_identity(data / "raft");  // Not needed when it is damaged.
   const auto state = recover::read_stopped_state(data, recover::LogExtent::Committed, problem);
   if (!state) return fail(state.error());
-  auto opened = open_file(file, O_CREAT | O_TRUNC | O_WRONLY);
-  if (!opened) return fail(opened.error());
-  archive::Meta meta;
-  meta.version = agent::version();
-  meta.cluster_id = identity && *identity ? (*identity)->identity.cluster_id : 0;
-  meta.time = system_clock().wall();
-  auto written = archive::write(**state, meta, opened->get(), file);
-  if (!written) return fail(written.error());
-  if (::fsync(opened->get()) != 0) return fail_errno(file.string(), errno);
-  return {};
+  const std::uint64_t cluster_id = identity && *identity ? (*identity)->identity.cluster_id : 0;
+  return write_snapshot_rows(**state, cluster_id, system_clock().wall(), file);
 }
 
 Result<void> put_in_place(const Path& from, const Path& to) {
@@ -91,6 +97,12 @@ Result<archive::Contents> save_state_of(const Path& data_directory, const Path& 
                                         std::string* problem) {
   return save_as(file,
                  [&](const Path& part) { return write_state_of(data_directory, part, problem); });
+}
+
+Result<archive::Contents> save_rows(const store::Reader& rows, std::uint64_t cluster_id,
+                                    Instant time, const Path& file) {
+  return save_as(
+      file, [&](const Path& part) { return write_snapshot_rows(rows, cluster_id, time, part); });
 }
 
 std::string summary_of(const archive::Contents& contents) {

@@ -1,6 +1,8 @@
 // What the `dkron snapshot` commands share.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 
@@ -9,6 +11,10 @@
 #include "tools/cli/api_command.h"
 
 namespace dkron::cli {
+
+Command snapshot_subcommand(std::string name, std::string summary, std::string description,
+                            std::span<const Option> options,
+                            std::function<Result<int>(const Flags&)> run);
 
 Result<std::string> single_file(const Flags& flags);  // The one positional argument.
 
@@ -22,6 +28,10 @@ Result<archive::Contents> save_snapshot(const ApiClient& client, const Path& fil
 // read, so that the last changes may be missing; empty: nothing.
 Result<archive::Contents> save_state_of(const Path& data_directory, const Path& file,
                                         std::string* problem);
+
+// The same with a state that is at hand.
+Result<archive::Contents> save_rows(const store::Reader& rows, std::uint64_t cluster_id,
+                                    Instant time, const Path& file);
 
 // "index 42, 3 jobs, 10 executions, 1234 bytes".
 std::string summary_of(const archive::Contents& contents);

@@ -1,0 +1,28 @@
+// What a continuous backup can restore. Plain values.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "lib/base/time.h"
+
+namespace dkron::archive {
+
+struct RestorableRange {
+  std::uint64_t first_index = 0;
+  std::uint64_t last_index = 0;
+  Instant from;
+  Instant until;
+};
+
+struct BackupStatus {
+  static constexpr std::size_t kRangesLimit = 100;
+  std::string location;
+  std::vector<RestorableRange> ranges{};  // The latest ones, oldest first, with gaps between them.
+  Duration lag{0};                        // For how long changes have not been restorable.
+  std::string problem{};                  // Why it is failing. Only the leader knows.
+};
+
+}  // namespace dkron::archive

@@ -1,0 +1,219 @@
+#include "tools/cli/backup/snapshot_continuous.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <deque>
+#include <set>
+
+#include "core/archive/continuous/replay.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
+#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::size_t kBackupLogLimit = 100'000;
+constexpr std::array kSnapshotBuildOptions{
+    kTimeline, Option{"until", Type::String, "",
+                      "Last moment to include: an index, an RFC 3339 time, or an age such as 15m"}};
+constexpr std::array kSnapshotLogOptions{
+    kFormat,
+    Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
+    Option{"match", Type::String, "", "Only changes whose WHO or WHAT contains this text"},
+    Option{"since", Type::String, "", "First moment to include, in the same form as --until"},
+    kTimeline,
+    kSnapshotBuildOptions[1]};
+
+Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string& name,
+                                           archive::Moment otherwise = {}) {
+  if (!flags.has(name)) return otherwise;
+  const std::string text = flags.get(name, kSnapshotLogOptions);
+  if (const auto index = whole_number(text)) return archive::Moment{.index = index};
+  if (const auto time = parse_rfc3339(text)) return archive::Moment{.time = *time};
+  if (const auto age = parse_duration(text); age && *age > Duration(0))
+    return archive::Moment{.time = system_clock().wall() - *age};
+  return usage_error(
+      "--" + name +
+      " must be an index, a time such as 2026-03-01T09:30:00Z, or an age such as 15m");
+}
+
+void print_backup_note(const std::string& text) {
+  std::fputs((escape_control_characters(text) + "\n").c_str(), stderr);
+}
+
+Result<archive::Timeline> open_timeline(archive::Repository& repository, const Flags& flags,
+                                        const archive::Moment& moment) {
+  const std::string name = flags.get("timeline", kSnapshotLogOptions);
+  DK_ASSIGN(auto timeline, archive::choose_timeline(repository, name, moment));
+  DK_ASSIGN(const auto all, archive::list_timelines(repository));
+  if (name.empty() && all.size() > 1) {
+    print_backup_note(fmt::format("Using timeline {}, one of {}; --timeline selects another",
+                                  timeline.id.name(), all.size()));
+  }
+  return timeline;
+}
+
+Result<void> print_replay_report(const archive::ReplayReport& report) {
+  for (const std::string& warning : report.warnings) print_backup_note("warning: " + warning);
+  for (const std::string& problem : report.problems) print_backup_note("problem: " + problem);
+  if (report.problems.empty()) return {};
+  return fail(ErrorCode::Corrupt, "a part of the continuous backup cannot be restored");
+}
+
+Result<archive::Contents> save_backup_moment(archive::Repository& repository,
+                                             const archive::Timeline& timeline,
+                                             const archive::Moment& moment, const Path& file) {
+  DK_ASSIGN(const auto past, archive::build_state(repository, timeline, moment));
+  return save_rows(past->rows(), timeline.id.cluster_id, moment.time.value_or(past->time()), file);
+}
+
+Result<int> build_snapshot(const Flags& flags) {
+  if (flags.positional.size() != 2 || flags.positional[0].empty() || flags.positional[1].empty())
+    return usage_error("expected a directory or s3:// prefix, and the snapshot file to write");
+  DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
+  DK_ASSIGN(const auto file, SnapshotLocation::of(flags.positional[1]));
+  archive::Repository repository(flags.positional[0]);
+  DK_ASSIGN(const auto timeline, open_timeline(repository, flags, until));
+  DK_ASSIGN(const auto contents, save_backup_moment(repository, timeline, until, file.file()));
+  DK_TRY(file.store());
+  print_line(fmt::format("built {} as of {}: {}", file.name(), format_rfc3339(contents.meta.time),
+                         summary_of(contents)));
+  return 0;
+}
+
+void print_user_changes(const Flags& flags, bool as_json,
+                        const std::deque<archive::UserChange>& changes) {
+  json::array objects;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [at, request_id, who, what] : changes) {
+    const std::string time = format_rfc3339(at.time);
+    rows.push_back({std::to_string(at.index), time, who.empty() ? "-" : who, what});
+    objects.push_back({{"index", at.index}, {"time", time}, {"who", who}, {"what", what}});
+  }
+  print_line(as_json ? formatted(flags, json::serialize(objects))
+                     : format_table({"INDEX", "TIME", "WHO", "WHAT"}, rows));
+}
+
+Result<int> show_backup_log(const Flags& flags) {
+  DK_ASSIGN(const bool as_json, wants_json(flags, kSnapshotLogOptions));
+  if (flags.positional.size() != 1 || flags.positional[0].empty())
+    return usage_error("expected one directory or s3:// prefix");
+  DK_ASSIGN(const auto since, read_backup_moment(flags, "since", {.index = 0}));
+  DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
+  const std::string match = flags.get("match", kSnapshotLogOptions);
+  const std::uint64_t limit = whole_number(flags.get("limit", kSnapshotLogOptions)).value_or(0);
+  if (limit == 0 || limit > kBackupLogLimit) return usage_error("--limit must be from 1 to 100000");
+  archive::Repository repository(flags.positional[0]);
+  DK_ASSIGN(const auto timeline, open_timeline(repository, flags, until));
+
+  std::deque<archive::UserChange> changes;
+  std::set<std::uint64_t> requests;  // One that was sent again is in the log twice.
+  std::uint64_t omitted = 0;
+  const auto add = [&](archive::UserChange change) {
+    if (since.is_after(change.position.index, change.position.time)) return;
+    if ((change.who + '\n' + change.what).find(match) == std::string::npos) return;
+    if (change.request_id != 0 && !requests.insert(change.request_id).second) return;
+    changes.push_back(std::move(change));
+    if (changes.size() <= limit) return;
+    requests.erase(changes.front().request_id);
+    changes.pop_front();
+    ++omitted;
+  };
+  const auto report = archive::replay_chains(repository, timeline, since, until, add);
+  print_user_changes(flags, as_json, changes);
+  if (omitted > 0)
+    print_backup_note("Omitted " + count_text(omitted, "earlier change") + "; see --limit");
+  DK_TRY(print_replay_report(report));
+  return 0;
+}
+
+// Adds the table's rows, and returns the same as JSON.
+json::object describe_timeline(const archive::Timeline& timeline,
+                               std::vector<std::vector<std::string>>* rows) {
+  json::array ranges, gaps;
+  archive::RestorableRange last;
+  const auto add_gap = [&](Instant end) {
+    const std::string from = format_rfc3339(last.until), until = format_rfc3339(end);
+    gaps.push_back({{"from", from}, {"until", until}});
+    rows->push_back({timeline.id.name(), "gap", from, until, "-"});
+  };
+  for (const archive::RestorableRange& range : timeline.ranges()) {
+    if (!ranges.empty()) add_gap(range.from);
+    const std::string from = format_rfc3339(range.from), until = format_rfc3339(range.until);
+    ranges.push_back({{"from", from},
+                      {"until", until},
+                      {"first_index", range.first_index},
+                      {"last_index", range.last_index}});
+    rows->push_back({timeline.id.name(), "restorable", from, until,
+                     fmt::format("{}-{}", range.first_index, range.last_index)});
+    last = range;
+  }
+  if (const archive::LogPosition end = timeline.end(); ranges.empty()) {
+    rows->push_back({timeline.id.name(), "no base", "-", "-", "-"});
+  } else if (last.last_index < end.index) {
+    add_gap(end.time);
+  }
+  return {{"timeline", timeline.id.name()}, {"ranges", ranges}, {"gaps", gaps}};
+}
+
+}  // namespace
+
+Result<std::string> list_continuous_backup(const std::string& location, json::array* objects) {
+  archive::Repository repository(location);
+  DK_ASSIGN(const auto ids, archive::list_timelines(repository));
+  std::vector<std::vector<std::string>> rows;
+  for (const archive::TimelineId& id : ids) {
+    DK_ASSIGN(const auto timeline, archive::read_timeline(repository, id));
+    if (!timeline.head) print_backup_note("warning: " + timeline.head.error().message);
+    objects->emplace_back(describe_timeline(timeline, &rows));
+  }
+  return rows.empty() ? "" : format_table({"TIMELINE", "STATE", "FROM", "UNTIL", "INDEXES"}, rows);
+}
+
+bool is_backup_location(const std::string& name) {
+  std::error_code ignored;
+  if (!config::is_s3_url(name)) return std::filesystem::is_directory(name, ignored);
+  archive::Repository repository(name);
+  const auto ids = archive::list_timelines(repository);
+  return ids && !ids->empty();
+}
+
+Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
+  archive::Repository repository(flags.positional[0]);
+  DK_ASSIGN(const auto timeline, open_timeline(repository, flags, {}));
+  DK_TRY(print_replay_report(archive::replay_chains(repository, timeline, {.index = 0}, {})));
+  for (const archive::RestorableRange& range : timeline.ranges()) {
+    print_line(fmt::format("{} is valid from {} to {}, indexes {}-{}", flags.positional[0],
+                           format_rfc3339(range.from), format_rfc3339(range.until),
+                           range.first_index, range.last_index));
+  }
+  if (!file.empty()) DK_TRY(save_backup_moment(repository, timeline, {}, file));
+  return {};
+}
+
+Command snapshot_build_command() {
+  Command command = snapshot_subcommand(
+      "build", "Build a snapshot of any moment from a continuous backup",
+      "Replays the continuous backup in a directory or under s3://BUCKET/PREFIX, and writes an\n"
+      "ordinary snapshot of one moment, by default the latest. Needs no running server.",
+      kSnapshotBuildOptions, build_snapshot);
+  command.arguments = "LOCATION FILE";
+  return command;
+}
+
+Command snapshot_log_command() {
+  Command command = snapshot_subcommand(
+      "log", "List who changed what in a continuous backup",
+      "Lists the changes that users made, oldest first. For the state before a change, pass its\n"
+      "index minus 1 to `dkron snapshot build --until`. Needs no running server.",
+      kSnapshotLogOptions, show_backup_log);
+  command.arguments = "LOCATION";
+  return command;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,26 @@
+// The `dkron snapshot` commands that read a continuous backup.
+#pragma once
+
+#include <boost/json.hpp>
+#include <string>
+
+#include "tools/cli/api_command.h"
+
+namespace dkron::cli {
+
+inline constexpr Option kTimeline{
+    "timeline", Type::String, "",
+    "Timeline of the continuous backup, as `dkron snapshot list` shows it"};
+
+Command snapshot_build_command();
+Command snapshot_log_command();
+
+// Returns a table of the ranges and gaps, or nothing, and adds one object for each timeline.
+Result<std::string> list_continuous_backup(const std::string& location,
+                                           boost::json::array* objects);
+// Whether the name stands for a directory or prefix rather than for a snapshot file.
+bool is_backup_location(const std::string& name);
+// Replays the backup, and writes its latest state to `file` if that is not empty.
+Result<void> verify_continuous_backup(const Flags& flags, const Path& file);
+
+}  // namespace dkron::cli
