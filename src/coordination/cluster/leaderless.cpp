@@ -63,6 +63,13 @@ Finding Leaderless::finding() const {
                           cause + "It is passive, so it waits for a leader to add it",
                           "Check its retry-join, and `dkron status` in the active region");
     }
+    for (const Peer* server : services_.peers.alive_servers()) {
+      if (!server->is_standby || server->cluster_id.empty()) continue;
+      return make_finding(
+          "no_leader", name,
+          cause + server->name + " belongs to a cluster, but is in region " + server->region,
+          "If no leader adds this server, correct its region, or set federation-mode to passive");
+    }
     if (services_.peers.alive_servers().size() > 1) {
       return make_finding(
           "no_leader", name,

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "coordination/cluster/voters.h"
+#include "core/state/cluster/regions.h"
 
 namespace dkron::cluster {
 
@@ -60,6 +61,10 @@ Result<void> LeaveCheck::verdict(const std::string& leaving, std::size_t respond
                   [&](const raft::Server& s) { return s.node_name == leaving && s.is_voter; });
   Voters others = count_voters(status, services_.peers, services_.node_name, leaving);
   others.alive = std::min(others.alive, responding);
+  if (is_voter && others.total == 0 && state::has_standby(services_.peers.regions())) {
+    return fail(ErrorCode::Conflict,
+                "the standbys would be left without a voter. Run `dkron region switch` first");
+  }
   if (!is_voter || others.total == 0 || others.have_majority()) return {};
   return fail(ErrorCode::Conflict,
               "the cluster would lose quorum (without this server: " + describe(others) +

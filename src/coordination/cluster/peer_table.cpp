@@ -325,7 +325,7 @@ std::string PeerTable::rpc_address(const std::string& name,
 }
 
 bool PeerTable::is_first_server(const std::string& name) const {
-  const auto servers = alive_servers();
+  const auto servers = nearest_servers();
   return servers.empty() || name <= servers.front()->name;
 }
 
