@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
 #include "roles/leader/run_requirement.h"
 
@@ -85,7 +86,13 @@ void Leader::on_peer_change(const std::string& name) {
 
 void Leader::on_raft_change() {
   const Duration now = services_.clock.steady();
-  if (!wait_for_members_until_) wait_for_members_until_ = now + kMembersTimeout;
+  if (!wait_for_members_until_) {
+    // Just after a takeover, the members of the lost region will not appear.
+    const Instant recovered_at = services_.own_server.recovered_at();
+    const bool is_takeover = recovered_at + minutes(1) > services_.clock.wall() &&
+                             state::is_takeover_at(services_.store.reader(), recovered_at);
+    wait_for_members_until_ = now + (is_takeover ? kMembersTimeout / 4 : kMembersTimeout);
+  }
   if (!has_members_ && services_.has_checked_epoch())
     has_members_ = now >= *wait_for_members_until_ || services_.has_met_members();
   if (has_members_) return office_.on_role_change();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/cluster/regions.h"
 #include "core/state/runs/node_reports.h"
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
@@ -38,6 +39,11 @@ void RunRecall::start(OnDone done) {
   if (!since_.is_zero()) since_ = std::min(since_, services_.own.recovered_at()) - kMargin;
   take(services_.own.node, services_.own.list_runs(since_));
   for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);
+  // A takeover does not wait for the lost region: the times that it may have run are never
+  // launched.
+  if (state::is_takeover_at(services_.runner.store.reader(), services_.own.recovered_at()))
+    std::erase_if(unanswered_,
+                  [this](const auto& name) { return services_.peers.is_standby(name); });
   if (unanswered_.empty()) return record();
   patience_timer_->start(kPatience, [this] {
     log::warning(

@@ -30,10 +30,13 @@ RegionServer assess_region_server(const RegionFacts& facts, const store::Regions
     if (!facts.has_leader || until + 2 * RegionKeeper::kHeartbeat < facts.now) until = facts.now;
     server.lag = std::max(until - model::get_time(listed.synced_at()), Duration(0));
   }
-  server.status = !facts.peers.is_alive_server(server.name) ? "down"
-                  : !server.lag                             ? "joining"
-                  : *server.lag > kStandbyLagLimit          ? "lagging"
-                                                            : "current";
+  // In an outage, a failed health check shows sooner than gossip that a server is gone.
+  const bool is_up = facts.peers.is_alive_server(server.name) &&
+                     (facts.has_leader || server.can_decrypt.has_value());
+  server.status = !is_up                           ? "down"
+                  : !server.lag                    ? "joining"
+                  : *server.lag > kStandbyLagLimit ? "lagging"
+                                                   : "current";
   return server;
 }
 

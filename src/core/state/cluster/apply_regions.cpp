@@ -59,6 +59,11 @@ Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& comm
   return Outcome{};
 }
 
+bool is_takeover_at(const store::Reader& reader, Instant recovered_at) {
+  const auto state = read_message<store::SchedulerState>(reader, store::keys::kScheduler);
+  return state && state->has_takeover_at() && model::get_time(state->takeover_at()) == recovered_at;
+}
+
 Result<void> take_over_if_standby(Txn& txn, const store::Recovery& recovery) {
   DK_ASSIGN(auto regions, read_regions(txn.batch()));
   if (!is_standby(regions, recovery.node())) return {};

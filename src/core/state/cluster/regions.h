@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/state/typed_rows.h"
+#include "lib/base/clock.h"
 #include "store.pb.h"
 
 namespace dkron::state {
@@ -15,6 +16,9 @@ inline constexpr int kRegionServersLimit = 64;
 inline Result<store::Regions> read_regions(const store::Reader& reader) {
   return read_message<store::Regions>(reader, store::keys::kRegions);
 }
+
+// Whether the recovery at that time was a takeover.
+bool is_takeover_at(const store::Reader& reader, Instant recovered_at);
 
 // An empty entry if the server is not listed.
 inline const store::Regions::Server& listed_server(const store::Regions& regions,
