@@ -179,11 +179,11 @@ dkron_soak_test(portable portable)
 dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
 dkron_soak_test(image image)  # Also needs buildah and podman.
 set_tests_properties(soak.starts soak.serf_peer soak.package soak.image PROPERTIES RUN_SERIAL TRUE)
-foreach(name helm kubernetes)
+foreach(name backup helm kubernetes)
   add_test(NAME soak.${name} CONFIGURATIONS soak
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peers/run ${CMAKE_CURRENT_SOURCE_DIR}/peers/soak_${name}.py)
 endforeach()
-set_tests_properties(soak.helm soak.kubernetes PROPERTIES
+set_tests_properties(soak.backup soak.helm soak.kubernetes PROPERTIES
   TIMEOUT 3600 LABELS soak RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_WORKERS=2")
 add_test(NAME soak.sim CONFIGURATIONS soak COMMAND dkron_sim --all --seconds=3600)
 set_tests_properties(soak.sim PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")

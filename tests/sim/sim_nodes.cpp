@@ -20,7 +20,7 @@ SimNodes::SimNodes(SimLoop& loop, const Clock& clock, const Faults& faults,
   for (const std::string& server : sites_.servers) add_server(server);
 }
 
-// It always seems alive, and gets no runs because it has no address.
+// It always seems alive.
 void SimNodes::add_server(const std::string& name) {
   gossip::Member member;
   member.name = name;
@@ -28,6 +28,7 @@ void SimNodes::add_server(const std::string& name) {
   member.meta = gossip::encode_tags(
       {{"role", "dkron"},
        {"server", "true"},
+       {"rpc_addr", name},
        {"region", sites_.region_of(name)},
        {std::string(cluster::kPassiveTag), "1"},
        {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
@@ -99,7 +100,9 @@ void SimNodes::believe(const std::string& node, bool alive) {
 
 std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags) {
   std::vector<state::RunTarget> targets;
-  for (const std::string& node : peers_.select(tags, world_.random))
+  model::StringMap wanted = tags.value_or(model::StringMap());
+  wanted.try_emplace("pool", "main");  // Simulated servers run no jobs.
+  for (const std::string& node : peers_.select(wanted, world_.random))
     targets.push_back({node, journal_of(node)});
   return targets;
 }
