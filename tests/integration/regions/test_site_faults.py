@@ -5,6 +5,7 @@ import os
 import random
 import statistics
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import cases
 from cluster import ClusterTest, start_together
@@ -116,10 +117,10 @@ class Losses(FaultTest):
 
     def rejoin(self, region):
         self.sites.heal()
-        start_together(self.sites.site(region))
+        start_together(node for node in self.sites.site(region) if not node.is_running())
         wait_fenced(self.sites.servers_of(region))
-        for server in self.sites.servers_of(region):
-            cli(server, "recover", "rejoin")
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda server: cli(server, "recover", "rejoin"), self.sites.servers_of(region)))
 
     def test_a_takeover_loses_no_more_than_it_reports(self):
         active, leader, kept, waits, margins = "east", self.sites.wait_leader(), set(), [], []
@@ -129,8 +130,10 @@ class Losses(FaultTest):
             self.sites.cut()
             cut_at = time.time()
             written |= self.write_for(leader, self.random.uniform(0, 1.5))
-            for node in self.sites.site(lost):
-                node.kill()
+            is_only_cut_off = number % 5 == 2
+            if not is_only_cut_off:
+                for node in self.sites.site(lost):
+                    node.kill()
 
             synced_at, wait = self.take_over(active)
             leader = self.sites.wait_leader()
@@ -138,10 +141,16 @@ class Losses(FaultTest):
             kept = job_names(leader)
             self.assertEqual(promised - kept, set())
             self.assertTrue(leader.get("/v1/scheduler")["paused"])
-            before = set(self.runs())
-            cli(leader, "scheduler", "resume")
+            if is_only_cut_off:  # That region runs the jobs until it is fenced.
+                self.sites.heal()
+                wait_fenced(self.sites.servers_of(lost))
+            cli(leader, "scheduler", "resume", *["--missed=skip"] * is_only_cut_off)
+            resumed_at = time.time()
             self.assertEqual(self.ticks[0].next_regions(), {active})
-            self.assertGreater(min(run.fence for run in set(self.runs()) - before), max(run.fence for run in before))
+            first_run = time.time() - resumed_at
+            runs = set(self.runs())
+            new = {run for run in runs if run.started_at > cut_at and region_of(run.node) == active}
+            self.assertGreater(min(run.fence for run in new), max(run.fence for run in runs - new))
 
             self.rejoin(lost)
             leader = self.sites.wait_active(active)
@@ -150,7 +159,8 @@ class Losses(FaultTest):
             waits.append(wait)
             margins.append(cut_at - synced_at)
             print(f"loss {number + 1} of {lost}: a leader after {wait:.2f} s, {len(set(written) - kept)} of "
-                  f"{len(written)} writes lost, round {time.time() - began:.0f} s")
+                  f"{len(written)} writes lost, a run {first_run:.1f} s after the resume, "
+                  f"round {time.time() - began:.0f} s")
         print(f"{ROUNDS} losses; a leader after the confirmation: {summary(waits)} (target: 5 s)")
         print(f"reported lag at the moment of the cut: {summary(margins)}")
 
