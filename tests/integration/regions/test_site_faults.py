@@ -136,7 +136,7 @@ class Losses(FaultTest):
                     node.kill()
 
             synced_at, wait = self.take_over(active)
-            leader = self.sites.wait_leader()
+            leader = self.sites.wait_leader(self.sites.servers_of(active))
             promised = kept | {name for name, acknowledged_at in written.items() if acknowledged_at <= synced_at}
             kept = job_names(leader)
             self.assertEqual(promised - kept, set())
