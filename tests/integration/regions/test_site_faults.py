@@ -70,7 +70,7 @@ class Switches(FaultTest):
             has_fault = number % 4 in (1, 2)  # Half of the switches in each direction.
             self.sites.begin_switch(active)
             if has_fault:
-                step = self.wait_for_step(leader, active, self.random.randint(0, len(self.sites.servers)))
+                step = self.wait_for_step(leader, active, self.random.randrange(len(self.sites.servers)))
                 with self.fault(leader) as description:
                     print(f"  {description} at step {step}")
                     wait_until(time.time() + self.random.uniform(0.2, self.random.choice([2, 2, 10])))
