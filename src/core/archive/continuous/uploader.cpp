@@ -105,8 +105,11 @@ Result<void> Uploader::Shared::upload(Repository& repository, UploadTenure& own)
   LogPosition head = own.head;
   if (!own.has_head) {
     const auto stored = read_head(repository, own.id);
-    const ErrorCode code = stored ? ErrorCode::Ok : stored.error().code;
-    if (code != ErrorCode::NotFound && code != ErrorCode::Corrupt) DK_TRY(stored);
+    if (!stored && stored.error().code != ErrorCode::Corrupt) {
+      // Under some bucket policies, S3 reports a missing object as forbidden.
+      DK_ASSIGN(const auto names, repository.list(own.id.name()));
+      if (std::ranges::count(names, "head") > 0) return fail(stored.error());
+    }
     head = stored.value_or(LogPosition());
   }
   for (bool has_more = true; has_more && !is_canceled;) {

@@ -1,0 +1,232 @@
+#include <gtest/gtest.h>
+
+#include <map>
+
+#include "core/archive/continuous/replay.h"
+#include "core/state/author.h"
+#include "core/state/test_commands.h"
+#include "storage/store/generations.h"
+#include "storage/store/memory_store.h"
+
+namespace dkron::archive {
+namespace {
+
+class ContinuousBackup : public testing::Test {
+ protected:
+  using Rows = store::MemoryStore::Rows;
+
+  ContinuousBackup() { restart(); }
+  void restart() { machine_->set_tap(std::bind_front(&EntryBuffer::add, &buffer_)); }
+
+  static Rows rows_of(const store::Reader& reader) {
+    Rows rows;
+    EXPECT_TRUE(reader.scan("", "\xff",
+                            [&](auto key, auto value) { return rows.emplace(key, value).second; }));
+    return rows;
+  }
+  // Indexes are even, and entry N is applied N seconds after the start.
+  void apply(int count) {
+    for (int i = 0; i < count; ++i) {
+      auto commands = random_.next_entry();
+      std::vector<raft::CommandView> views;
+      for (raft::Command& command : commands) {
+        command = state::with_author(command, "ann");
+        views.push_back({command.kind, command.version, command.request_id, command.payload});
+      }
+      clock_.advance(seconds(2));
+      ASSERT_TRUE(machine_->apply(machine_->applied_index() + 2, views));
+      machine_->publish();
+    }
+  }
+  void upload() {
+    const auto slice = buffer_.after(head_.index);
+    ASSERT_TRUE(append_slice(repository_, id_, head_, slice));
+    head_ = slice.end;
+    ASSERT_TRUE(write_head(repository_, id_, head_));
+  }
+  void add_base() {
+    const Path file = directory_->path() / "base";
+    const auto base = write_base(*store_, clock_, id_, file, false).value();
+    ASSERT_TRUE(repository_.put_file(id_.name_of(base, "base"), file));
+  }
+  // Four segments of 10 indexes each, with a base after the first.
+  void add_chain() {
+    for (int i = 0; i < 4; ++i) {
+      apply(5);
+      upload();
+      if (i == 0) add_base();
+    }
+  }
+  Timeline timeline() { return read_timeline(repository_, id_).value(); }
+  Path segment(std::size_t number) {
+    return repository_.path_of(id_.name_of(timeline().segments.at(number), "segment"));
+  }
+  Moment at(int second) const { return {.time = start_ + seconds(second)}; }
+  // The index that was built, or the error.
+  std::string build(const Moment& moment, const std::string& name = "") {
+    const auto chosen = choose_timeline(repository_, name, moment);
+    if (!chosen) return chosen.error().message;
+    const auto past = build_state(repository_, *chosen, moment);
+    return past ? std::to_string((*past)->index()) : past.error().message;
+  }
+  void expect_refusal(const Moment& moment, const std::string& text) {
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, text, build(moment));
+  }
+  ReplayReport replay_all() { return replay_chains(repository_, timeline(), {.index = 0}, {}); }
+
+  const Instant start_ = Instant::from_unix(1'780'000'000);
+  ManualClock clock_{start_};
+  std::unique_ptr<Scratch> directory_ = Scratch::make().value();
+  Repository repository_{directory_->path()};
+  TimelineId id_{7, 0};
+  LogPosition head_;
+  EntryBuffer buffer_{clock_};
+  std::unique_ptr<store::Store> store_ =
+      store::with_generations(std::make_unique<store::MemoryStore>()).value();
+  std::unique_ptr<state::Machine> machine_ =
+      state::Machine::open(*store_, [](const auto&, auto) {}).value();
+  state::testing_support::RandomCommands random_{store_->reader(), 1, state::kMaxClusterVersion,
+                                                 state::kMaxClusterVersion};
+};
+
+TEST_F(ContinuousBackup, rebuilds_every_row_even_from_bases_in_the_middle_of_restores) {
+  add_chain();
+  std::map<std::uint64_t, Rows> expected;
+  for (std::uint32_t generation = 0; expected.size() < 4;) {
+    ASSERT_LT(machine_->applied_index(), 100'000U);
+    apply(1);
+    store::RestoreState restore;
+    restore.ParseFromString(store_->reader().get("m/restore")->value_or(""));
+    if (restore.pages() > 0 &&
+        std::exchange(generation, restore.generation()) != restore.generation()) {
+      add_base();
+      apply(20);
+      expected[machine_->applied_index()] = rows_of(store_->reader());
+      upload();
+    }
+  }
+  EXPECT_GT(store::read_generation(store_->reader()).value(), 0U);
+  const Timeline all = timeline();
+  for (const auto& [index, rows] : expected)
+    EXPECT_TRUE(rows_of(build_state(repository_, all, {.index = index}).value()->rows()) == rows)
+        << index;
+  EXPECT_EQ(replay_all().problems, std::vector<std::string>());
+}
+
+TEST_F(ContinuousBackup, never_includes_a_later_change) {
+  add_chain();
+  EXPECT_EQ(build({}), "40");
+  EXPECT_EQ(build(at(24)), "24");
+  EXPECT_EQ(build(at(23)), "22");
+  EXPECT_EQ(build({.index = 31}), "30");
+  expect_refusal(at(9), "starts later");
+  expect_refusal(at(41), "ends earlier");
+  expect_refusal({.index = 41}, "ends earlier");
+}
+
+TEST_F(ContinuousBackup, refuses_a_damaged_or_missing_segment_by_name) {
+  add_chain();
+  for (const std::size_t number : {2U, 3U}) {
+    const Path file = segment(number);
+    const std::string good = read_file(file, 1 << 20).value();
+    std::string altered = good;
+    altered[good.size() / 2] ^= 1;
+    for (const std::string& bad : {altered, good.substr(0, good.size() - 1), good.substr(0, 40),
+                                   read_file(segment(1), 1 << 20).value(), std::string()}) {
+      ASSERT_TRUE(write_file(file, bad));
+      if (bad.empty()) std::filesystem::remove(file);
+      expect_refusal({}, file.filename().string().substr(0, 13));
+      EXPECT_EQ(build({.index = 10 * number}), std::to_string(10 * number));
+      EXPECT_EQ(replay_all().problems.size(), 1U);
+    }
+    ASSERT_TRUE(write_file(file, good));
+  }
+  ASSERT_TRUE(repository_.remove("7-0/head"));
+  expect_refusal({}, "7-0/head");
+  EXPECT_EQ(build({.index = 40}), "40");
+}
+
+TEST_F(ContinuousBackup, tolerates_overlaps_and_a_damaged_later_base) {
+  add_chain();
+  head_ = buffer_.after(24).start;
+  add_chain();
+  ASSERT_TRUE(write_head(repository_, id_, buffer_.after(30).start));
+  EXPECT_EQ(timeline().ranges().size(), 1U);
+  ASSERT_TRUE(write_file(repository_.path_of(id_.name_of(timeline().bases[1], "base")), "x"));
+  EXPECT_EQ(build({}), "80");
+  EXPECT_EQ(replay_all().problems.size(), 1U);
+}
+
+TEST_F(ContinuousBackup, does_not_round_across_a_gap) {
+  add_chain();
+  apply(2);
+  restart();
+  add_chain();
+  expect_refusal(at(43), "could not upload");
+  expect_refusal({.index = 50}, "--until 40");
+  EXPECT_EQ(build({}), "84");
+  const ReplayReport report = replay_all();
+  EXPECT_EQ(report.warnings.size(), 1U);
+  EXPECT_TRUE(report.problems.empty());
+}
+
+TEST_F(ContinuousBackup, refuses_another_history) {
+  add_chain();
+  EXPECT_FALSE(append_slice(repository_, id_, {40, 1}, buffer_.after(40)));
+  EXPECT_FALSE(append_slice(repository_, id_, {50, 1}, buffer_.after(50)));
+  buffer_.add(40, 42, 1, {});
+  upload();
+  expect_refusal({}, "history checksum");
+}
+
+TEST_F(ContinuousBackup, replays_a_state_without_a_history_checksum) {
+  store_->batch().put("m/applied", pack_numbers({2}));
+  ASSERT_TRUE(store_->commit());
+  machine_ = state::Machine::open(*store_, [](const auto&, auto) {}).value();
+  restart();
+  add_chain();
+  EXPECT_EQ(build({}), "42");
+}
+
+TEST_F(ContinuousBackup, keeps_the_retention_period_whole_at_each_step_of_deleting) {
+  for (int i = 0; i < 3; ++i) add_chain();
+  for (const std::string& name : timeline().expired_files(start_ + seconds(89))) {
+    ASSERT_TRUE(repository_.remove(name));
+    EXPECT_EQ(timeline().ranges().size(), 1U);
+  }
+  EXPECT_EQ(timeline().ranges()[0].first_index, 50U);
+  EXPECT_EQ(build(at(89)), "88");
+}
+
+TEST_F(ContinuousBackup, prefers_the_later_epoch_and_refuses_ambiguity) {
+  add_chain();
+  const LogPosition fork = head_;
+  id_.epoch = 1;
+  add_chain();
+  id_.epoch = 0;  // The fenced side continues.
+  head_ = fork;
+  add_chain();
+  EXPECT_EQ(build({}), "80");
+  EXPECT_EQ(build(at(30)), "30");
+  EXPECT_EQ(build({}, "7-0"), "120");
+  expect_refusal(at(100), "ends earlier");
+  expect_refusal({.index = 60}, "--timeline");
+  id_.cluster_id = 8;
+  upload();
+  expect_refusal({}, "several clusters");
+}
+
+TEST_F(ContinuousBackup, bounds_its_buffer) {
+  EntryBuffer small(clock_, 3'000);
+  const std::string payload(1'000, 'x');
+  const raft::CommandView command{1, 1, 0, payload};
+  for (std::uint64_t index = 1; index <= 5; ++index) small.add(index - 1, index, 0, {&command, 1});
+  small.release(4);
+  EXPECT_EQ(small.after(0).start.index, 3U);
+  clock_.advance(minutes(3));
+  small.release(4);
+  EXPECT_EQ(small.after(0).start.index, 4U);
+}
+
+}  // namespace
+}  // namespace dkron::archive
