@@ -191,6 +191,7 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
       on_change();
       erase(member.name);
       outsiders_.erase(member.name);
+      empty_servers_.erase(member.name);
     } else {
       apply(member);
     }
@@ -199,6 +200,7 @@ void PeerTable::apply(const gossip::MemberEvent& event) {
 
 void PeerTable::apply(const gossip::Member& member) {
   on_change();
+  empty_servers_.erase(member.name);
   gossip::Tags tags = reveal_server(member.tags());
   const Admission admission = admit_ ? admit_(member.name, &tags) : Admission::Admitted;
   if (admission == Admission::Removed) {
@@ -208,6 +210,8 @@ void PeerTable::apply(const gossip::Member& member) {
   }
   Peer peer = to_peer(member, std::move(tags));
   const std::string role = tag_of(peer.tags, "role");
+  if (peer.is_server && peer.is_alive() && peer.has_journal() && peer.cluster_id.empty())
+    empty_servers_[member.name] = peer;
   // Gossip refuses the servers of other clusters, so one with a cluster ID is ours.
   const bool is_in_cluster = known_regions_.contains(peer.region) ||
                              (peer.is_server && (peer.is_passive || !peer.cluster_id.empty()) &&

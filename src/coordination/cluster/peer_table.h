@@ -121,6 +121,8 @@ class PeerTable {
   bool set_regions(const store::Regions& regions);
   const store::Regions& regions() const { return regions_; }
   const std::string& own_region() const { return region_; }
+  // The live servers that belong to no cluster yet, of any region.
+  const std::map<std::string, Peer>& empty_servers() const { return empty_servers_; }
   bool is_standby(const std::string& name) const {
     return find(name) != nullptr && find(name)->is_standby;
   }
@@ -150,7 +152,7 @@ class PeerTable {
   std::vector<const Peer*> alive_servers() const;
   // Those of this node's region; if there is none, the others.
   std::vector<const Peer*> nearest_servers() const;
-  // Whether no live server has a name that sorts before this one: one server acts for all.
+  // Whether this one sorts first among the region's live servers: one server acts for all.
   bool is_first_server(const std::string& name) const;
   // Whether a server that has gone through this recovery, or a later one, is alive.
   bool has_epoch(std::uint64_t recovery_epoch) const;
@@ -204,6 +206,7 @@ class PeerTable {
   Admit admit_;
   std::map<std::string, Peer> peers_;
   std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
+  std::map<std::string, Peer> empty_servers_;
   mutable std::mutex hosts_mutex_;
   std::map<std::string, Peer> plugin_hosts_;  // Copies of the peers that may have plugins.
   std::set<std::string> drained_;

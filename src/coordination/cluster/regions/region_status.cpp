@@ -104,11 +104,11 @@ RegionStatus assess_regions(const RegionFacts& facts) {
     if (name != status.active) assess_standby(facts, name, &region, &status.findings);
   }
   for (const auto& [name, peer] : facts.peers.all()) {
-    if (!peer.is_alive()) continue;
-    if (status.regions.contains(peer.region)) ++status.regions[peer.region].live_nodes;
-    if (!peer.is_server || peer.region == status.active || !peer.cluster_id.empty() ||
-        state::is_standby(stored, name))
-      continue;
+    if (peer.is_alive() && status.regions.contains(peer.region))
+      ++status.regions[peer.region].live_nodes;
+  }
+  for (const auto& [name, peer] : facts.peers.empty_servers()) {
+    if (peer.region == status.active || state::is_standby(stored, name)) continue;
     if (const std::string why = why_not_standby(peer, stored, facts.cluster_version); !why.empty())
       status.findings.push_back(make_finding(
           "standby_refused", name, name + " of region " + peer.region + " cannot join: " + why));

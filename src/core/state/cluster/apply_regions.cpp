@@ -1,6 +1,7 @@
 // Which region is active: the leader's updates, planned switches and takeovers.
 #include "core/state/cluster/regions.h"
 #include "core/state/cluster/rules.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 
@@ -60,7 +61,7 @@ Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& comm
 }
 
 bool is_takeover_at(const store::Reader& reader, Instant recovered_at) {
-  const auto state = read_message<store::SchedulerState>(reader, store::keys::kScheduler);
+  const auto state = read_scheduler(reader);
   return state && state->has_takeover_at() && model::get_time(state->takeover_at()) == recovered_at;
 }
 
