@@ -1,5 +1,7 @@
 #include "core/state/command_teller.h"
 
+#include <algorithm>
+
 #include "core/state/command_table.h"
 #include "lib/base/text/go_text.h"
 #include "storage/store/keys.h"
@@ -17,6 +19,15 @@ CommandTeller::CommandTeller(const store::Reader* rows, State state)
 }
 
 bool CommandTeller::is_by_people(const raft::CommandView& command) {
+  // The cluster's own writes are also wrapped in a transaction when they are forwarded.
+  if (static_cast<Kind>(command.kind) == Kind::Transaction) {
+    store::TransactionCommand all;
+    all.ParseFromArray(command.payload.data(), static_cast<int>(command.payload.size()));
+    return std::ranges::any_of(all.steps(), [](const auto& step) {
+      const CommandInfo* part = find_command(static_cast<Kind>(step.kind()));
+      return part != nullptr && part->origin == Origin::User;
+    });
+  }
   const CommandInfo* info = find_command(static_cast<Kind>(command.kind));
   return info != nullptr && info->origin == Origin::User;
 }

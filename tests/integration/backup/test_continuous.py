@@ -70,8 +70,11 @@ class Managed(ClusterTest):
         location = back_up(cluster, s)
         cluster.create(3600)
         eventually(lambda: ranges(s), "a base")
+        kit, saved = cluster.directory / "kit", location / "expected.snapshot"
+        succeed(run_dkron("recovery-kit", "save", kit, "--config", s.config_dir / "dkron.yml",
+                          environment=s.environment))
         s.cli("secret", "set", "password", stdin="correct horse")
-        s.cli("calendar", "set", "holidays", "-", stdin='{"days": ["2030-01-01"]}')
+        s.cli("calendar", "set", "holidays", "-", stdin='{"dates": ["2030-01-01"]}')
         s.cli("acl", "token", "create", "--name=ci", "--policy=readonly")
         s.join_token("--agent")
         s.set_job("report")
@@ -89,8 +92,6 @@ class Managed(ClusterTest):
         self.assertEqual(jobs_in(build(location, "--until", before)), {"report", "child"})
         s.cli("snapshot", "restore", build(location, "--until", mistake["index"] - 1), "--yes")
         self.assertEqual(len(s.executions("child")), 1)
-        kit, saved = cluster.directory / "kit", location / "expected.snapshot"
-        s.cli("recovery-kit", "save", kit, "--config", s.config_dir / "dkron.yml")
         s.cli("snapshot", "save", saved)
         self.assertEqual(s.stop(), 0)
 
@@ -126,7 +127,7 @@ class OneServer(ServerTest):
             self.assertIn("--until must be", snapshot("build", chain, file, "--until=noon").stderr)
 
     def test_a_crash_leaves_no_gap_and_a_restart_during_an_outage_reports_one(self):
-        s = self.server()
+        s = self.server(arguments=["--enable-prometheus"])
         location = back_up(s)
         s.start()
         eventually(lambda: ranges(s), "a base")
