@@ -68,6 +68,7 @@ class Managed(ClusterTest):
         cluster = self.cluster(servers=1)
         s = cluster["server1"]
         location = back_up(cluster, s)
+        s.arguments.append("--executors-allow=shell")
         cluster.create(3600)
         eventually(lambda: ranges(s), "a base")
         kit, saved = cluster.directory / "kit", location / "expected.snapshot"

@@ -72,7 +72,7 @@ Result<void> Repository::read(const std::string& name, const OnRecord& on_record
 
 Result<void> Repository::download(const std::string& name, const OnRecord& on_record) {
   DK_ASSIGN(const auto object, connect(name));
-  DK_TRY(make_directories(scratch_));
+  if (!scratch_.empty()) DK_TRY(make_directories(scratch_));
   DK_ASSIGN(const auto scratch, Scratch::make(scratch_));
   const Path file = scratch->path() / "download";
   auto fetched = download_file(client_, object, file);
