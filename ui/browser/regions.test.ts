@@ -20,8 +20,11 @@ test('a switch, and a takeover after which scheduled times may have run', async 
   const regions = page.getByRole('region', { name: 'Regions' });
   const dialog = page.getByRole('dialog');
   for (const text of ['west1 (current)', 'Not ready', 'only-east']) await regions.getByText(text).waitFor();
-  await page.locator('.periods li').first().waitFor();
+  await page.locator('.periods li').first().scrollIntoViewIfNeeded();
   await checkLook(page, 'regions');
+  await expect
+    .poll(() => east.call('POST', '/v1/regions/switch', { region: 'west', dry_run: true }))
+    .toBeTruthy();
   await button('Switch to west …').click();
   await dialog.getByText('only-east').waitFor();
   await screenshot(page, 'region-switch');
@@ -32,6 +35,9 @@ test('a switch, and a takeover after which scheduled times may have run', async 
   await regions.getByText('Ready', { exact: true }).waitFor();
 
   await west.kill();
+  await expect
+    .poll(() => east.call('POST', '/v1/recovery/plan'))
+    .toMatchObject({ outlook: { due_total: 1 } });
   await button('Plan a takeover …').click();
   await dialog.locator('section', { hasText: 'may have run in west' }).getByText('tick').waitFor();
   expect(await dialog.getByLabel('Start with the scheduler paused').isChecked()).toBe(true);
@@ -44,6 +50,13 @@ test('a switch, and a takeover after which scheduled times may have run', async 
   await page.goto(`${east.address}/ui/#/jobs/tick/show/ledger`);
   await page.getByText('May have run', { exact: true }).first().waitFor();
   await screenshot(page, 'may-have-run');
+  await page
+    .getByRole('listitem')
+    .filter({ hasText: 'after a takeover' })
+    .getByRole('button')
+    .first()
+    .click();
+  expect(await dialog.getByLabel('Missed times only').isChecked()).toBe(false);
   // The server closes its port during the takeover.
   await finish({ ...seen, faults: seen.faults.filter((fault) => !fault.includes('net::ERR_')) });
 }, 120_000);

@@ -27,7 +27,7 @@ function RegionFacts({ region }: { region: Schemas['Region'] }) {
               {isReady ? 'Ready' : 'Not ready'}
             </span>
             {region.problems?.map((problem) => (
-              <div key={problem}>{problem}</div>
+              <div key={problem}>Problem: {problem}.</div>
             ))}
             {!!jobs?.examples.length && (
               <ShortList items={jobs.examples} total={jobs.count} className="names mono" />

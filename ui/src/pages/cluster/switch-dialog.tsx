@@ -41,7 +41,7 @@ export function SwitchDialog({ region, onClose }: { region: string; onClose: () 
       <div className="dialog-body stack">
         {planning.isFetching && <Progress>Checking the region. This changes nothing.</Progress>}
         <Failure error={apply.error ?? planning.error} />
-        {plan && <p className="verbatim">{plan.text}</p>}
+        {plan && <p className="verbatim mono">{plan.text}</p>}
         {plan?.warnings.map((warning) => (
           <p key={warning} className="note">
             Warning: {warning}.

@@ -60,7 +60,7 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
   const end = Math.floor(Date.now() / 1_000) * 1_000 - CLOCK_MARGIN_MS;
   const [from, fromField] = useTime(zone, row?.scheduled_at ?? new Date(end - DAY_MS).toISOString());
   const [to, toField] = useTime(zone, row?.until ?? new Date(end).toISOString());
-  const [missedOnly, setMissedOnly] = useState(true);
+  const [missedOnly, setMissedOnly] = useState(!row?.may_have_run);
   const [parallel, setParallel] = useState('1');
   const [isStarting, setStarting] = useState(false);
   const isParallelValid = /^[1-9]\d*$/.test(parallel) && Number(parallel) <= MAX_PARALLEL;
@@ -97,7 +97,7 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
             label="Missed times only"
             value={missedOnly}
             onChange={setMissedOnly}
-            hint="Leaves out the times that already had a run."
+            hint="Leaves out the times that already had a run, or may have had one."
           />
           <TextField
             label="Parallel runs"
