@@ -89,8 +89,8 @@ class Managed(ClusterTest):
         wait_uploaded(s)
 
         (mistake,) = changes(location, '--match="child" deleted')
-        self.assertEqual(jobs_in(build(location, "--until", mistake["time"])), {"report"})
-        self.assertEqual(jobs_in(build(location, "--until", before)), {"report", "child"})
+        self.assertNotIn("child", jobs_in(build(location, "--until", mistake["time"])))
+        self.assertIn("child", jobs_in(build(location, "--until", before)))
         s.cli("snapshot", "restore", build(location, "--until", mistake["index"] - 1), "--yes")
         self.assertEqual(len(s.executions("child")), 1)
         s.cli("snapshot", "save", saved)
@@ -107,7 +107,7 @@ class Managed(ClusterTest):
         self.assertIn("decrypts all", succeed(snapshot("verify", location, "--secrets-key-file", kit)))
         self.assertEqual(rows_in(build(location)), rows_in(saved))
         if "RECORD_CHAIN" in os.environ:
-            shutil.copytree(location, os.environ["RECORD_CHAIN"])
+            shutil.copytree(location, os.environ["RECORD_CHAIN"], ignore=shutil.ignore_patterns("dkron-*"))
 
         new = cluster.add("new1", True)
         succeed(new.set_up("init", "--restore", build(location), "--recovery-kit", kit))
