@@ -65,8 +65,23 @@ void Joiner::rejoin_later(Duration delay) {
   if (has_rejoined_) return;
   rejoin_timer_->start(delay, [this] {
     has_rejoined_ = true;
-    if (is_alone()) rejoin(0);
+    is_alone() ? rejoin(0) : find_missing();
   });
+}
+
+// Servers that restart together find each other, but an agent that kept running would stay unknown
+// until its next state exchange. One such agent reports all the others.
+void Joiner::find_missing() {
+  constexpr std::size_t kAskedLimit = 16;
+  gossip::Serf& serf = service_.serf();
+  if (tag_of(reveal_server(serf.local().tags()), "server") != "true") return;
+  std::vector<gossip::Endpoint> missing = options_.remembered;
+  for (const gossip::Member& member : serf.members()) std::erase(missing, member.endpoint);
+  // If it has met none of them, this node may belong to another cluster by now.
+  if (missing.size() == options_.remembered.size()) return;
+  missing.resize(std::min(missing.size(), kAskedLimit));
+  for (const gossip::Endpoint& endpoint : missing)
+    serf.join({endpoint}, true, [](const Result<std::size_t>&) {});
 }
 
 // Its failure is no error: the others may be gone, and what is configured is tried besides.
@@ -84,6 +99,7 @@ void Joiner::rejoin(std::size_t first) {
         // Agents only. With a pause, or each of a thousand would exchange states with all others.
         if (is_alone()) return rejoin_again(last % options_.remembered.size());
         log::info("agent: Rejoined previously known members", {{"addresses", *joined}});
+        find_missing();
       });
 }
 
@@ -93,9 +109,8 @@ void Joiner::rejoin_again(std::size_t first) {
   if (rejoin_rounds_ == kRejoinRounds)
     return log::warning("agent: Gave up trying to reach previously known members");
   rejoin_pause_ = std::clamp(2 * rejoin_pause_, kLeastLook, kLongestRejoinPause);
-  rejoin_timer_->start(rejoin_pause_, [this, first] {
-    if (is_alone()) rejoin(first);
-  });
+  rejoin_timer_->start(rejoin_pause_,
+                       [this, first] { is_alone() ? rejoin(first) : find_missing(); });
 }
 
 void Joiner::join_once() {

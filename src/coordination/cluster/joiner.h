@@ -42,6 +42,7 @@ class Joiner {
   void rejoin_later(Duration delay);
   void rejoin(std::size_t first);
   void rejoin_again(std::size_t first);
+  void find_missing();
   using OnJoined = std::function<void(const Result<std::size_t>&)>;
   void try_to_join();
   void join_configured(const OnJoined& done);

@@ -56,6 +56,7 @@ Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& comm
   if (is_switching && command.to() != regions.active())
     return refuse(ErrorCode::Conflict, "another switch is unfinished");
   *regions.mutable_unfinished_switch() = command;
+  regions.mutable_unfinished_switch()->DiscardUnknownFields();  // See author.h.
   put_regions(txn, regions);
   return Outcome{};
 }
