@@ -1,4 +1,4 @@
-"""Continuous backup under load, with failovers and outages of MinIO: each built state equals a snapshot of its index."""
+"""Continuous backup under load, with failovers and outages of MinIO: built states equal real snapshots."""
 
 import json
 import os

@@ -129,7 +129,8 @@ void Restorer::settle(std::uint64_t id, OnDone done) {
           });
 }
 
-void Restorer::check(std::uint64_t id, std::uint64_t pages, const std::string& by, OnDone done) {
+void Restorer::check(std::uint64_t id, std::uint64_t pages, const std::string& by,
+                     const OnDone& done) {
   const bool accepted = services_.workers.try_post(
       [this, id, pages, by, done, store = &services_.store, index = &services_.index,
        now = services_.clock.wall(), post = services_.loop.poster()] {

@@ -33,7 +33,8 @@ class Restorer {
 
   void propose(raft::Command command, OnOutcome done);
   void settle(std::uint64_t id, state::OnDone done);
-  void check(std::uint64_t id, std::uint64_t pages, const std::string& by, state::OnDone done);
+  void check(std::uint64_t id, std::uint64_t pages, const std::string& by,
+             const state::OnDone& done);
   void finish(std::uint64_t id, const Checked& checked, state::OnDone done);
 
   runner::Services services_;
