@@ -374,6 +374,17 @@ int Guards::send(struct raft_io* io, struct raft_io_send* request,
   if (hooks_.meter != nullptr)
     hooks_.meter->on_send(*static_cast<const struct raft*>(io->data), *message);
   shortcuts_.on_send(*message);
+  // A leader stores the configuration that makes it the only voter before it sends it. Otherwise,
+  // after a crash, it would need the vote of a server that has a longer log and never campaigns.
+  if (const auto& raft = *static_cast<const struct raft*>(io->data);
+      message->type == RAFT_APPEND_ENTRIES &&
+      raft.configuration_uncommitted_index > raft.last_stored &&
+      is_only_voter(raft.configuration, self_)) {
+    struct raft_message heartbeat = *message;
+    heartbeat.append_entries.entries = nullptr;
+    heartbeat.append_entries.n_entries = 0;
+    return original_.send(io, request, &heartbeat, cb);
+  }
   if (message->type != RAFT_INSTALL_SNAPSHOT) {
     return original_.send(io, request, message, cb);
   }

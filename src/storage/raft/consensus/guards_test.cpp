@@ -17,6 +17,7 @@ struct Fake {
   struct raft_io_send* sent = nullptr;
   raft_io_send_cb sent_callback = nullptr;
   int sends = 0;
+  unsigned sent_entries = 0;
   const char* sent_address = nullptr;
   int completions = 0;
   int received = 0;
@@ -87,6 +88,8 @@ class GuardsTest : public ::testing::Test {
     io_.send = [](struct raft_io*, struct raft_io_send* request, const struct raft_message* message,
                   raft_io_send_cb cb) {
       ++fake.sends;
+      if (message->type == RAFT_APPEND_ENTRIES)
+        fake.sent_entries = message->append_entries.n_entries;
       fake.sent_address = message->server_address;
       fake.sent = request;
       fake.sent_callback = cb;
@@ -282,6 +285,21 @@ TEST_F(GuardsTest, a_server_votes_although_it_knows_of_no_vote) {
   fake.receive(&io_, &message);
   EXPECT_EQ(fake.received, RAFT_VOTER);
   EXPECT_EQ(own.role, RAFT_STANDBY);
+}
+
+TEST_F(GuardsTest, a_leader_stores_that_it_is_the_only_voter_before_it_tells_others) {
+  install(0);
+  Voters group(raft_.configuration, {1, 2});
+  raft_.configuration.servers[1].role = RAFT_STANDBY;
+  raft_.configuration_uncommitted_index = 44;
+  struct raft_message message = {};
+  message.type = RAFT_APPEND_ENTRIES;
+  message.append_entries.n_entries = 1;
+  for (const bool is_stored : {false, true}) {
+    raft_.last_stored = is_stored ? 44 : 43;
+    ASSERT_EQ(io_.send(&io_, nullptr, &message, nullptr), 0);
+    EXPECT_EQ(fake.sent_entries, is_stored ? 1U : 0U);
+  }
 }
 
 TEST_F(GuardsTest, a_server_votes_until_its_removal_is_committed) {
