@@ -212,9 +212,9 @@ void PeerTable::apply(const gossip::Member& member) {
   const std::string role = tag_of(peer.tags, "role");
   if (peer.is_server && peer.is_alive() && peer.has_journal() && peer.cluster_id.empty())
     empty_servers_[member.name] = peer;
-  // Gossip refuses the servers of other clusters, so one with a cluster ID is ours.
+  // Gossip refuses the members of other clusters, so one with a cluster ID is ours.
   const bool is_in_cluster = known_regions_.contains(peer.region) ||
-                             (peer.is_server && (peer.is_passive || !peer.cluster_id.empty()) &&
+                             (((peer.is_server && peer.is_passive) || !peer.cluster_id.empty()) &&
                               !peer.region.empty() && model::is_valid_utf8(peer.region));
   // A name that is no text could not be stored with a run.
   if (role != "dkron" || !is_in_cluster || !model::is_valid_utf8(member.name)) {

@@ -27,6 +27,8 @@ std::string reason_of(const Plan::Other& other, const Plan& plan) {
 
 std::string losses_of(const Plan& plan) {
   std::string text = "What will be lost:\n";
+  if (plan.overruled_epoch != 0)
+    text += "  all changes and run records since the recovery that fenced the survivors\n";
   if (!plan.lost.empty()) {
     text += "  any changes that were committed on " + names_of(plan.lost) +
             " but did not reach a survivor";

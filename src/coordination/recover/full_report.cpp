@@ -13,7 +13,8 @@ void add_outlook(const Result<std::unique_ptr<store::Reader>>& state, Instant no
                  Inspection* found) {
   if (!state) return;
   auto outlook = read_outlook(**state, found->configuration, now);
-  if (!outlook || !read_takeover(**state, found->node_name, &*outlook)) return;
+  if (!outlook || !read_takeover(**state, found->node_name, &*outlook, found->fenced_by != 0))
+    return;
   // A standby that was catching up received its last change long after it was made.
   if (outlook->takeover) found->news_at = outlook->takeover->synced_at;
   found->outlook = std::move(*outlook);

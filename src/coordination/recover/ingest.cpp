@@ -176,7 +176,7 @@ std::vector<raft::Server> find_left_out(const Path& data_directory, const std::s
       raft::read_log_despite_damage(data_directory / "raft", data_directory / "recovery.reading");
   if (!log) return {};
   std::erase_if(log->configuration, [&](const raft::Server& server) {
-    return !server.is_voter || server.node_name == node_name || listed.contains(server.node_name);
+    return server.node_name == node_name || listed.contains(server.node_name);
   });
   return std::move(log->configuration);
 }

@@ -64,7 +64,7 @@ LeftBehind left_behind_by(const Order& order, const Report& report) {
   for (const raft::Server& server : report.old_configuration) {
     if (server.node_name == report.old_identity.node_name) {
       left.previous_address = server.address;
-    } else if (server.is_voter || order.followers.contains(server.node_name)) {
+    } else {  // Also a non-voter: it may be a standby that has become active.
       left.servers.push_back(server);
     }
   }

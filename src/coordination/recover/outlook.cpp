@@ -194,9 +194,17 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
   std::string text = "Jobs that may have run in region " + takeover.from +
                      " (these times run again only if you backfill them):\n" +
                      (lines.empty() ? "  none are due\n" : limited_lines(lines, outlook.due_total));
+  if (!lines.empty())
+    text += "  Their child jobs may have run too. A backfill does not start those.\n";
+  if (std::ranges::count(outlook.pending, "queued run", &Outlook::Pending::kind) > 0)
+    text += "  The same holds for the queued runs below, if they are for a scheduled time.\n";
+  if (outlook.is_paused)
+    text += "  The scheduler was paused at the last contact, but may have been resumed since.\n";
+  text += "Jobs that have no node in region " + takeover.to + ":\n  see `dkron region status`\n";
   if (takeover.running.empty()) return text;
   return text +
-         "Jobs that were running (those with retries might run a second time after the resume):\n" +
+         "Jobs that were running (until lost-run-timeout they count as running; then they may be "
+         "retried):\n" +
          limited_lines(takeover.running, takeover.running.size());
 }
 
@@ -237,14 +245,17 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
 }
 
 Result<void> read_takeover(const store::Reader& state, const std::string& survivor,
-                           Outlook* outlook) {
+                           Outlook* outlook, bool is_fenced) {
   DK_ASSIGN(const auto regions, state::read_regions(state));
-  if (!state::is_standby(regions, survivor)) return {};
-  const std::string& own = state::listed_server(regions, survivor).region();
-  const bool was_leaving = own == regions.active();
+  if (!state::is_takeover(regions, survivor, is_fenced)) return {};
   auto& takeover = outlook->takeover.emplace(
-      Outlook::Takeover{was_leaving ? regions.unfinished_switch().to() : regions.active(), own,
+      Outlook::Takeover{regions.active(), state::listed_server(regions, survivor).region(),
                         model::get_time(regions.updated_at())});
+  if (takeover.from == takeover.to && regions.has_unfinished_switch())
+    takeover.from = regions.unfinished_switch().to();
+  for (const store::Regions::Server& server : regions.servers()) {
+    if (takeover.from == takeover.to) takeover.from = server.region();
+  }
   outlook->deadlines.clear();
   for (runner::DueJob& job : outlook->due_jobs) job.runs = 0;
   return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {

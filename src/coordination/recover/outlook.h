@@ -48,7 +48,7 @@ struct Outlook {
   std::map<std::string, std::uint64_t> objects{};  // How many, by state::RowKind::json_name.
   state::SecretsByKey secrets{};
 
-  // Set if the survivor is a standby. None of the due jobs runs then.
+  // Set if another region may have been scheduling. None of the due jobs runs then.
   struct Takeover {
     std::string from;
     std::string to;
@@ -63,7 +63,7 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
                              Instant now);
 
 Result<void> read_takeover(const store::Reader& state, const std::string& survivor,
-                           Outlook* outlook);
+                           Outlook* outlook, bool is_fenced = false);
 
 boost::json::value to_value(const Outlook& outlook);
 // Null gives an outlook that is not known.

@@ -51,17 +51,35 @@ std::string undecryptable_of(const Inspection& report, const state::SecretsByKey
                                        report.secret_keys.value_or(std::vector<std::string>()));
 }
 
-// Among the survivors with the best log, one that can decrypt the secrets comes first. They may
-// have applied different parts of that log, so each is judged by the secrets that any has.
-void prefer_key_holder(std::vector<Inspection>* usable) {
+std::span<Inspection> with_best_log(std::vector<Inspection>* usable) {
   const auto end = std::ranges::find_if(*usable, [&best = usable->front()](const auto& report) {
     return report.last_term != best.last_term || report.last_index != best.last_index;
   });
+  return {usable->begin(), end};
+}
+
+// Among the survivors with the best log, one that can decrypt the secrets comes first. They may
+// have applied different parts of that log, so each is judged by the secrets that any has.
+void prefer_key_holder(std::vector<Inspection>* usable) {
+  const std::span<Inspection> best = with_best_log(usable);
   state::SecretsByKey secrets;
-  for (auto report = usable->begin(); report != end; ++report)
-    secrets.insert(report->outlook.secrets.begin(), report->outlook.secrets.end());
-  std::ranges::stable_sort(usable->begin(), end, {}, [&secrets](const Inspection& report) {
+  for (const Inspection& report : best)
+    secrets.insert(report.outlook.secrets.begin(), report.outlook.secrets.end());
+  std::ranges::stable_sort(best, {}, [&secrets](const Inspection& report) {
     return undecryptable_of(report, secrets).empty() ? 0 : report.secret_keys ? 2 : 1;
+  });
+}
+
+// Empty for the active region.
+std::string standby_region_of(const Inspection& report) {
+  return report.outlook.takeover ? report.outlook.takeover->to : "";
+}
+
+// Among the survivors with the best log, those of the active region come first, then those of
+// `asked`.
+void prefer_region(const std::string& asked, std::vector<Inspection>* usable) {
+  std::ranges::stable_sort(with_best_log(usable), {}, [&asked](const Inspection& report) {
+    return std::pair(report.outlook.takeover.has_value(), standby_region_of(report) != asked);
   });
 }
 
@@ -81,12 +99,10 @@ std::vector<std::string> warnings_about(const Inspection& chosen) {
   return warnings;
 }
 
-// Of two that hold the same, the one to which nothing happened, and then one of the active region.
+// Of two that hold the same, the one to which nothing happened.
 bool is_better(const Inspection& a, const Inspection& b) {
   const bool is_same = a.last_term == b.last_term && a.last_index == b.last_index;
   if (is_same && a.start_problem.empty() != b.start_problem.empty()) return a.start_problem.empty();
-  if (is_same && a.outlook.takeover.has_value() != b.outlook.takeover.has_value())
-    return !a.outlook.takeover;
   return holds_more(a, b);
 }
 
@@ -185,6 +201,25 @@ Result<void> check_quorum_lost(const Sorted& sorted) {
             "then resyncs from the leader";
   }
   return fail(ErrorCode::Conflict, text);
+}
+
+void warn_about_regions(const Sorted& sorted, const std::string& asked,
+                        std::vector<std::string>* warnings) {
+  const std::string chosen = standby_region_of(sorted.usable.front());
+  auto wanted = std::ranges::find(sorted.usable, "", standby_region_of);
+  if (wanted == sorted.usable.end())
+    wanted = std::ranges::find(sorted.usable, asked, standby_region_of);
+  if (wanted != sorted.usable.end() && standby_region_of(*wanted) != chosen) {
+    warnings->push_back(wanted->node_name + " survives, but region " + chosen +
+                        " has newer data or the secrets key. "
+                        "To move afterwards, run `dkron region switch`.");
+  }
+  for (const raft::Server& server : group_of(sorted)) {
+    if (server.is_voter || find(sorted.usable, server.node_name) != nullptr) continue;
+    warnings->push_back("The non-voter " + server.node_name +
+                        " takes no part, and will be fenced. If it is a standby, make sure that it "
+                        "has not become active.");
+  }
 }
 
 // ---- Choosing
@@ -313,6 +348,9 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   if (auto lost = check_quorum_lost(*sorted); !lost && !options.despite_quorum && fenced_by == 0) {
     return fail(lost.error());
   }
+  const Inspection* asked = find(reports, options.asked_server);
+  const std::string asked_region = asked != nullptr ? standby_region_of(*asked) : "";
+  prefer_region(asked_region, &sorted->usable);
   prefer_key_holder(&sorted->usable);
   const Inspection& best = sorted->usable.front();
   const std::uint64_t certain = certain_of(*sorted);
@@ -354,14 +392,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   plan.outlook = best.outlook;
   plan.valid_until = valid_until(best.outlook, now);
   plan.warnings = warnings_about(best);
-  const auto active = std::ranges::find_if(
-      sorted->usable, [](const Inspection& report) { return !report.outlook.takeover; });
-  if (best.outlook.takeover && active != sorted->usable.end()) {
-    plan.warnings.push_back(
-        active->node_name +
-        " survives in the active region, but the standby has newer data or the secrets key. "
-        "To move back afterwards, run `dkron region switch`.");
-  }
+  warn_about_regions(*sorted, asked_region, &plan.warnings);
   if (*kept < best.last_index) {
     plan.warnings.emplace_back(
         "The objects and runs in this plan include the effects of the discarded entries. A run "

@@ -32,6 +32,7 @@ struct PlanOptions {
   std::optional<std::uint64_t> up_to;  // Entries behind it are dropped.
   bool drop_uncertain = false;         // So are those that nobody knows to be committed.
   bool despite_quorum = false;         // Enough servers are left to go on without a recovery.
+  std::string asked_server{};          // Among equal standbys, those of its region are preferred.
 };
 
 struct Plan {

@@ -83,7 +83,7 @@ Result<std::string> make_state(const StateSource& found, const raft::LogContents
   *raise.mutable_now() = record.at();
   commands.push_back(state::make_command(state::Kind::RaiseFence, raise));
   DK_ASSIGN(const auto regions, state::read_regions((*store)->reader()));
-  report->is_paused = order.is_paused.value_or(state::is_standby(regions, order.node_name));
+  report->is_paused = order.is_paused.value_or(state::is_takeover(regions, record));
   if (report->is_paused)
     commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
   std::vector<raft::CommandView> views;

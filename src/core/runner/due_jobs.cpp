@@ -74,10 +74,11 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
                                           const TimeZone& server_zone) {
   const auto work = state::list_open_work(reader);
   if (!work) return fail(work.error());
-  const Instant skipped_until = state::skip_limit(work->scheduler, now);
+  const Instant skipped_until = std::max(state::skip_limit(work->scheduler, now),
+                                         state::takeover_limit(work->scheduler, now));
   const bool is_restore_valid = work->decided_until <= now + state::kClockBack;
-  const Instant barred_until = std::max({skipped_until, state::takeover_limit(work->scheduler, now),
-                                         is_restore_valid ? work->decided_until : Instant()});
+  const Instant barred_until =
+      std::max(skipped_until, is_restore_valid ? work->decided_until : Instant());
   std::map<std::string, Instant> queued;
   for (const store::FollowUp& follow_up : work->follow_ups) {
     if (follow_up.has_queued_instant())

@@ -8,7 +8,7 @@ from cluster import ClusterTest, start_together
 from fencing import job_names, wait_fenced, wait_no_leader
 from harness import eventually, parse_time, run_dkron
 from managed import WORKER, ManagedCluster, succeed
-from sites import PASSIVE, EverySecond, LongRun, Sites, cli, findings, region_status, request_switch
+from sites import PASSIVE, EverySecond, LongRun, Sites, Witnessed, cli, findings, region_status, request_switch
 
 
 class SitesTest(ClusterTest):
@@ -37,6 +37,7 @@ class Standby(SitesTest):
         self.assertEqual(request_switch(west, "north").status, 404)
         self.assertEqual(request_switch(west, 7).status, 400)
         self.assertFalse(request_switch(west, "east").json["changed"])
+        self.assertIn("without a voter", east.dkron("leave").stderr)
 
     @cases.takes(20)
     def test_readiness_covers_the_secrets_key_tags_and_executors(self):
@@ -158,6 +159,45 @@ class Takeover(SitesTest):
         self.assertIn("unreplicated", job_names(cluster.switch_to("east")))
         self.assertEqual(tick.next_regions(), {"east"})
         self.assertEqual(tick.repeated_times(), [])
+
+    def lose(self, cluster, region, survivor):
+        for node in cluster.site(region):
+            node.kill()
+        wait_no_leader([survivor])
+        return cli(survivor, "recover", "--yes")
+
+    @cases.takes(25)
+    def test_a_queued_time_is_not_repeated_and_the_lost_region_is_reported(self):
+        cluster = self.cluster(arguments=["--lost-run-timeout=1s"]).start()
+        west = cluster["west-1"]
+        job = Witnessed(cluster, "queued", "[ $DKRON_NODE_NAME = west-agent ] || sleep 20", schedule="* * * * * *",
+                        concurrency="queue")
+        queued, = eventually(lambda: [row for row in west.ledger("queued") if row["reason"] == "queued"], "one waits")
+        self.lose(cluster, "east", west)
+        cli(west, "scheduler", "resume")
+        eventually(lambda: job.runs()[-1].node == "west-agent", "the job runs again")
+        row, = [row for row in west.ledger("queued") if row["scheduled_at"] == queued["scheduled_at"]]
+        self.assertEqual((row["outcome"], row["reason"]), ("unknown", "failover"))
+        self.assertIn("standby_not_ready", findings(west))
+        cli(west, "recover", "forget", "east")
+        self.assertNotIn("standby_not_ready", findings(west))
+
+    @cases.takes(25)
+    def test_the_old_region_cannot_overrule_a_takeover_by_accident(self):
+        cluster = self.cluster(east=2, agents=False).start()
+        east, west = cluster["east-1"], cluster["west-1"]
+        self.lose(cluster, "east", west)
+        peers = east.directory / "data/raft/peers.json"
+        peers.write_text(json.dumps([{"id": east.name, "address": east.rpc}]))
+        east.launch()
+        east.wait_log("recovery refused: west-1 .* has a leader")
+        east.wait_exit()
+        peers.unlink()
+
+        wait_fenced([east.start()])
+        west.kill()
+        self.assertIn("Jobs that may have run in region west", cli(east, "recover", "--yes"))
+        self.assertTrue(east.get("/v1/scheduler")["paused"])
 
 
 class ManagedSites(Sites, ManagedCluster):

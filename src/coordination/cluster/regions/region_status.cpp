@@ -78,6 +78,21 @@ void assess_standby(const RegionFacts& facts, const std::string& name, Region* r
   findings->back().jobs = std::move(shown.examples);
 }
 
+// Both sites have the same region unless somebody sets it.
+Findings check_passive_voters(const PeerTable& peers) {
+  const std::vector<const Peer*> servers = peers.alive_servers();
+  Findings found;
+  for (const Peer* server : servers) {
+    if (!server->is_passive || server->is_standby) continue;
+    found.push_back(make_finding(
+        "standby_refused", server->name,
+        server->name + " is passive, but in the active region " + server->region +
+            ", so it votes and gets runs",
+        "If it is meant to be a standby, remove it, and add it again with another region"));
+  }
+  return found.size() < servers.size() ? found : Findings();
+}
+
 // Empty if the server can get a vote.
 std::string obstacle_to_voting(const RegionServer& server) {
   if (server.status != "current") return server.name + " is " + server.status;
@@ -103,6 +118,15 @@ RegionStatus assess_regions(const RegionFacts& facts) {
   for (auto& [name, region] : status.regions) {
     if (name != status.active) assess_standby(facts, name, &region, &status.findings);
   }
+  for (const std::string& name : stored.former()) {
+    if (status.regions.contains(name)) continue;
+    status.regions[name].problems = {"a recovery left it without servers"};
+    status.findings.push_back(make_finding("standby_not_ready", "",
+                                           "a recovery left region " + name + " without servers",
+                                           "Rejoin or replace them, or run `dkron recover forget " +
+                                               name + "` if the region is permanently gone"));
+  }
+  if (stored.active().empty()) add_findings(&status.findings, check_passive_voters(facts.peers));
   for (const auto& [name, peer] : facts.peers.all()) {
     if (peer.is_alive() && status.regions.contains(peer.region))
       ++status.regions[peer.region].live_nodes;
@@ -127,7 +151,7 @@ RegionStatus assess_regions(const RegionFacts& facts) {
 }
 
 Result<SwitchPlan> plan_switch(const RegionStatus& status, const std::string& to) {
-  if (!status.regions.contains(to))
+  if (!status.regions.contains(to) || status.regions.at(to).servers.empty())
     return fail(
         ErrorCode::NotFound,
         "region " + go::quote(to) + " has no servers in this cluster; see `dkron region status`");

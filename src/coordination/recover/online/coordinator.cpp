@@ -56,8 +56,19 @@ void Coordinator::survey_servers(std::function<void(Survey)> done) {
 
 void Coordinator::plan(SurveyTargets targets, OnPlan done) {
   if (standing().has_leader) targets.members.clear();
+  // Lost servers make both the survey and the ping wait, so they run together.
+  const auto silent = std::make_shared<std::vector<std::string>>();
+  if (services_.find_alive && !standing().has_leader) {
+    std::vector<std::string> names;
+    for (const raft::Server& server : standing().servers) names.push_back(server.node_name);
+    services_.find_alive(names, [silent, names](const std::vector<std::string>& alive) {
+      *silent = names;
+      for (const std::string& name : alive) std::erase(*silent, name);
+    });
+  }
   take_survey(services_.client.recovery(), standing(), targets,
-              [this, done = std::move(done)](Survey found) {
+              [this, silent, done = std::move(done)](Survey found) {
+                found.silent = *silent;
                 const auto survivors = find_survivors(found);
                 if (!survivors) return done(fail(survivors.error()));
                 inspect(std::move(found), *survivors, done);
@@ -105,6 +116,7 @@ void Coordinator::check_lost(const Survey& survey, const OnlinePlan& made, const
     if (std::ranges::count(survey.reachable, server.node_name, &rpc::Standing::node_name) == 0)
       names.push_back(server.node_name);
   }
+  for (const std::string& name : survey.silent) std::erase(names, name);
   services_.find_alive(names, [survey, made, done](const std::vector<std::string>& alive) {
     if (alive.empty()) return done(made);
     done(fail(refusal_for_live_servers(survey, alive)));

@@ -67,7 +67,13 @@ bool is_electing(const std::vector<FoundServer>& found, const rpc::Standing& own
   const auto first = std::ranges::find_if(found, is_old);
   if (first == found.end() || first->standing.servers.empty()) return false;
   const auto voters = std::ranges::count_if(first->standing.servers, &raft::Server::is_voter);
-  return std::ranges::count_if(found, is_old) > voters / 2;
+  const auto can_vote = [&](const FoundServer& other) {
+    const auto& servers = first->standing.servers;
+    const auto listed =
+        std::ranges::find(servers, other.standing.node_name, &raft::Server::node_name);
+    return is_old(other) && (listed == servers.end() || listed->is_voter);
+  };
+  return std::ranges::count_if(found, can_vote) > voters / 2;
 }
 
 // The servers that must not have a leader.

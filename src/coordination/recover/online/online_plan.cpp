@@ -94,7 +94,9 @@ Result<std::vector<rpc::Standing>> find_survivors(const Survey& survey) {
 
 Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
                                     Instant now) {
-  auto plan = make_plan(reports, {}, now);
+  PlanOptions options;
+  options.asked_server = survey.reachable.front().node_name;
+  auto plan = make_plan(reports, options, now);
   // The request was valid; it is the cluster that does not allow it.
   if (!plan) return fail(ErrorCode::Conflict, plan.error().message);
   OnlinePlan online{std::move(*plan), {}, {}};

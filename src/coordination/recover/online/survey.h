@@ -31,6 +31,7 @@ struct Survey {
   std::vector<rpc::Standing> reachable;         // This server first, and each server once.
   std::vector<rpc::Standing> indirect;          // As other members reported them.
   std::map<std::string, std::string> errors{};  // Why a server did not respond, by its address.
+  std::vector<std::string> silent{};  // The names of servers that ignored a gossip ping meanwhile.
 };
 
 void take_survey(rpc::RecoveryClient& client, const rpc::Standing& own,

@@ -23,7 +23,7 @@ Result<Outcome> apply_record_recovery(Txn& txn, const store::RecordRecoveryComma
   if (list.size() > kRememberedRecoveries) list.erase(list.begin());
   txn.put(store::keys::kRecoveries, recoveries);
   DK_TRY(abandon_backfills(txn, command.recovery().at(), "an outage recovery"));
-  DK_TRY(take_over_if_standby(txn, command.recovery()));
+  DK_TRY(recover_regions(txn, command.recovery()));
   return Outcome{};
 }
 

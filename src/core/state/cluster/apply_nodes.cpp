@@ -105,8 +105,11 @@ Result<Outcome> apply_set_fenced_server(Txn& txn, const store::SetFencedServerCo
   const auto found = std::find_if(list.begin(), list.end(), is_meant);
 
   if (command.forget()) {
-    if (found == list.end())
+    if (found == list.end()) {
+      DK_ASSIGN(const bool was_region, forget_lost_region(txn, server.name()));
+      if (was_region) return Outcome{};
       return refuse(ErrorCode::NotFound, "server " + server.name() + " is not listed as fenced");
+    }
     list.erase(std::remove_if(found, list.end(), is_meant), list.end());
   } else if (found != list.end()) {
     found->set_recovery_epoch(server.recovery_epoch());

@@ -8,11 +8,20 @@
 namespace dkron::state {
 namespace {
 
-void activate_region(const std::string& name, store::Regions* regions) {
+void forget_region(const std::string& name, store::Regions* regions) {
   auto& former = *regions->mutable_former();
-  if (!regions->active().empty()) regions->add_former(regions->active());
   former.erase(std::remove(former.begin(), former.end(), name), former.end());
-  if (former.size() > kRegionsLimit) former.DeleteSubrange(0, 1);
+}
+
+void remember_region(const std::string& name, store::Regions* regions) {
+  forget_region(name, regions);
+  regions->add_former(name);
+  if (regions->former_size() > kRegionsLimit) regions->mutable_former()->DeleteSubrange(0, 1);
+}
+
+void activate_region(const std::string& name, store::Regions* regions) {
+  if (!regions->active().empty()) remember_region(regions->active(), regions);
+  forget_region(name, regions);
   regions->set_active(name);
   regions->clear_unfinished_switch();
 }
@@ -26,7 +35,7 @@ void put_regions(Txn& txn, const store::Regions& regions) {
 
 Result<Outcome> apply_update_regions(Txn& txn, const store::UpdateRegionsCommand& command) {
   DK_ASSIGN(auto regions, read_regions(txn.batch()));
-  *regions.mutable_servers() = command.servers();
+  const auto before = std::exchange(*regions.mutable_servers(), command.servers());
   *regions.mutable_updated_at() = command.now();
   const std::string& own = command.leader_region();
   if (!regions.has_unfinished_switch()) {
@@ -35,6 +44,11 @@ Result<Outcome> apply_update_regions(Txn& txn, const store::UpdateRegionsCommand
     regions.mutable_unfinished_switch()->set_to(own);
   } else if (command.completes_switch() && regions.unfinished_switch().to() == own) {
     activate_region(own, &regions);
+  }
+  // Outside a recovery, only an operator removes the last server of a region.
+  for (const store::Regions::Server& server : before) {
+    if (server.has_synced_at() && !has_servers_in(regions, server.region()))
+      forget_region(server.region(), &regions);
   }
   put_regions(txn, regions);
   return Outcome{};
@@ -66,12 +80,34 @@ bool is_takeover_at(const store::Reader& reader, Instant recovered_at) {
   return state && state->has_takeover_at() && model::get_time(state->takeover_at()) == recovered_at;
 }
 
-Result<void> take_over_if_standby(Txn& txn, const store::Recovery& recovery) {
+bool is_takeover(const store::Regions& regions, const store::Recovery& recovery) {
+  // The recovery of a fenced server skips the epoch that fenced it.
+  return is_takeover(
+      regions, recovery.node(),
+      raft::recovery_count(recovery.epoch()) > raft::recovery_count(recovery.old_epoch()) + 1);
+}
+
+Result<void> recover_regions(Txn& txn, const store::Recovery& recovery) {
   DK_ASSIGN(auto regions, read_regions(txn.batch()));
-  if (!is_standby(regions, recovery.node())) return {};
-  activate_region(listed_server(regions, recovery.node()).region(), &regions);
+  const store::Regions::Server survivor = listed_server(regions, recovery.node());
+  if (survivor.name().empty()) return {};
+  if (is_takeover(regions, recovery)) DK_TRY(record_takeover(txn, recovery.at()));
+  for (const store::Regions::Server& server : regions.servers())
+    remember_region(server.region(), &regions);
+  activate_region(survivor.region(), &regions);
+  regions.clear_servers();
+  *regions.add_servers() = survivor;
   put_regions(txn, regions);
-  return record_takeover(txn, recovery.at());
+  return {};
+}
+
+Result<bool> forget_lost_region(Txn& txn, const std::string& name) {
+  DK_ASSIGN(auto regions, read_regions(txn.batch()));
+  if (std::ranges::count(regions.former(), name) == 0 || has_servers_in(regions, name))
+    return false;
+  forget_region(name, &regions);
+  put_regions(txn, regions);
+  return true;
 }
 
 }  // namespace dkron::state

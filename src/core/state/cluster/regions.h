@@ -44,4 +44,11 @@ inline bool has_standby(const store::Regions& regions) {
              regions.servers_size();
 }
 
+// Whether another region may have been scheduling when the cluster is recovered from this server.
+inline bool is_takeover(const store::Regions& regions, const std::string& survivor,
+                        bool is_fenced) {
+  return is_standby(regions, survivor) || (is_fenced && has_standby(regions));
+}
+bool is_takeover(const store::Regions& regions, const store::Recovery& recovery);
+
 }  // namespace dkron::state

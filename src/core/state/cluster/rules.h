@@ -33,7 +33,9 @@ Result<Outcome> apply_set_fenced_server(Txn& txn, const store::SetFencedServerCo
 Result<Outcome> apply_update_regions(Txn& txn, const store::UpdateRegionsCommand& command);
 Result<void> prepare_switch_region(const PrepareContext& context, store::Regions::Switch* command);
 Result<Outcome> apply_switch_region(Txn& txn, const store::Regions::Switch& command);
-Result<void> take_over_if_standby(Txn& txn, const store::Recovery& recovery);
+Result<void> recover_regions(Txn& txn, const store::Recovery& recovery);
+// False unless a recovery left a region of that name without servers.
+Result<bool> forget_lost_region(Txn& txn, const std::string& name);
 
 // apply_scheduler.cpp
 Result<void> record_takeover(Txn& txn, const store::Time& at);

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/cluster/scheduler_pause.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -283,11 +284,16 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   DK_ASSIGN(const bool is_recalled,
             root ? take_recalled_trigger(txn, *root, get_time(command.now()), &state)
                  : Result<bool>(false));
-  if (is_recalled || (instant && is_recalled_time(state, get_time(*instant)))) {
-    if (instant) DK_TRY(settle_queued(txn, state.uid(), *instant, LedgerRow::RESTORED, 0));
+  DK_ASSIGN(const auto scheduler, read_scheduler(txn.batch()));
+  const bool is_before_takeover =
+      instant && get_time(*instant) <= takeover_limit(scheduler, get_time(command.now()));
+  if (is_recalled || is_before_takeover ||
+      (instant && is_recalled_time(state, get_time(*instant)))) {
+    const auto why = is_before_takeover ? LedgerRow::FAILOVER : LedgerRow::RESTORED;
+    if (instant) DK_TRY(settle_queued(txn, state.uid(), *instant, why, 0));
     if (waited) DK_TRY(give_turns(txn, definition, &state));
     txn.put_state(definition, &state);
-    return accept(launch_answer(LedgerRow::RESTORED, 0));
+    return accept(launch_answer(why, 0));
   }
   DK_TRY_RULE(check_not_held(txn));
   std::vector<RunTarget> targets = targets_of(command);

@@ -29,12 +29,13 @@ bool is_uncertain(const LedgerEntry& entry) {
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
   if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
+  // With the reason "restored", programs written for earlier releases expect "missed".
+  if (is_uncertain(entry) && entry.row.reason() == LedgerRow::FAILOVER) return "unknown";
   switch (entry.row.outcome()) {
     case LedgerRow::LAUNCHED: return "launched";
     case LedgerRow::LATE: return "late";
     case LedgerRow::SKIPPED: return "skipped";
-    // Programs written for earlier releases expect "missed" with the reason "restored".
-    case LedgerRow::MISSED: return entry.row.reason() == LedgerRow::FAILOVER ? "unknown" : "missed";
+    case LedgerRow::MISSED: return "missed";
     default: return "unknown";
   }
 }

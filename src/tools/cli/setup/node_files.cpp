@@ -179,6 +179,8 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   if (name.empty() || name.size() > net::kCertificateNameLimitBytes ||
       escape_control_characters(name) != name)
     return usage_error("--node-name must have 1 to 200 bytes, and no control characters");
+  if (given_value(flags, "federation-mode") == "passive" && !flags.has("region"))
+    return usage_error("--federation-mode passive requires --region");
   using Names = config::ManagedCredentials;
   std::string text = "# Configuration of this node. `dkron agent --help` lists the settings.\n";
   const auto set = [&text](const std::string& key, const std::string& value) {
