@@ -31,7 +31,9 @@ ServerHealth::ServerHealth(const Services& services)
                   return status.has_leader ? status.leader_name : std::string();
                 },
                 [this] { return own_findings(); },
-                std::bind_front(&ServerHealth::set_backup_status, this)}),
+                [this](archive::BackupStatus status) {
+                  if (backup_) backup_->set_status(std::move(status));
+                }}),
       coverage_(
           {services.core.loop(), system_clock(), services.core.request_workers(),
            services.replica.store(), services.core.peers(),
@@ -51,42 +53,13 @@ ServerHealth::ServerHealth(const Services& services)
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
   steer_leadership();
-  if (services.parts.backup == nullptr) return;
-  backup_timer_ = services.core.loop().make_timer();
-  set_backup_status(services.parts.backup->status());
-  watch_backup();
+  services.parts.hand_over.avoid([this] { return servers_to_avoid(); });
+  if (services.parts.backup != nullptr) backup_.emplace(services.core, services.parts, monitor_);
 }
 
 void ServerHealth::write_report(v1::NodeReport* report) const {
   cluster::write_report(monitor_.report(), system_clock().wall(), report);
-  const auto backup = backup_status();
-  if (backup && services_.parts.leader.is_established())
-    cluster::write_backup_status(*backup, report);
-}
-
-// The lag grows while no leader reports, as when the leader lacks the setting.
-std::optional<archive::BackupStatus> ServerHealth::backup_status() const {
-  if (services_.parts.backup == nullptr) return std::nullopt;
-  if (services_.parts.leader.is_established()) return services_.parts.backup->status();
-  archive::BackupStatus status = backup_;
-  status.lag += system_clock().steady() - backup_reported_at_;
-  return status;
-}
-
-void ServerHealth::set_backup_status(archive::BackupStatus status) {
-  backup_ = std::move(status);
-  backup_reported_at_ = system_clock().steady();
-}
-
-void ServerHealth::watch_backup() {
-  backup_timer_->start(cluster::HealthMonitor::kTick, [this] { watch_backup(); });
-  set_backup_status(backup_status().value_or(backup_));
-  if (!backup_.ranges.empty())
-    services_.parts.backup->entries().release(backup_.ranges.back().last_index);
-  services_.core.metrics()
-      .gauge("dkron.backup_lag_seconds",
-             "Time for which changes are missing from the continuous backup.")
-      .set(to_seconds(backup_.lag));
+  if (backup_) backup_->write_report(report);
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
@@ -118,16 +91,18 @@ cluster::Findings ServerHealth::own_findings() const {
   add_findings(&found, cluster::check_replication(name, services_.replica.raft().status(), now));
   if (services_.replica.store().is_out_of_space())
     found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
+  if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
-  const cluster::BackupFacts backups{.leader = name,
-                                     .leading_for = now - leading_since_,
-                                     .interval = config.snapshots.interval,
-                                     .newest = last_snapshot(),
-                                     .is_failing = services_.parts.snapshots.is_failing(),
-                                     .is_only_local = snapshot_file_.value().is_only_local,
-                                     .has_jobs = services_.replica.index().size() > 0,
-                                     .continuous = backup_status()};
+  const cluster::BackupFacts backups{
+      .leader = name,
+      .leading_for = now - leading_since_,
+      .interval = config.snapshots.interval,
+      .newest = last_snapshot(),
+      .is_failing = services_.parts.snapshots.is_failing(),
+      .is_only_local = snapshot_file_.value().is_only_local,
+      .has_jobs = services_.replica.index().size() > 0,
+      .continuous = backup_ ? std::optional(backup_->status()) : std::nullopt};
   add_findings(&found, cluster::check_backups(backups, system_clock().wall()));
   return found;
 }
@@ -139,7 +114,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
                               .is_read_only = services_.replica.is_paused(),
                               .drained_nodes = services_.core.peers().drained()};
   facts.regions = std::make_shared<cluster::RegionStatus>(regions_.status());
-  facts.backup = backup_status();
+  if (backup_) facts.backup = backup_->status();
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
@@ -168,24 +143,34 @@ std::optional<bool> ServerHealth::can_decrypt(const std::string& server) const {
   return !has_finding(*report, "secrets_undecryptable", server);
 }
 
-void ServerHealth::steer_leadership() {
-  timer_->start(cluster::HealthMonitor::kTick, [this] { steer_leadership(); });
-  std::set<std::string> keyless;
+std::string ServerHealth::find_successor() const {
   std::string successor;
   for (const raft::Server& server : services_.replica.raft().status().configuration) {
     const std::string& name = server.node_name;
     const cluster::Findings* report = monitor_.find_report(name);
     if (!server.is_voter || report == nullptr) continue;
-    if (has_finding(*report, "secrets_undecryptable", name)) {
-      keyless.insert(name);
-    } else if (!has_finding(*report, "voter_stuck", name) &&
-               !has_finding(*report, "disk_full", name)) {
+    if (!has_finding(*report, "secrets_undecryptable", name) &&
+        !has_finding(*report, "voter_stuck", name) && !has_finding(*report, "disk_full", name))
       successor = name;
-    }
   }
-  if (successor.empty()) keyless.clear();
-  services_.parts.hand_over.avoid(std::move(keyless));
+  return successor;
+}
 
+// Non-voters count, because a region switch promotes them just before its transfer. Voters without
+// the keys stay eligible if no other voter can lead.
+std::set<std::string> ServerHealth::servers_to_avoid() const {
+  const bool has_successor = !find_successor().empty();
+  std::set<std::string> keyless;
+  for (const raft::Server& server : services_.replica.raft().status().configuration) {
+    if ((has_successor || !server.is_voter) && !can_decrypt(server.node_name).value_or(true))
+      keyless.insert(server.node_name);
+  }
+  return keyless;
+}
+
+void ServerHealth::steer_leadership() {
+  timer_->start(cluster::HealthMonitor::kTick, [this] { steer_leadership(); });
+  const std::string successor = find_successor();
   const Duration now = system_clock().steady();
   if (services_.core.security().secrets().count_undecryptable() == 0)
     next_transfer_at_ = now + kKeylessLeaderDelay;

@@ -7,10 +7,12 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "agent/core.h"
+#include "agent/health/backup_health.h"
 #include "agent/leader_parts.h"
 #include "coordination/cluster/health/assessment.h"
 #include "coordination/cluster/health/job_coverage.h"
@@ -57,10 +59,10 @@ class ServerHealth {
   std::optional<Instant> last_snapshot() const;
   cluster::Findings own_findings() const;
   std::optional<bool> can_decrypt(const std::string& server) const;
+  // Another voter that is fit to lead and can decrypt the secrets, or empty.
+  std::string find_successor() const;
+  std::set<std::string> servers_to_avoid() const;
   void steer_leadership();
-  std::optional<archive::BackupStatus> backup_status() const;
-  void set_backup_status(archive::BackupStatus status);
-  void watch_backup();
 
   Services services_;
   Sampled<SnapshotFile> snapshot_file_;
@@ -70,9 +72,7 @@ class ServerHealth {
   std::unique_ptr<Timer> timer_;
   Duration leading_since_{0};  // Steady time, like the next one.
   Duration next_transfer_at_{0};
-  std::unique_ptr<Timer> backup_timer_;
-  archive::BackupStatus backup_;  // The latest that a leader has reported.
-  Duration backup_reported_at_{0};
+  std::optional<BackupHealth> backup_;  // Only with snapshot-continuous.
 };
 
 }  // namespace dkron::agent

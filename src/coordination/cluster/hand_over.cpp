@@ -29,8 +29,9 @@ void HandOver::look() {
 
 void HandOver::transfer(Waiting next) {
   raft::Successor successor;
+  const auto avoided = avoided_ ? avoided_() : std::set<std::string>();
   for (const auto& [name, peer] : services_.peers.all()) {
-    if (peer.is_draining || (next.node_name.empty() && avoided_.contains(name)))
+    if (peer.is_draining || (next.node_name.empty() && avoided.contains(name)))
       successor.except.push_back(name);
   }
   const Peer* named = services_.peers.find(next.node_name);

@@ -40,7 +40,7 @@ class HandOver {
   explicit HandOver(Services services) : services_(std::move(services)) {}
 
   // Servers that are chosen only by name. The caller ensures that another one can lead.
-  void avoid(std::set<std::string> names) { avoided_ = std::move(names); }
+  void avoid(std::function<std::set<std::string>()> names) { avoided_ = std::move(names); }
 
   // To the named server, or to the best one when it is "". `done` as of
   // raft::Node::transfer_leadership; Conflict: the named server is going down. Who goes down is
@@ -58,7 +58,7 @@ class HandOver {
   void transfer(Waiting next);
 
   Services services_;
-  std::set<std::string> avoided_;
+  std::function<std::set<std::string>()> avoided_;  // Called at each transfer.
   std::list<Waiting> waiting_;
   std::unique_ptr<Timer> timer_;
 };

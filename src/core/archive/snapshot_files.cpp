@@ -11,14 +11,13 @@
 #include <string>
 #include <vector>
 
+#include "core/archive/part_file.h"
 #include "core/archive/verify.h"
-#include "lib/base/random.h"
 
 namespace dkron::archive {
 namespace {
 
 constexpr const char* kSuffix = ".snapshot";
-constexpr const char* kPartPrefix = "being-written-";
 
 std::vector<Path> snapshots_in(const Path& directory) {
   std::vector<Path> files;
@@ -104,8 +103,7 @@ Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Me
                                     const Path& directory) {
   if (auto made = make_directories(directory); !made) return fail(made.error());
   remove_abandoned(directory);
-  // The directory may be shared by servers.
-  const Path part = directory / (kPartPrefix + std::to_string(system_random().next()));
+  const Path part = new_part_path(directory);
   const auto written = write_part(store, meta, part);
   auto done = written ? check(part, directory) : Result<void>(fail(written.error()));
   std::error_code error;

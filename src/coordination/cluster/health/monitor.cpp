@@ -78,10 +78,12 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
   node.due_at = sent_at + (node.is_server ? kServerInterval : kAgentInterval);
   // An earlier release has no report, but its refusal shows that it is reachable.
   if (result || result.error().code == ErrorCode::Unsupported) {
+    const Duration lacks_backup_since = node.lacks_backup_since.value_or(now);
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
     if (!result) return;
     node.report = read_report(report, node.is_server ? "" : name);
-    if (report.has_backup() && name == services_.leader() && services_.on_backup)
+    if (!report.has_backup()) node.lacks_backup_since = lacks_backup_since;
+    if (!report.backup().location().empty() && name == services_.leader() && services_.on_backup)
       services_.on_backup(read_backup_status(report));
     node.clock_error = (now - sent_at) / 2;
     node.clock_origin = Instant::from_unix_nanos(report.time_ns()) - (now - node.clock_error);
@@ -159,6 +161,12 @@ const Findings* HealthMonitor::find_report(const std::string& node) const {
   const auto found = nodes_.find(node);
   if (found == nodes_.end() || found->second.failing_since || !found->second.report) return nullptr;
   return &*found->second.report;
+}
+
+bool HealthMonitor::lacks_backup(const std::string& server) const {
+  if (find_report(server) == nullptr) return false;
+  const auto& since = nodes_.at(server).lacks_backup_since;
+  return since && services_.clock.steady() - *since >= kGrace;
 }
 
 std::string HealthMonitor::rpc_error(const std::string& node) const {

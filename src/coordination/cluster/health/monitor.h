@@ -53,6 +53,8 @@ class HealthMonitor {
   const Findings* find_report(const std::string& node) const;
   // Why the latest check of the node failed, or empty.
   std::string rpc_error(const std::string& node) const;
+  // Whether the server's reports have shown for kGrace that it has no continuous backup.
+  bool lacks_backup(const std::string& server) const;
 
  private:
   // All durations are steady time.
@@ -68,6 +70,7 @@ class HealthMonitor {
     std::string error{};
     std::optional<Duration> failing_since{};
     bool is_unreachable = false;
+    std::optional<Duration> lacks_backup_since{};
   };
 
   void tick();

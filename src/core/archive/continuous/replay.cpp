@@ -13,6 +13,10 @@
 namespace dkron::archive {
 namespace {
 
+std::string with_timeline_hint(const std::string& problem) {
+  return problem + "; choose one with --timeline, as `dkron snapshot list` shows them";
+}
+
 tl::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
   return fail(error.code,
               fmt::format("{}. `--until {}` restores the state before that", error.message, index));
@@ -152,16 +156,21 @@ Result<void> PastState::apply(const BackupEntry& entry, const OnUserChange& on_c
   return {};
 }
 
-Result<Timeline> choose_timeline(Repository& repository, const std::string& name,
-                                 const Moment& moment) {
-  const std::string choose = "; choose one with --timeline, as `dkron snapshot list` shows them";
+Result<std::vector<TimelineId>> select_timelines(Repository& repository, const std::string& name) {
   DK_ASSIGN(auto ids, list_timelines(repository));
   if (ids.empty())
     return fail(ErrorCode::NotFound, "there is no continuous backup in " + repository.path_of(""));
   if (!name.empty()) std::erase_if(ids, [&](const TimelineId& id) { return id.name() != name; });
-  if (ids.empty()) return fail(ErrorCode::NotFound, "there is no such timeline" + choose);
+  if (ids.empty())
+    return fail(ErrorCode::NotFound, with_timeline_hint("there is no such timeline"));
   if (ids.front().cluster_id != ids.back().cluster_id)
-    return invalid("the location has the timelines of several clusters" + choose);
+    return invalid(with_timeline_hint("the location has the timelines of several clusters"));
+  return ids;
+}
+
+Result<Timeline> choose_timeline(Repository& repository, const std::string& name,
+                                 const Moment& moment) {
+  DK_ASSIGN(const auto ids, select_timelines(repository, name));
   if (moment.is_latest()) return read_timeline(repository, ids.back());
   Timeline chosen;
   int matches = 0;
@@ -174,7 +183,8 @@ Result<Timeline> choose_timeline(Repository& repository, const std::string& name
   }
   // Each epoch reuses the indexes of the entries that its recovery lost.
   if (moment.index && matches > 0 && (matches > 1 || !find_range(chosen, moment)))
-    return invalid("a recovery has made this index ambiguous between timelines" + choose);
+    return invalid(
+        with_timeline_hint("a recovery has made this index ambiguous between timelines"));
   return chosen;
 }
 

@@ -62,6 +62,8 @@ class PastState {
   Instant time_;
 };
 
+// The timeline that is named, or else all of the only cluster, oldest first. Never empty.
+Result<std::vector<TimelineId>> select_timelines(Repository& repository, const std::string& name);
 // The timeline that has the moment, or the one that is named. Of several epochs, the latest wins.
 Result<Timeline> choose_timeline(Repository& repository, const std::string& name,
                                  const Moment& moment);

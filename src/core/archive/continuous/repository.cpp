@@ -5,8 +5,8 @@
 
 #include <cerrno>
 
+#include "core/archive/part_file.h"
 #include "lib/base/clock.h"
-#include "lib/base/random.h"
 #include "lib/base/scratch.h"
 #include "lib/base/try.h"
 
@@ -16,11 +16,9 @@ namespace {
 // The credentials of a role are replaced at least five minutes before they expire.
 constexpr Duration kS3LoginLifetime = minutes(2);
 
-// The temporary name is unique, because servers may share the directory.
 Result<void> place_file(const Path& path, const std::function<Result<void>(int)>& fill) {
   DK_TRY(make_directories(path.parent_path()));
-  const Path part =
-      path.parent_path() / ("being-written-" + std::to_string(system_random().next()));
+  const Path part = new_part_path(path.parent_path());
   DK_ASSIGN(const auto file, open_file(part, O_CREAT | O_EXCL | O_WRONLY));
   auto done = fill(file.get());
   if (done && (::fsync(file.get()) != 0 || ::rename(part.c_str(), path.c_str()) != 0))

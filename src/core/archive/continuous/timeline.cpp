@@ -70,13 +70,18 @@ std::string Timeline::explain_gap(const RestorableRange& before) const {
                          : fmt::format("{}/{:012}-*.segment is missing", id.name(), next));
 }
 
-std::vector<std::string> Timeline::expired_files(Instant cutoff) const {
-  std::uint64_t kept = 0;
+const BackupFile* Timeline::base_at(Instant cutoff) const {
+  const BackupFile* found = nullptr;
   for (const BackupFile& base : bases) {
     if (base.time > cutoff) break;
-    kept = base.last;
+    found = &base;
   }
-  return files_before(kept);
+  return found;
+}
+
+std::vector<std::string> Timeline::expired_files(Instant cutoff) const {
+  const BackupFile* kept = base_at(cutoff);
+  return files_before(kept == nullptr ? 0 : kept->last);
 }
 
 std::vector<std::string> Timeline::files_before(std::uint64_t base_index) const {

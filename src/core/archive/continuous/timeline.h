@@ -52,6 +52,8 @@ struct Timeline {
   bool is_recorded_gap(std::uint64_t index) const;
   // Why the entries after this range cannot be restored.
   std::string explain_gap(const RestorableRange& before) const;
+  // The base that restores the moment `cutoff`, or null if all are later.
+  const BackupFile* base_at(Instant cutoff) const;
   // The files that no moment from `cutoff` on needs, in an order that is safe to delete.
   std::vector<std::string> expired_files(Instant cutoff) const;
   std::vector<std::string> files_before(std::uint64_t base_index) const;

@@ -36,7 +36,20 @@ struct UploadTenure {
   int upload_failures = 0;
   std::string upload_error{};
   std::string upkeep_error{};
+  std::string damage{};  // Why expired files are kept.
+  std::optional<Instant> lost_at{};
 };
+
+// A head that is missing or damaged has index 0.
+Result<LogPosition> find_stored_head(Repository& repository, const TimelineId& id) {
+  const auto stored = read_head(repository, id);
+  if (!stored && stored.error().code != ErrorCode::Corrupt) {
+    // Under some bucket policies, S3 reports a missing object as forbidden.
+    DK_ASSIGN(const auto names, repository.list(id.name()));
+    if (std::ranges::count(names, "head") > 0) return fail(stored.error());
+  }
+  return stored.value_or(LogPosition());
+}
 
 void note_backup_result(const Result<void>& result, std::string* error) {
   if (!result && error->empty())
@@ -55,6 +68,7 @@ struct Uploader::Shared {
   Result<Timeline> survey(Repository& repository, UploadTenure& own);
   Result<void> add_base(Repository& repository, UploadTenure& own);
   Result<void> prune(Repository& repository, UploadTenure& own, const Timeline& timeline);
+  Result<void> verify_base(Repository& repository, const Timeline& timeline, Instant cutoff) const;
   Duration base_interval() const { return std::min(kBaseInterval, settings.retention / 2); }
   template <class Action>
   auto locked(Action action) {
@@ -104,13 +118,7 @@ void Uploader::Shared::upload_loop() {
 Result<void> Uploader::Shared::upload(Repository& repository, UploadTenure& own) {
   LogPosition head = own.head;
   if (!own.has_head) {
-    const auto stored = read_head(repository, own.id);
-    if (!stored && stored.error().code != ErrorCode::Corrupt) {
-      // Under some bucket policies, S3 reports a missing object as forbidden.
-      DK_ASSIGN(const auto names, repository.list(own.id.name()));
-      if (std::ranges::count(names, "head") > 0) return fail(stored.error());
-    }
-    head = stored.value_or(LogPosition());
+    DK_ASSIGN(head, find_stored_head(repository, own.id));
   }
   for (bool has_more = true; has_more && !is_canceled;) {
     EntryBuffer::Slice slice = entries->after(head.index);
@@ -119,9 +127,15 @@ Result<void> Uploader::Shared::upload(Repository& repository, UploadTenure& own)
       if (slice.entries.empty()) return {};
       slice.end = slice.entries.back()->position;
     }
+    const bool writes_head = !own.has_head || slice.end.index != head.index ||
+                             clock.steady() - head_written_at >= kIdleHeadInterval;
+    if (writes_head && own.has_head) {
+      // Writing would hide that the folder was deleted, or that its volume was exchanged.
+      DK_ASSIGN(const auto stored, find_stored_head(repository, own.id));
+      if (stored.index < head.index) locked([&] { own.wants_upkeep = true; });
+    }
     DK_TRY(append_slice(repository, own.id, head, slice));
-    if (!own.has_head || slice.end.index != head.index ||
-        clock.steady() - head_written_at >= kIdleHeadInterval) {
+    if (writes_head) {
       DK_TRY(write_head(repository, own.id, slice.end));
       head_written_at = clock.steady();
     }
@@ -178,9 +192,17 @@ Result<Timeline> Uploader::Shared::survey(Repository& repository, UploadTenure& 
   auto ranges = timeline.ranges();
   if (ranges.size() > BackupStatus::kRangesLimit)
     ranges.erase(ranges.begin(), ranges.end() - BackupStatus::kRangesLimit);
-  const std::lock_guard lock(mutex);
+  std::unique_lock lock(mutex);
+  const bool is_lost = own.listed && !own.listed->empty() && ranges.empty();
+  if (is_lost) own.lost_at = clock.wall();
   own.unbroken_from = std::max(own.unbroken_from, uploaded);
   own.listed = std::move(ranges);
+  lock.unlock();
+  if (is_lost) {
+    log::warning(
+        "backup: The continuous backup has disappeared, so earlier moments cannot be restored",
+        {{"folder", repository.path_of(own.id.name())}});
+  }
   return timeline;
 }
 
@@ -222,20 +244,45 @@ Result<void> Uploader::Shared::add_base(Repository& repository, UploadTenure& ow
   return {};
 }
 
+Result<void> Uploader::Shared::verify_base(Repository& repository, const Timeline& timeline,
+                                           Instant cutoff) const {
+  const BackupFile* base = timeline.base_at(cutoff);
+  if (base == nullptr) return {};
+  return repository.read(timeline.id.name_of(*base, "base"), [this](auto, auto) -> Result<void> {
+    if (is_canceled) return fail(ErrorCode::Canceled, "the server is shutting down");
+    return {};
+  });
+}
+
 Result<void> Uploader::Shared::prune(Repository& repository, UploadTenure& own,
                                      const Timeline& timeline) {
   const Instant cutoff = clock.wall() - settings.retention;
-  if (timeline.bases.empty()) return {};
-  std::vector<std::string> expired = timeline.expired_files(cutoff);
+  std::vector<std::string> expired;
+  std::string damage;
+  // Files expire only if the base that takes their place is intact.
+  const auto expire = [&](const std::vector<std::string>& names,
+                          const Timeline& kept) -> Result<void> {
+    if (names.empty()) return {};
+    auto verified = verify_base(repository, kept, cutoff);
+    if (verified) expired.insert(expired.end(), names.begin(), names.end());
+    if (verified || verified.error().code != ErrorCode::Corrupt) return verified;
+    log::warning("backup: Keeping expired files, because a base is damaged",
+                 {{"error", verified.error()}});
+    damage = verified.error().message + "; delete this damaged base";
+    return {};
+  };
+  DK_TRY(expire(timeline.expired_files(cutoff), timeline));
   DK_ASSIGN(const auto ids, list_timelines(repository));
   for (const TimelineId& id : ids) {
+    if (timeline.bases.empty()) break;
     if (id.cluster_id != own.id.cluster_id || id.epoch >= own.id.epoch) continue;
     DK_ASSIGN(const auto earlier, read_timeline(repository, id));
     const bool is_over = std::max(earlier.end().time, timeline.bases.front().time) < cutoff;
-    const auto names = is_over ? earlier.files_before(UINT64_MAX) : earlier.expired_files(cutoff);
-    expired.insert(expired.end(), names.begin(), names.end());
-    if (is_over) expired.push_back(id.name() + "/head");
+    auto names = is_over ? earlier.files_before(UINT64_MAX) : earlier.expired_files(cutoff);
+    if (is_over) names.push_back(id.name() + "/head");
+    DK_TRY(expire(names, is_over ? timeline : earlier));
   }
+  locked([&] { own.damage = damage; });
   for (const std::string& name : expired) {
     if (locked([&] { return own.has_ended; })) return {};
     DK_TRY(repository.remove(name));
@@ -291,6 +338,11 @@ EntryBuffer& Uploader::entries() {
   return *shared_->entries;
 }
 
+std::optional<Instant> Uploader::lost_at() const {
+  const std::lock_guard lock(shared_->mutex);
+  return shared_->tenure == nullptr ? std::nullopt : shared_->tenure->lost_at;
+}
+
 BackupStatus Uploader::status() const {
   BackupStatus status{shared_->settings.location};
   const Instant now = shared_->clock.wall();
@@ -314,6 +366,7 @@ BackupStatus Uploader::status() const {
   status.problem = own.upload_failures > 1 ? own.upload_error : own.upkeep_error;
   if (status.problem.empty() && shared_->clock.steady() - own.uploaded_at > kUploadOverdue)
     status.problem = "the uploads to " + status.location + " are more than 30s behind";
+  if (status.problem.empty()) status.problem = own.damage;
   return status;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -28,6 +29,8 @@ class Uploader {
   void start(const TimelineId& id);
   void stop();  // One more upload follows.
   BackupStatus status() const;
+  // When this leader last found that the backup had disappeared from its location.
+  std::optional<Instant> lost_at() const;
   EntryBuffer& entries();
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordination/cluster/health/assessment.h"
+#include "core/archive/continuous/ranges_json.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "roles/api/cluster/finding_json.h"
@@ -38,19 +39,9 @@ void add_findings_json(const cluster::Findings& findings, const auth::Principal&
 }
 
 boost::json::object backup_status_json(const archive::BackupStatus& status) {
-  boost::json::array ranges, gaps;
-  for (const archive::RestorableRange& range : status.ranges) {
-    const std::string from = format_rfc3339(range.from);
-    if (!ranges.empty()) gaps.push_back({{"from", ranges.back().at("until")}, {"until", from}});
-    ranges.push_back({{"from", from},
-                      {"until", format_rfc3339(range.until)},
-                      {"first_index", range.first_index},
-                      {"last_index", range.last_index}});
-  }
-  return {{"location", status.location},
-          {"ranges", ranges},
-          {"gaps", gaps},
-          {"lag_seconds", status.lag / seconds(1)}};
+  boost::json::object body{{"location", status.location}, {"lag_seconds", status.lag / seconds(1)}};
+  archive::add_ranges_json(status.ranges, std::nullopt, &body);
+  return body;
 }
 
 std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name,

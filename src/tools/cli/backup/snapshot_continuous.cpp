@@ -6,6 +6,7 @@
 #include <deque>
 #include <set>
 
+#include "core/archive/continuous/ranges_json.h"
 #include "core/archive/continuous/replay.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/text/saved_text.h"
@@ -58,6 +59,18 @@ Result<archive::Timeline> open_timeline(archive::Repository& repository, const F
   return timeline;
 }
 
+Result<std::vector<archive::Timeline>> open_timelines(archive::Repository& repository,
+                                                      const Flags& flags) {
+  DK_ASSIGN(const auto ids,
+            archive::select_timelines(repository, flags.get("timeline", kSnapshotLogOptions)));
+  std::vector<archive::Timeline> timelines;
+  for (const archive::TimelineId& id : ids) {
+    DK_ASSIGN(auto timeline, archive::read_timeline(repository, id));
+    timelines.push_back(std::move(timeline));
+  }
+  return timelines;
+}
+
 Result<void> print_replay_report(const archive::ReplayReport& report) {
   for (const std::string& warning : report.warnings) print_backup_note("warning: " + warning);
   for (const std::string& problem : report.problems) print_backup_note("problem: " + problem);
@@ -86,17 +99,29 @@ Result<int> build_snapshot(const Flags& flags) {
   return 0;
 }
 
-void print_user_changes(const Flags& flags, bool as_json,
-                        const std::deque<archive::UserChange>& changes) {
+struct TimelineChange {
+  archive::TimelineId timeline;
+  archive::UserChange change;
+};
+
+void print_user_changes(const Flags& flags, bool as_json, bool shows_timeline,
+                        const std::deque<TimelineChange>& changes) {
   json::array objects;
+  std::vector<std::string> header{"INDEX", "TIME", "WHO", "WHAT"};
+  if (shows_timeline) header.insert(header.begin(), "TIMELINE");
   std::vector<std::vector<std::string>> rows;
-  for (const auto& [at, request_id, who, what] : changes) {
+  for (const auto& [timeline, change] : changes) {
+    const auto& [at, request_id, who, what] = change;
     const std::string time = format_rfc3339(at.time);
     rows.push_back({std::to_string(at.index), time, who.empty() ? "-" : who, what});
-    objects.push_back({{"index", at.index}, {"time", time}, {"who", who}, {"what", what}});
+    if (shows_timeline) rows.back().insert(rows.back().begin(), timeline.name());
+    objects.push_back({{"timeline", timeline.name()},
+                       {"index", at.index},
+                       {"time", time},
+                       {"who", who},
+                       {"what", what}});
   }
-  print_line(as_json ? formatted(flags, json::serialize(objects))
-                     : format_table({"INDEX", "TIME", "WHO", "WHAT"}, rows));
+  print_line(as_json ? formatted(flags, json::serialize(objects)) : format_table(header, rows));
 }
 
 Result<int> show_backup_log(const Flags& flags) {
@@ -109,23 +134,32 @@ Result<int> show_backup_log(const Flags& flags) {
   const std::uint64_t limit = whole_number(flags.get("limit", kSnapshotLogOptions)).value_or(0);
   if (limit == 0 || limit > kBackupLogLimit) return usage_error("--limit must be from 1 to 100000");
   archive::Repository repository(flags.positional[0]);
-  DK_ASSIGN(const auto timeline, open_timeline(repository, flags, until));
+  DK_ASSIGN(const auto timelines, open_timelines(repository, flags));
 
-  std::deque<archive::UserChange> changes;
+  std::deque<TimelineChange> changes;
   std::set<std::uint64_t> requests;  // One that was sent again is in the log twice.
   std::uint64_t omitted = 0;
-  const auto add = [&](archive::UserChange change) {
+  const auto add = [&](const archive::TimelineId& timeline, archive::UserChange change) {
     if (since.is_after(change.position.index, change.position.time)) return;
     if ((change.who + '\n' + change.what).find(match) == std::string::npos) return;
     if (change.request_id != 0 && !requests.insert(change.request_id).second) return;
-    changes.push_back(std::move(change));
+    changes.push_back({timeline, std::move(change)});
     if (changes.size() <= limit) return;
-    requests.erase(changes.front().request_id);
+    requests.erase(changes.front().change.request_id);
     changes.pop_front();
     ++omitted;
   };
-  const auto report = archive::replay_chains(repository, timeline, since, until, add);
-  print_user_changes(flags, as_json, changes);
+  archive::ReplayReport report;
+  for (const archive::Timeline& timeline : timelines) {
+    const archive::LogPosition end = timeline.end();
+    if (&timeline != &timelines.back() && since.is_after(end.index, end.time)) continue;
+    requests.clear();
+    const auto part = archive::replay_chains(repository, timeline, since, until,
+                                             std::bind_front(add, timeline.id));
+    report.problems.insert(report.problems.end(), part.problems.begin(), part.problems.end());
+    report.warnings.insert(report.warnings.end(), part.warnings.begin(), part.warnings.end());
+  }
+  print_user_changes(flags, as_json, timelines.size() > 1, changes);
   if (omitted > 0)
     print_backup_note("Omitted " + count_text(omitted, "earlier change") + "; see --limit");
   DK_TRY(print_replay_report(report));
@@ -135,30 +169,23 @@ Result<int> show_backup_log(const Flags& flags) {
 // Adds the table's rows, and returns the same as JSON.
 json::object describe_timeline(const archive::Timeline& timeline,
                                std::vector<std::vector<std::string>>* rows) {
-  json::array ranges, gaps;
-  archive::RestorableRange last;
-  const auto add_gap = [&](Instant end) {
-    const std::string from = format_rfc3339(last.until), until = format_rfc3339(end);
-    gaps.push_back({{"from", from}, {"until", until}});
-    rows->push_back({timeline.id.name(), "gap", from, until, "-"});
-  };
-  for (const archive::RestorableRange& range : timeline.ranges()) {
-    if (!ranges.empty()) add_gap(range.from);
-    const std::string from = format_rfc3339(range.from), until = format_rfc3339(range.until);
-    ranges.push_back({{"from", from},
-                      {"until", until},
-                      {"first_index", range.first_index},
-                      {"last_index", range.last_index}});
-    rows->push_back({timeline.id.name(), "restorable", from, until,
-                     fmt::format("{}-{}", range.first_index, range.last_index)});
-    last = range;
+  const std::string name = timeline.id.name();
+  const auto ranges = timeline.ranges();
+  const archive::LogPosition end = timeline.end();
+  std::optional<Instant> gap_until;
+  if (ranges.empty()) rows->push_back({name, "no base", "-", "-", "-"});
+  for (auto range = ranges.begin(); range != ranges.end(); ++range) {
+    const std::string until = format_rfc3339(range->until);
+    rows->push_back({name, "restorable", format_rfc3339(range->from), until,
+                     fmt::format("{}-{}", range->first_index, range->last_index)});
+    if (range->last_index >= end.index) break;
+    const auto next = std::next(range);
+    if (next == ranges.end()) gap_until = end.time;
+    rows->push_back({name, "gap", until, format_rfc3339(gap_until ? *gap_until : next->from), "-"});
   }
-  if (const archive::LogPosition end = timeline.end(); ranges.empty()) {
-    rows->push_back({timeline.id.name(), "no base", "-", "-", "-"});
-  } else if (last.last_index < end.index) {
-    add_gap(end.time);
-  }
-  return {{"timeline", timeline.id.name()}, {"ranges", ranges}, {"gaps", gaps}};
+  json::object object{{"timeline", name}};
+  archive::add_ranges_json(ranges, gap_until, &object);
+  return object;
 }
 
 }  // namespace
@@ -185,14 +212,24 @@ bool is_backup_location(const std::string& name) {
 
 Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
   archive::Repository repository(flags.positional[0]);
-  DK_ASSIGN(const auto timeline, open_timeline(repository, flags, {}));
-  DK_TRY(print_replay_report(archive::replay_chains(repository, timeline, {.index = 0}, {})));
-  for (const archive::RestorableRange& range : timeline.ranges()) {
-    print_line(fmt::format("{} is valid from {} to {}, indexes {}-{}", flags.positional[0],
-                           format_rfc3339(range.from), format_rfc3339(range.until),
-                           range.first_index, range.last_index));
+  DK_ASSIGN(const auto timelines, open_timelines(repository, flags));
+  Result<void> verdict;
+  for (const archive::Timeline& timeline : timelines) {
+    const auto report = archive::replay_chains(repository, timeline, {.index = 0}, {});
+    if (const auto replayed = print_replay_report(report); !replayed) {
+      verdict = replayed;
+      continue;
+    }
+    const std::string name =
+        timelines.size() > 1 ? "timeline " + timeline.id.name() : flags.positional[0];
+    for (const archive::RestorableRange& range : timeline.ranges()) {
+      print_line(fmt::format("{} is valid from {} to {}, indexes {}-{}", name,
+                             format_rfc3339(range.from), format_rfc3339(range.until),
+                             range.first_index, range.last_index));
+    }
   }
-  if (!file.empty()) DK_TRY(save_backup_moment(repository, timeline, {}, file));
+  DK_TRY(verdict);
+  if (!file.empty()) DK_TRY(save_backup_moment(repository, timelines.back(), {}, file));
   return {};
 }
 
