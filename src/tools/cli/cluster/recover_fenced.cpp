@@ -255,8 +255,8 @@ std::vector<Command> fenced_server_commands() {
   rejoin.run = run_rejoin;
   Command forget;
   forget.name = "forget";
-  forget.summary = "Remove the warning about a fenced server that is permanently gone";
-  forget.arguments = "SERVER";
+  forget.summary = "Remove the warning about a fenced server or a region that is gone";
+  forget.arguments = "SERVER|REGION";
   forget.options = kPlainOptions;
   forget.run = run_forget;
   return {std::move(diff), std::move(forget), std::move(merge), std::move(rejoin)};
