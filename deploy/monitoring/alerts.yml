@@ -234,7 +234,7 @@ groups:
           runbook: docs/operations/backup.md#automatic-snapshots
 
       - alert: DkronBackupLagging
-        expr: max by (job, namespace) (dkron_backup_lag_seconds and dkron_is_leader == 1) > 60
+        expr: min by (job, namespace) (dkron_backup_lag_seconds) > 60
         for: 2m
         labels:
           severity: warning

@@ -12,6 +12,7 @@ import cases
 from cluster import ClusterTest
 from harness import DEADLINE_S, ServerTest, eventually, run_dkron, soon
 from managed import ManagedCluster, succeed
+from sites import Sites, cli
 
 CHAINS = pathlib.Path(__file__).parent / "chains"
 
@@ -161,6 +162,33 @@ class OneServer(ServerTest):
         s.stop()
         succeed(snapshot("verify", s.directory / "data/snapshots"))
 
+    def test_a_damaged_base_does_not_replace_the_chain_before_it(self):
+        s = self.server(arguments=["--snapshot-retention=10s"])
+        location = back_up(s)
+        s.start()
+        eventually(lambda: ranges(s), "a base")
+        s.set_job("report")
+        bases = eventually(lambda: (found := sorted(location.glob("continuous/*/*.base")))[1:] and found, "another")
+        bases[1].write_bytes(bases[1].read_bytes()[:-1])
+        eventually(lambda: bases[1].name in str(s.get("/v1/cluster/health")["issues"]), "the finding")
+        self.assertTrue(bases[0].exists())
+        bases[1].unlink()
+        eventually(lambda: "continuous_backup_failing" not in findings(s), "the finding ends")
+
+    def test_a_backup_that_disappears_is_reported_and_starts_again(self):
+        s = self.server()
+        location = back_up(s)
+        s.start()
+        (lost,) = wait_uploaded(s)
+        location.rename(s.directory / "aside")
+        s.set_job("report")
+        eventually(lambda: "backup_gap" in findings(s), "the finding")
+        s.wait_log("backup has disappeared")
+        self.assertGreater(eventually(lambda: ranges(s), "a new base")[0]["first_index"], lost["first_index"])
+        self.assertIn("backup_gap", findings(s))
+        s.stop()
+        self.assertEqual(jobs_in(build(location)), {"report"})
+
     def test_a_store_that_hangs_holds_up_nothing(self):
         s = self.server(arguments=["--snapshot-continuous", "--snapshot-dir=s3://backups/prod"])
         store = self.enterContext(socket.create_server((s.ip, 9000)))
@@ -243,9 +271,45 @@ class ThreeServers(ClusterTest):
         eventually(lambda: follower.leader() and ranges(follower), "a base of the new epoch")
         follower.set_job("second")
         wait_uploaded(follower)
-        earlier, _ = json.loads(succeed(snapshot("list", location, "--format=json")))
+        earlier, later = json.loads(succeed(snapshot("list", location, "--format=json")))
         self.assertEqual(jobs_in(build(location)), {"first", "second"})
         self.assertEqual(jobs_in(build(location, "--timeline", earlier["timeline"])), {"first"})
+        self.assertRegex(succeed(snapshot("log", location, "--since=1h")),
+                         f'\n{earlier["timeline"]} .*"first"(?s:.*)\n{later["timeline"]} .*"second"')
+        self.assertEqual(changes(location, '--match="first"', "--timeline", later["timeline"]), [])
+        succeed(snapshot("verify", location))
+        (base,) = location.glob(f"continuous/{earlier['timeline']}/*.base")
+        base.write_text("damaged")
+        verified = snapshot("verify", location)
+        self.assertEqual(verified.returncode, 1)
+        self.assertIn(base.name, verified.stderr)
+        succeed(snapshot("verify", location, "--timeline", later["timeline"]))
+
+
+class TwoRegions(ClusterTest):
+    cluster_class = Sites
+
+    def test_standbys_that_lack_the_setting_or_the_secrets_key(self):
+        cluster = self.cluster(west=2, agents=False)
+        east, keyless, west = cluster.servers
+        back_up(cluster, east, keyless)
+        key = cluster.directory / "key"
+        key.touch(0o600)
+        key.write_text(run_dkron("keygen").stdout)
+        for server in (east, west):
+            server.arguments.append(f"--secrets-key-file={key}")
+        cluster.start()
+        cli(east, "secret", "set", "password", stdin="a long password")
+
+        def lacking(server):
+            return [(finding["code"], finding["node"]) for finding in server.get("/v1/cluster/health")["findings"]
+                    if "lacks snapshot-continuous" in finding["cause"]]
+
+        eventually(lambda: lacking(east) == [("backup_off", west.name)], "the warning")
+        eventually(lambda: "secrets_undecryptable" in findings(east), "the key is missed")
+        self.assertIs(cluster.switch_to("west"), west)
+        self.assertNotIn("leadership acquired", keyless.log())
+        eventually(lambda: lacking(west) == [("continuous_backup_failing", west.name)], "the failure")
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ LATE = 'dkron_launches_total{late="true"}'
 PROCESSOR = 'dkron_processor_failures_total{processor="slack"}'
 STANDBY_LAG = 'dkron_standby_lag_seconds{region="west"}'
 STANDBY_READY = 'dkron_standby_ready{region="west"}'
+BACKUP_LAG = "dkron_backup_lag_seconds"
 START = "process_start_time_seconds"
 EXPIRY = "dkron_certificate_expiry_time_seconds"
 LIFETIME = "dkron_certificate_lifetime_seconds"
@@ -56,8 +57,10 @@ CASES = {
     "one standby server is cut off": ({("a", STANDBY_LAG): 1, ("a", STANDBY_READY): 1,
                                        ("c", STANDBY_LAG): "0+60x50", ("c", STANDBY_READY): 0}, {20: []}),
     "a standby is not ready": (on_leader(STANDBY_READY, 0), {9: [], 11: ["DkronStandbyNotReady"]}),
-    "the continuous backup lags": (on_leader("dkron_backup_lag_seconds", "5x4 65+60x45"),
+    "the continuous backup lags": (on_leader(BACKUP_LAG, "5x4 65+60x45"),
                                    {6: [], 8: ["DkronBackupLagging"]}),
+    "the leader lacks the continuous backup": ({("b", BACKUP_LAG): "5x4 65+60x45"}, {6: [], 8: ["DkronBackupLagging"]}),
+    "one server hears nothing of the backup": ({("a", BACKUP_LAG): 5, ("c", BACKUP_LAG): "0+60x50"}, {20: []}),
     "a fenced server": ({("c", "dkron_server_fenced"): 1, ("c", "dkron_cluster_failure_tolerance"): 0},
                         {10: ["DkronServerFenced"]}),
     "a finding": (on_leader('dkron_health_findings{code="clock_skew",severity="degraded"}', "1x9 0x50"),
