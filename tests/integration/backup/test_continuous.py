@@ -290,13 +290,13 @@ class TwoRegions(ClusterTest):
     cluster_class = Sites
 
     def test_standbys_that_lack_the_setting_or_the_secrets_key(self):
-        cluster = self.cluster(west=2, agents=False)
-        east, keyless, west = cluster.servers
+        cluster = self.cluster(west=3, agents=False)
+        east, keyless, *others = cluster.servers
         back_up(cluster, east, keyless)
         key = cluster.directory / "key"
         key.touch(0o600)
         key.write_text(run_dkron("keygen").stdout)
-        for server in (east, west):
+        for server in (east, *others):
             server.arguments.append(f"--secrets-key-file={key}")
         cluster.start()
         cli(east, "secret", "set", "password", stdin="a long password")
@@ -305,9 +305,9 @@ class TwoRegions(ClusterTest):
             return [(finding["code"], finding["node"]) for finding in server.get("/v1/cluster/health")["findings"]
                     if "lacks snapshot-continuous" in finding["cause"]]
 
-        eventually(lambda: lacking(east) == [("backup_off", west.name)], "the warning")
+        eventually(lambda: lacking(east) == [("backup_off", server.name) for server in others], "the warnings")
         eventually(lambda: "secrets_undecryptable" in findings(east), "the key is missed")
-        self.assertIs(cluster.switch_to("west"), west)
+        west = cluster.switch_to("west")
         self.assertNotIn("leadership acquired", keyless.log())
         eventually(lambda: lacking(west) == [("continuous_backup_failing", west.name)], "the failure")
 
