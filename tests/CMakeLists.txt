@@ -176,6 +176,7 @@ dkron_soak_test(sites.losses site_faults ARGUMENTS Losses ENVIRONMENT ROUNDS=50)
 set_tests_properties(soak.sites.rates soak.sites.lag soak.sites.switches soak.sites.losses PROPERTIES RUN_SERIAL TRUE)
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
+dkron_soak_test(removals removals ENVIRONMENT ROUNDS=20)
 dkron_soak_test(portable portable)
 dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
 dkron_soak_test(image image)  # Also needs buildah and podman.

@@ -63,9 +63,12 @@ std::vector<Result<Response>> call_servers(const std::vector<std::string>& addre
   std::atomic<bool> is_canceled = false;
   std::vector<std::future<Result<Response>>> calls;
   calls.reserve(addresses.size());
-  for (const std::string& address : addresses)
+  for (const std::string& address : addresses) {
+    // Calls overlap only if a server is slow, because a burst of handshakes delays Raft.
+    if (!calls.empty()) calls.back().wait_for(milliseconds(100));
     calls.push_back(std::async(std::launch::async,
                                [&] { return call_server(address, own, request, &is_canceled); }));
+  }
   std::vector<Result<Response>> results;
   for (auto& call : calls) {
     while (call.wait_for(milliseconds(50)) != std::future_status::ready) is_canceled = gives_up();

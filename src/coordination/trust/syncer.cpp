@@ -64,6 +64,8 @@ struct Syncer::Round {
   bool searches = false;
   store::EnrollRequest request{};
   std::vector<std::string> live{};  // Addresses.
+  std::vector<std::string> due{};   // Those of them that a server syncs with in any case.
+  std::map<std::string, std::string> announced{};  // The digests in gossip, by server.
   std::vector<store::EnrollResponse> responses{};
   std::string error{};
   std::string refusal{};
@@ -76,7 +78,7 @@ Syncer::Syncer(Services services)
 
 bool Syncer::has_confirmed(const std::string& server) const {
   const auto found = confirmed_.find(server);
-  return found != confirmed_.end() && found->second == services_.keeper.view()->digest;
+  return found != confirmed_.end() && found->second.digest == services_.keeper.view()->digest;
 }
 
 // An agent that starts with a token and other tags joins again. Servers may learn a pre-shared
@@ -102,53 +104,62 @@ bool Syncer::is_search_due(const std::vector<const cluster::Peer*>& servers) con
   });
 }
 
+bool Syncer::is_in_sync(const cluster::Peer* server) const {
+  const View& view = *services_.keeper.view();
+  const std::string announced = cluster::tag_of(server->tags, cluster::kKeysTag);
+  if (!view.is_server()) return announced == view.digest;
+  // Gossip shows the previous digest for a moment after the server has confirmed the new one.
+  return has_confirmed(server->name) &&
+         (announced == view.digest || announced == confirmed_.at(server->name).announced);
+}
+
 bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
   if (!is_registered_ || servers.empty() || !error_.empty() || wants_tags()) return true;
   if (!view.is_server() && system_clock().wall() >= renewal_time(view.certificate)) return true;
-  return std::ranges::any_of(servers, [&](const cluster::Peer* server) {
-    return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest ||
-           (view.is_server() && !has_confirmed(server->name));
-  });
+  return !std::ranges::all_of(servers, std::bind_front(&Syncer::is_in_sync, this));
 }
 
 void Syncer::tick() {
   const View& view = *services_.keeper.view();
   std::vector<const cluster::Peer*> servers;
   std::string situation = view.digest;
+  std::set<std::string> digests{view.digest};
   for (const cluster::Peer* server : services_.peers.alive_servers()) {
     const std::string digest = cluster::tag_of(server->tags, cluster::kKeysTag);
     if (digest.empty() || server->name == services_.config.node_name) continue;
     servers.push_back(server);
-    situation.append(server->name)
-        .append(digest)
-        .append(server->cluster_id)
-        .append(server->recovery_epoch);
+    situation.append(server->name).append(server->cluster_id).append(server->recovery_epoch);
+    digests.insert(digest);
   }
-  const bool has_changed = std::exchange(situation_, situation) != situation;
+  const bool has_changed = std::exchange(situation_, situation) != situation ||
+                           !std::ranges::includes(digests_, digests);
+  digests_ = std::move(digests);
   const bool is_needed = is_urgent(servers);
   if (has_changed || !is_needed) backoff_ = Duration(0);
   const Duration wait = is_needed ? backoff_ : std::min(view.lifetime() / 2, kLongestSyncInterval);
   if (has_changed || is_search_due(servers) || system_clock().steady() - synced_at_ >= wait)
-    return start_round(std::move(servers));
+    return start_round(std::move(servers), !is_registered_ || (!has_changed && !is_needed));
   timer_->start(kSyncTick, [this] { tick(); });
 }
 
-void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
+void Syncer::start_round(std::vector<const cluster::Peer*> servers, bool is_with_all) {
   const auto round =
       std::make_shared<Round>(Round{services_.keeper.view(), services_.config, wants_tags()});
   const View& view = *round->view;
   round->request = make_sync_request(view);
   if (view.is_server()) *round->request.mutable_address() = services_.own_address();
   std::ranges::shuffle(servers, std::mt19937_64(system_random().next()));
-  std::ranges::stable_partition(servers, [&view](const cluster::Peer* server) {
-    return cluster::tag_of(server->tags, cluster::kKeysTag) != view.digest;
-  });
-  for (const cluster::Peer* server : servers) round->live.push_back(server->rpc_address);
-  round->live.resize(std::min(round->live.size(), kSyncAddressesLimit));
+  std::ranges::stable_partition(servers, std::not_fn(std::bind_front(&Syncer::is_in_sync, this)));
   if (is_search_due(servers)) {
     searched_at_ = system_clock().steady();
     round->searches = true;
+  }
+  servers.resize(std::min(servers.size(), kSyncAddressesLimit));
+  for (const cluster::Peer* server : servers) {
+    round->live.push_back(server->rpc_address);
+    round->announced[server->name] = cluster::tag_of(server->tags, cluster::kKeysTag);
+    if (is_with_all || !is_in_sync(server)) round->due.push_back(server->rpc_address);
   }
   const auto take = [round](Credentials* own) {
     // `dkron join` may have given the node another key meanwhile.
@@ -165,7 +176,8 @@ void Syncer::start_round(std::vector<const cluster::Peer*> servers) {
   });
 }
 
-// An agent needs one response. A server syncs with every live server.
+// Every node needs one response. Handshakes share the main loop with Raft's TLS, so a server calls
+// no more servers than it must.
 void Syncer::run(Round* round) const {
   const View& view = *round->view;
   std::set<std::string> tried{round->request.address().rpc()};
@@ -184,9 +196,12 @@ void Syncer::run(Round* round) const {
       }
     }
   };
-  std::vector<std::string> known = round->live;
-  for (const store::ServerAddress& server : view.state.servers()) known.push_back(server.rpc());
-  if (view.is_server()) call(round->searches ? known : round->live);
+  std::vector<std::string> known;
+  for (const store::ServerAddress& server : view.state.servers()) {
+    if (std::ranges::count(round->live, server.rpc()) == 0) known.push_back(server.rpc());
+  }
+  if (round->searches) round->due.insert(round->due.end(), known.begin(), known.end());
+  if (view.is_server()) call(round->due);
   for (const std::string& address : round->live) call({address});
   call(known);
   if (round->responses.empty() && round->live.empty() && !is_canceled_)
@@ -209,7 +224,9 @@ void Syncer::finish(const Round& round, const Result<void>& stored) {
   is_registered_ = has_synced && round.responses.front().is_registered();
   for (const store::EnrollResponse& response : round.responses) {
     if (response.servers().empty()) continue;
-    confirmed_[response.server_name()] = digest_of(response.keys());
+    const auto announced = round.announced.find(response.server_name());
+    confirmed_[response.server_name()] = {
+        digest_of(response.keys()), announced == round.announced.end() ? "" : announced->second};
     if (!services_.peers.is_alive(response.server_name()))
       services_.on_found(response.servers(0).gossip());
   }

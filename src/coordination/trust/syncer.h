@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -45,23 +46,29 @@ class Syncer {
 
  private:
   struct Round;
+  struct Confirmation {
+    std::string digest;
+    std::string announced;  // The digest in gossip before the sync.
+  };
   void tick();
   bool wants_tags() const;
   bool is_search_due(const std::vector<const cluster::Peer*>& servers) const;
+  bool is_in_sync(const cluster::Peer* server) const;
   bool is_urgent(const std::vector<const cluster::Peer*>& servers) const;
-  void start_round(std::vector<const cluster::Peer*> servers);
+  void start_round(std::vector<const cluster::Peer*> servers, bool is_with_all);
   void run(Round* round) const;
   void finish(const Round& round, const Result<void>& stored);
 
   const Services services_;
   std::string situation_;  // Whatever should cause a sync when it changes.
+  std::set<std::string> digests_;  // Of this node and the live servers. A new one causes a sync.
   Duration synced_at_{0};
   Duration searched_at_{0};
   Duration backoff_{0};
   bool is_registered_ = false;
   Duration may_change_tags_until_ = system_clock().steady() + minutes(5);
   std::string error_;
-  std::map<std::string, std::string> confirmed_;  // Digests, by server.
+  std::map<std::string, Confirmation> confirmed_;  // By server.
   std::unique_ptr<Timer> timer_;
   std::atomic<bool> is_canceled_ = false;
   net::WorkerPool calls_{1};
