@@ -101,7 +101,8 @@ std::string describe_effects(const Plan& plan, bool is_online) {
   if (const auto& takeover = plan.outlook.takeover) {
     text += "Takeover:      region " + takeover->to + " becomes active in place of " +
             takeover->from +
-            ".\n               The scheduler starts paused, unless you choose otherwise.\n";
+            ".\n               By default, the scheduler starts paused (--paused=false turns that "
+            "off).\n";
   }
   text += "Lost servers:  " +
           (chosen.address.empty() ? "unknown (the snapshot that lists them is damaged)"

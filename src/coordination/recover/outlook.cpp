@@ -200,7 +200,8 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
     text += "  The same holds for the queued runs below, if they are for a scheduled time.\n";
   if (outlook.is_paused)
     text += "  The scheduler was paused at the last contact, but may have been resumed since.\n";
-  text += "Jobs that have no node in region " + takeover.to + ":\n  see `dkron region status`\n";
+  text +=
+      "`dkron region status` shows whether every job has a node in region " + takeover.to + ".\n";
   if (takeover.running.empty()) return text;
   return text +
          "Jobs that were running (until lost-run-timeout they count as running; then they may be "

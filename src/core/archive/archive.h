@@ -44,6 +44,7 @@ struct Meta {
   Instant time;
   std::uint64_t jobs = 0;
   std::uint64_t executions = 0;
+  std::string region{};  // The active one, if the cluster has ever had a standby.
 };
 
 struct Row {

@@ -58,6 +58,7 @@ std::string to_json(const Meta& meta) {
   model::append_json_string(&body, meta.version);
   body += ",\"cluster_id\":\"" + std::to_string(meta.cluster_id) + "\",\"time\":\"" +
           format_rfc3339(meta.time) + "\"";
+  if (!meta.region.empty()) model::append_json_string(&body.append(",\"region\":"), meta.region);
   const std::pair<const char*, std::uint64_t> numbers[] = {{"index", meta.index},
                                                            {"term", meta.term},
                                                            {"jobs", meta.jobs},
@@ -103,6 +104,7 @@ Result<Meta> parse_meta(std::string_view text) {
   if (!time) return unreadable("has no valid time field");
   meta.time = *time;
   meta.version = codec::string_of(object, "version");
+  meta.region = codec::string_of(object, "region");
   auto servers = read_servers(object);
   if (!servers) return fail(servers.error());
   meta.servers = std::move(*servers);

@@ -41,7 +41,10 @@ class FileReader final : public Reader {
     const auto file = open_file(path, 0);
     if (!file) return fail(file.error());
     if (std::filesystem::is_directory(path)) {
-      return fail(ErrorCode::InvalidArgument, path.string() + " is a directory");
+      return fail(
+          ErrorCode::InvalidArgument,
+          path.string() +
+              " is a directory; `dkron snapshot build` makes a snapshot from a continuous backup");
     }
     std::string mark(kGzipMark.size(), '\0');
     const bool is_gzip = ::pread(file->get(), mark.data(), mark.size(), 0) > 0 && mark == kGzipMark;

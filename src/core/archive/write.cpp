@@ -4,7 +4,9 @@
 #include "core/archive/meta.h"
 #include "core/archive/sha256.h"
 #include "core/archive/tar.h"
+#include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 #include "storage/store/row_bytes.h"
 
@@ -30,6 +32,8 @@ Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
   auto applied = state.get(store::keys::kApplied);
   if (!applied) return fail(applied.error());
   meta->index = *applied ? store::keys::read_u64(**applied) : 0;
+  DK_ASSIGN(const auto regions, state::read_regions(state));
+  meta->region = regions.active();
   std::uint64_t size = 0;
   meta->jobs = meta->executions = 0;
   auto visited =

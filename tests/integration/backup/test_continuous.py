@@ -127,6 +127,10 @@ class OneServer(ServerTest):
             succeed(snapshot("build", chain, file))
             self.assertEqual(rows_in(file), rows_in(chain / "expected.snapshot"))
             self.assertIn("--until must be", snapshot("build", chain, file, "--until=noon").stderr)
+            self.assertIn("backup ends with index", snapshot("log", chain).stderr)
+            self.assertIn("later than --until", snapshot("log", chain, "--since=9", "--until=8").stderr)
+        file.write_text("notes")
+        self.assertIn("is not a snapshot", snapshot("build", chain, file).stderr)
 
     def test_a_crash_leaves_no_gap_and_a_restart_during_an_outage_reports_one(self):
         s = self.server(arguments=["--enable-prometheus"])

@@ -254,6 +254,13 @@ class Managed(ClusterTest):
         west.cli("recover", "rejoin")
         cluster.wait_active("east")
 
+        saved = cluster.directory / "saved.snapshot"
+        east.cli("snapshot", "save", saved)
+        new = ManagedCluster.add(cluster, "new", True)
+        restored = new.set_up("init", "--restore", saved, "--recovery-kit", east.config_dir / "recovery-kit")
+        self.assertIn("region east get runs", succeed(restored))
+        self.assertRegex((new.config_dir / "dkron.yml").read_text(), 'region: "?east')
+
 
 if __name__ == "__main__":
     cases.main()

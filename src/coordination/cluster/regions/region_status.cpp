@@ -115,6 +115,9 @@ RegionStatus assess_regions(const RegionFacts& facts) {
       active.servers.push_back(
           {name, true, facts.peers.is_alive_server(name) ? "current" : "down"});
   }
+  if (!facts.has_leader)
+    active.problems = {
+        "this server reaches no leader there. If its servers are lost, run `dkron recover`"};
   for (auto& [name, region] : status.regions) {
     if (name != status.active) assess_standby(facts, name, &region, &status.findings);
   }

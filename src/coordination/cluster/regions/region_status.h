@@ -34,9 +34,10 @@ struct RegionServer {
 struct Region {
   std::size_t live_nodes = 0;
   std::vector<RegionServer> servers;
+  // Of a standby, why a failover would not work. They name no job.
+  std::vector<std::string> problems;
   // The rest is set only for a standby.
-  std::optional<Duration> lag;        // Of the server that a failover would start from.
-  std::vector<std::string> problems;  // Empty if a failover would work. They name no job.
+  std::optional<Duration> lag;  // Of the server that a failover would start from.
   JobSample jobs_without_node;
 };
 

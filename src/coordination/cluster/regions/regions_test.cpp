@@ -132,6 +132,8 @@ TEST_F(RegionsTest, without_a_leader_the_lag_grows_but_a_failover_stays_possible
   facts_.now = kWall + hours(2);
   EXPECT_EQ(west().lag, hours(2));
   EXPECT_TRUE(west().problems.empty());
+  EXPECT_THAT(assess_regions(facts_).regions.at("east").problems,
+              testing::ElementsAre(testing::HasSubstr("dkron recover")));
 }
 
 TEST_F(RegionsTest, a_switch_needs_a_ready_majority_and_only_warns_of_jobs) {

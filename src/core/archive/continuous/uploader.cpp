@@ -287,7 +287,9 @@ Result<void> Uploader::Shared::prune(Repository& repository, UploadTenure& own,
     if (locked([&] { return own.has_ended; })) return {};
     DK_TRY(repository.remove(name));
   }
-  if (!expired.empty()) DK_TRY(survey(repository, own));
+  if (expired.empty()) return {};
+  log::info("backup: Deleted expired files", {{"files", expired.size()}});
+  DK_TRY(survey(repository, own));
   return {};
 }
 

@@ -112,11 +112,11 @@ boost::json::object regions_json(const RegionStatus& status, const auth::Princip
     boost::json::object row{{"name", name},
                             {"role", is_active ? "active" : "standby"},
                             {"live_nodes", region.live_nodes},
+                            {"problems", boost::json::value_from(region.problems)},
                             {"servers", std::move(servers)}};
     if (!is_active) {
       row["lag_seconds"] = lag_json(region.lag);
       row["failover_ready"] = region.problems.empty();
-      row["problems"] = boost::json::value_from(region.problems);
       row["jobs_without_node"] = sample_json(region.jobs_without_node, caller, kJobsInRegionStatus);
     }
     regions.push_back(std::move(row));

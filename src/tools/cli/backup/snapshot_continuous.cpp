@@ -25,7 +25,8 @@ constexpr std::array kSnapshotBuildOptions{
 constexpr std::array kSnapshotLogOptions{
     kFormat,
     Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
-    Option{"match", Type::String, "", "Only changes whose WHO or WHAT contains this text"},
+    Option{"match", Type::String, "",
+           "Only changes whose WHO or WHAT contains this text, in this case"},
     Option{"since", Type::String, "", "First moment to include, in the same form as --until"},
     kTimeline,
     kSnapshotBuildOptions[1]};
@@ -75,14 +76,23 @@ Result<void> print_replay_report(const archive::ReplayReport& report) {
   for (const std::string& warning : report.warnings) print_backup_note("warning: " + warning);
   for (const std::string& problem : report.problems) print_backup_note("problem: " + problem);
   if (report.problems.empty()) return {};
-  return fail(ErrorCode::Corrupt, "a part of the continuous backup cannot be restored");
+  return fail(ErrorCode::Corrupt,
+              "a part of the continuous backup cannot be restored. Save a snapshot now, and move "
+              "any damaged file away; the leader then starts a new chain within an hour");
 }
 
 Result<archive::Contents> save_backup_moment(archive::Repository& repository,
                                              const archive::Timeline& timeline,
                                              const archive::Moment& moment, const Path& file) {
   DK_ASSIGN(const auto past, archive::build_state(repository, timeline, moment));
-  return save_rows(past->rows(), timeline.id.cluster_id, moment.time.value_or(past->time()), file);
+  const Instant time = std::min(moment.time.value_or(past->time()), past->time());
+  if (moment.time && *moment.time - time > seconds(10) && past->index() < timeline.end().index) {
+    print_backup_note(fmt::format(
+        "warning: the backup has no change from {} until the requested time. If a server crashed "
+        "then, its last changes have the time of its restart; see `dkron snapshot log --since {}`",
+        format_rfc3339(time), past->index() + 1));
+  }
+  return save_rows(past->rows(), timeline.id.cluster_id, time, file);
 }
 
 Result<int> build_snapshot(const Flags& flags) {
@@ -90,6 +100,10 @@ Result<int> build_snapshot(const Flags& flags) {
     return usage_error("expected a directory or s3:// prefix, and the snapshot file to write");
   DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
   DK_ASSIGN(const auto file, SnapshotLocation::of(flags.positional[1]));
+  std::error_code error;
+  if (std::filesystem::file_size(file.file(), error) > 0 && !error &&
+      !archive::Reader::open(file.file()))
+    return fail(ErrorCode::Conflict, file.name() + " already exists, and is not a snapshot");
   archive::Repository repository(flags.positional[0]);
   DK_ASSIGN(const auto timeline, open_timeline(repository, flags, until));
   DK_ASSIGN(const auto contents, save_backup_moment(repository, timeline, until, file.file()));
@@ -130,6 +144,9 @@ Result<int> show_backup_log(const Flags& flags) {
     return usage_error("expected one directory or s3:// prefix");
   DK_ASSIGN(const auto since, read_backup_moment(flags, "since", {.index = 0}));
   DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
+  if ((since.index && until.index && *since.index > *until.index) ||
+      (since.time && until.time && *since.time > *until.time))
+    return usage_error("--since is later than --until");
   const std::string match = flags.get("match", kSnapshotLogOptions);
   const std::uint64_t limit = whole_number(flags.get("limit", kSnapshotLogOptions)).value_or(0);
   if (limit == 0 || limit > kBackupLogLimit) return usage_error("--limit must be from 1 to 100000");
@@ -162,6 +179,9 @@ Result<int> show_backup_log(const Flags& flags) {
   print_user_changes(flags, as_json, timelines.size() > 1, changes);
   if (omitted > 0)
     print_backup_note("Omitted " + count_text(omitted, "earlier change") + "; see --limit");
+  const archive::LogPosition end = timelines.back().end();
+  print_backup_note(
+      fmt::format("The backup ends with index {} at {}", end.index, format_rfc3339(end.time)));
   DK_TRY(print_replay_report(report));
   return 0;
 }

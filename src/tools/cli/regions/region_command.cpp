@@ -19,6 +19,7 @@ namespace {
 
 constexpr Duration kSwitchPollInterval = milliseconds(200);
 constexpr Duration kSwitchRequestTimeout = seconds(5);
+constexpr Duration kSwitchReplicationLimit = seconds(20);
 constexpr const char* kSwitchPath = "/v1/regions/switch";
 constexpr std::array kRegionStatusOptions{kApiAddr, kFormat};
 constexpr std::array kRegionSwitchOptions{
@@ -78,10 +79,13 @@ class SwitchFollower {
     if (target.empty() && active == region_) return {};
     if (target == region_) {
       seen_at_ = client_.base_url();
+      polls_without_switch_ = 0;
       return fail(ErrorCode::Unavailable, "the servers of " + region_ + " have not taken over yet");
     }
     // Any other server may simply not have heard of the switch yet.
-    if (seen_at_ == client_.base_url() && target == active)
+    polls_without_switch_ = has_leader_ ? polls_without_switch_ + 1 : 0;
+    if ((seen_at_ == client_.base_url() && target == active) ||
+        polls_without_switch_ * kSwitchPollInterval > kSwitchReplicationLimit)
       return fail(ErrorCode::Conflict, "another request reversed the switch to " + region_);
     return fail(ErrorCode::Unavailable, "the server reports that " + active + " is active");
   }
@@ -101,8 +105,9 @@ class SwitchFollower {
   }
 
   // The health report is cheaper, but it has the regions only while there is a standby.
-  Result<json::object> read_federation() const {
+  Result<json::object> read_federation() {
     DK_ASSIGN(const auto health, call("GET", "/v1/cluster/health"));
+    has_leader_ = !text_of(health, "leader").empty();
     if (const json::object* found = codec::find_object(&health, "federation")) return *found;
     return call("GET", "/v1/regions");
   }
@@ -111,6 +116,8 @@ class SwitchFollower {
   std::string region_;
   std::string seen_at_;  // The last server that reported this switch.
   bool has_started_ = false;
+  bool has_leader_ = false;
+  int polls_without_switch_ = 0;
 };
 
 Result<void> complete_switch(SwitchFollower follower, Duration timeout) {

@@ -16,6 +16,7 @@
 #include "domain/config/address.h"
 #include "domain/config/file.h"
 #include "lib/base/host_name.h"
+#include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
@@ -32,6 +33,7 @@ struct RestoreSource {
   SnapshotLocation location{};
   Path snapshot{};  // The node's user can read it.
   Instant time{};
+  std::string region{};
   store::RecoveryKit kit{};
   bool lacks_authority = false;  // The snapshot's nodes use a CA that is not in the kit.
 };
@@ -46,6 +48,7 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
     return fail(ErrorCode::Corrupt,
                 "the snapshot cannot be restored: " + verified.report.problems.front());
   source.time = verified.contents.meta.time;
+  source.region = verified.contents.meta.region;
   DK_ASSIGN(const auto keys, secrets::Keyring::parse(trust::secrets_keys_text(source.kit.keys())));
   DK_ASSIGN(const std::string problem, check_secrets(source.snapshot, keys));
   if (!problem.empty()) {
@@ -94,27 +97,27 @@ Result<void> wait_for_service(const ClusterContext& context) {
 
 class ClusterInit {
  public:
-  ClusterInit(const Flags& flags, NodeFiles files)
-      : flags_(flags),
+  ClusterInit(Flags flags, NodeFiles files)
+      : flags_(std::move(flags)),
         files_(std::move(files)),
         store_(files_.credentials_dir()),
-        name_(flags.has("node-name") ? given_value(flags, "node-name") : host_name()),
-        kit_file_(flags.has("recovery-kit") ? Path(given_value(flags, "recovery-kit"))
-                                            : files_.config_dir / "recovery-kit") {}
+        name_(flags_.has("node-name") ? given_value(flags_, "node-name") : host_name()),
+        kit_file_(flags_.has("recovery-kit") ? Path(given_value(flags_, "recovery-kit"))
+                                             : files_.config_dir / "recovery-kit") {}
 
   Result<int> run() {
     if (given_value(flags_, "federation-mode") == "passive")
       return usage_error("a standby cannot start a cluster. Add it with `dkron join`");
+    if (flags_.has("restore")) {
+      DK_ASSIGN(source_, open_restore_source(flags_, files_.user));
+      if (!source_->region.empty()) flags_.given.insert({"region", {source_->region}});
+    }
     DK_ASSIGN(config_, make_config(files_, flags_, name_, true));
     DK_ASSIGN(const auto loaded, load_config_text(config_));
     DK_ASSIGN(addresses_, agent::resolve_addresses(loaded.config));
     DK_TRY(check_unused());
     DK_TRY(choose_context());
-    if (flags_.has("restore")) {
-      DK_ASSIGN(source_, open_restore_source(flags_, files_.user));
-    } else {
-      DK_TRY(check_kit_file());
-    }
+    if (!source_) DK_TRY(check_kit_file());
     DK_TRY(write_files());
     return report();
   }
@@ -261,6 +264,9 @@ class ClusterInit {
                 "from another cluster. Delete credentials-dir on the old agents, and join them "
                 "again."
               : "\nAdd this server's address to retry-join on the old agents, and restart them.");
+      print_line("Only nodes with the region " +
+                 escape_control_characters(flags_.get("region", config::agent_options())) +
+                 " get runs.");
       if (flags_.is_on("paused"))
         print_line("The scheduler is paused until `dkron scheduler resume`.");
     } else {
@@ -275,7 +281,7 @@ class ClusterInit {
     return 0;
   }
 
-  const Flags& flags_;
+  Flags flags_;
   const NodeFiles files_;
   const trust::CredentialStore store_;
   const std::string name_;
