@@ -60,7 +60,7 @@ class Syncer {
   void finish(const Round& round, const Result<void>& stored);
 
   const Services services_;
-  std::string situation_;  // Whatever should cause a sync when it changes.
+  std::string situation_;          // Whatever should cause a sync when it changes.
   std::set<std::string> digests_;  // Of this node and the live servers. A new one causes a sync.
   Duration synced_at_{0};
   Duration searched_at_{0};

@@ -76,6 +76,7 @@ TEST_F(RegionRules, a_switch_is_reversed_when_its_region_has_no_servers_left) {
 
 TEST_F(RegionRules, only_a_recovery_from_a_standby_is_a_takeover) {
   EXPECT_FALSE(recover_from("east"));
+  update("east", false);  // The standbys rejoin.
   EXPECT_TRUE(recover_from("west"));
   EXPECT_EQ(stored(), "west");
 }
