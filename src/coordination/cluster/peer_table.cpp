@@ -26,6 +26,7 @@ Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   peer.leaves_for_good = tags.contains(std::string(kLeavingTag));
   peer.is_draining = tags.contains(std::string(kDrainingTag));
   peer.is_stalled = tags.contains(std::string(kStalledTag));
+  peer.max_running_jobs = leading_number<std::uint32_t>(tag_of(tags, kMaxJobsTag));
   peer.expect = leading_number<int>(tag_of(tags, "expect"));
   peer.cluster_id = tag_of(tags, kClusterIdTag);
   peer.recovery_epoch = tag_of(tags, kRecoveryEpochTag);

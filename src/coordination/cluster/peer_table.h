@@ -51,6 +51,8 @@ inline constexpr std::string_view kPluginsTag = "dkron:plugins";
 inline constexpr std::string_view kAuthenticationTag = "dkron:auth";
 // With managed credentials, the digest of the key set that the node uses.
 inline constexpr std::string_view kKeysTag = "dkron:keys";
+// The node's max-running-jobs, if it has one.
+inline constexpr std::string_view kMaxJobsTag = "dkron:max_jobs";
 // Present on a server with federation-mode passive.
 inline constexpr std::string_view kPassiveTag = "dkron:passive";
 
@@ -79,6 +81,7 @@ struct Peer {
   bool is_unregistered = false;  // It gets no runs.
   bool is_standby = false;       // It gets none either, because another region is active.
   bool is_passive = false;
+  std::uint32_t max_running_jobs = 0;  // 0: no limit.
   std::string region;
   int expect = 0;          // Its bootstrap-expect.
   std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
@@ -145,6 +148,10 @@ class PeerTable {
   std::uint64_t revision() const { return revision_; }
   const Peer* find(const std::string& name) const;
   bool is_alive(const std::string& name) const;
+  std::uint32_t limit_of(const std::string& name) const {
+    const Peer* peer = find(name);
+    return peer == nullptr ? 0 : peer->max_running_jobs;
+  }
   bool is_alive_server(const std::string& name) const;
   // Where the node answers now; `known_address` when it does not tell.
   std::string rpc_address(const std::string& name, const std::string& known_address = {}) const;

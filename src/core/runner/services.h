@@ -43,6 +43,8 @@ class Nodes {
   virtual bool matches_drained_node(const model::Job&) const { return false; }
   // What excludes each node, for a job for which select() finds none.
   virtual std::string explain_no_match(const model::Job&) const { return ""; }
+  // The node's max-running-jobs; 0: it has none.
+  virtual std::uint32_t limit_of(const std::string& /*node*/) const { return 0; }
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;
   // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.

@@ -48,6 +48,7 @@ struct JobSummary {
   bool has_processors = false;
   bool has_webhook = false;  // Of its own, see notify/notifications.h.
   bool is_running = false;   // A run is under way, or waits for its retry.
+  std::uint16_t pool_hash = 0;  // 0: it has no pool.
   friend bool operator==(const JobSummary&, const JobSummary&) = default;
 };
 
@@ -85,10 +86,31 @@ struct AttemptOpened {
   bool is_repetition = false;   // It has the due time of an earlier run.
   Instant started_at{};         // Not zero: an earlier leader recorded that it has started.
   model::RunOrigin origin{};
+  std::string pool{};
+  Instant admitted_at{};  // When the run was launched, or got its first slot for this target.
 };
 // Describes the target at `index` for a node that may already have the attempt.
 AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::OpenGroup& group,
                          int index, model::RunInputsPtr inputs);
+
+// An attempt waits for a slot. Published again when its job is edited.
+struct AttemptWaiting {
+  std::shared_ptr<const model::Job> job;
+  std::shared_ptr<const store::OpenGroup> run;
+  int index = 0;  // Among the run's targets.
+};
+
+// The attempt no longer waits. If it has a slot, an AttemptOpened follows.
+struct WaitEnded {
+  std::uint64_t uid = 0;
+  std::int64_t group = 0;
+  std::string node;
+};
+
+struct PoolChanged {
+  store::Pool pool;
+  bool is_deleted = false;
+};
 
 // Another node has it now: an AttemptOpened follows.
 struct AttemptMoved {
@@ -240,7 +262,8 @@ using Change =
                  RunTooLong, RetryScheduled, AttemptFinished, DeletedRunChanged, FollowUpOpened,
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
-                 SecretChanged, RegistryChanged, RegionsChanged, StateReplaced>;
+                 SecretChanged, RegistryChanged, RegionsChanged, AttemptWaiting, WaitEnded,
+                 PoolChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -73,6 +73,9 @@ enum class Kind : std::uint16_t {
   RemoveNode = 56,
   UpdateRegions = 57,
   SwitchRegion = 58,
+  SetPool = 59,
+  DeletePool = 60,
+  EndWait = 61,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

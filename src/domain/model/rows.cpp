@@ -34,6 +34,7 @@ store::JobDefinition to_definition(const Job& job) {
   d.set_revision(job.revision);
   d.set_schedule_revision(job.schedule_revision);
   if (job.tags) set_map(d.mutable_tags(), *job.tags);
+  if (job.prefer_tags) set_map(d.mutable_prefer_tags(), *job.prefer_tags);
   if (job.metadata) set_map(d.mutable_metadata(), *job.metadata);
   for (const auto& [name, config] : job.processors)
     set_map(&(*d.mutable_processors())[name], config);
@@ -65,6 +66,7 @@ void read_definition(const store::JobDefinition& d, Job* job) {
   job->revision = d.revision();
   job->schedule_revision = d.schedule_revision();
   if (d.has_tags()) job->tags = get_map(d.tags());
+  if (d.has_prefer_tags()) job->prefer_tags = get_map(d.prefer_tags());
   if (d.has_metadata()) job->metadata = get_map(d.metadata());
   for (const auto& [name, config] : d.processors()) job->processors[name] = get_map(config);
   if (d.has_executor_config()) job->executor_config = get_map(d.executor_config());

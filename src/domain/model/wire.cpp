@@ -94,6 +94,7 @@ void to_wire(const Job& job, Wire* message) {
   message->set_success_count(job.success_count);
   message->set_error_count(job.error_count);
   set_wire_map(message, message->mutable_tags(), "tags", job.tags);
+  set_wire_map(message, message->mutable_prefer_tags(), "prefer_tags", job.prefer_tags);
   for (const std::string& child : job.dependent_jobs) message->add_dependent_jobs(child);
   set_wire_map(message, message->mutable_executor_config(), "executor_config", job.executor_config);
   message->set_status(job.status);
@@ -114,6 +115,7 @@ Job from_wire(const Wire& message) {
   job.success_count = message.success_count();
   job.error_count = message.error_count();
   job.tags = get_wire_map(message, message.tags(), "tags");
+  job.prefer_tags = get_wire_map(message, message.prefer_tags(), "prefer_tags");
   job.dependent_jobs.assign(message.dependent_jobs().begin(), message.dependent_jobs().end());
   job.executor_config = get_wire_map(message, message.executor_config(), "executor_config");
   job.status = message.status();

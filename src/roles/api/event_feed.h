@@ -94,6 +94,9 @@ class EventFeed {
   void tell(std::uint64_t index, const state::PauseChanged& change);
   void tell(std::uint64_t, const state::SchedulerChanged&) {}
   void tell(std::uint64_t, const state::DrainChanged&) {}
+  void tell(std::uint64_t, const state::AttemptWaiting&) {}
+  void tell(std::uint64_t, const state::WaitEnded&) {}
+  void tell(std::uint64_t, const state::PoolChanged&) {}
   void tell(std::uint64_t, const state::RegionsChanged&) {}
   void tell(std::uint64_t, const state::JobAutoDisabled&) {}
   void tell(std::uint64_t, const state::SuccessOverdue&) {}

@@ -63,6 +63,7 @@ class ClusterNodes final : public runner::Nodes {
     return peers_.explain_no_match(job.tags.value_or(model::StringMap()),
                                    executor_need(job, executors_, peers_));
   }
+  std::uint32_t limit_of(const std::string& node) const override { return peers_.limit_of(node); }
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);
     return peer != nullptr ? peer->journal : 0;

@@ -38,6 +38,26 @@ Result<void> validate_tags(const Job& job) {
   return {};
 }
 
+Result<void> validate_placement(const Job& job) {
+  if (!job.pool.empty()) {
+    if (auto name = validate_name(job.pool); !name) return invalid("pool: " + name.error().message);
+  }
+  if (job.priority > Job::kPriorityLimit) return invalid("priority must be between 0 and 1000");
+  static constexpr std::string_view kPlacements[] = {"", "random", "least_busy", "sticky"};
+  if (std::ranges::count(kPlacements, job.placement) == 0)
+    return invalid(R"(placement must be "random", "least_busy" or "sticky")");
+  const StringMap preferred = job.prefer_tags.value_or(StringMap());
+  for (const auto& [key, value] : preferred) {
+    if (value.find(':') != value.npos)
+      return invalid("prefer_tags cannot have a count; put it in tags");
+  }
+  const bool chooses = !preferred.empty() || (!job.placement.empty() && job.placement != "random");
+  if (chooses && !has_node_count(job))
+    return invalid(
+        R"(placement and prefer_tags require a count in tags, such as {"role": "dkron:1"}; without one, the job runs on every matching node)");
+  return {};
+}
+
 Result<void> validate_parents(const Job& job) {
   const std::vector<std::string>& parents = job.parents;
   if (job.parent_job == job.name ||
@@ -136,6 +156,12 @@ Result<TagFilter> parse_tag_filter(const std::string& value) {
   return filter;
 }
 
+bool has_node_count(const Job& job) {
+  return job.tags && std::ranges::any_of(*job.tags, [](const auto& tag) {
+           return parse_tag_filter(tag.second).value_or(TagFilter()).count.has_value();
+         });
+}
+
 Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto name = validate_name(job.name); !name) return name;
   if (auto parents = validate_parents(job); !parents) return parents;
@@ -160,6 +186,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
     return invalid("keep_executions must not exceed " + std::to_string(kKeepExecutionsLimit));
   }
   if (job.max_run_time < Duration(0)) return invalid("max_run_time must not be negative");
+  if (auto placement = validate_placement(job); !placement) return placement;
   if (auto news = validate_news(job); !news) return news;
   if (auto calendars = validate_calendars(job, kind); !calendars) return calendars;
   if (job.jitter < Duration(0) || job.jitter > Job::kJitterLimit)

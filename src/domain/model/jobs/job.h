@@ -107,6 +107,13 @@ struct Job {
   Duration expect_success_within{0};         // 0: no expectation.
   Duration wait_for_node{0};                 // 0: a run without a node fails at once.
 
+  static constexpr std::uint32_t kPriorityLimit = 1'000;
+  std::string pool{};
+  std::uint32_t priority = 0;  // Higher ones get a slot first.
+  std::string placement{};     // "" or "random", "least_busy", "sticky".
+  std::optional<StringMap> prefer_tags{};
+  std::vector<std::string> schedules{};  // In place of `schedule`.
+  Duration delete_after{0};              // 0: never.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -130,6 +137,7 @@ struct Job {
   std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
   std::string disabled_reason;             // Empty unless the failure limit disabled the job.
   bool is_success_overdue = false;
+  std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;
@@ -172,5 +180,7 @@ struct TagFilter {
   std::optional<std::uint32_t> count;
 };
 Result<TagFilter> parse_tag_filter(const std::string& value);
+// Whether the job runs on only some of its matching nodes.
+bool has_node_count(const Job& job);
 
 }  // namespace dkron::model
