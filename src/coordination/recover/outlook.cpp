@@ -74,13 +74,16 @@ Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
       add(job, job == follow_up.job_name() ? "queued run" : "child run");
   }
   std::set<std::uint64_t> retrying;
+  std::set<std::uint64_t> waiting;
   for (const store::OpenGroup& group : work.groups) {
     if (std::ranges::count(group.targets(), store::Target::RETRY_PENDING, &store::Target::phase) >
         0)
       retrying.insert(group.uid());
+    if (std::ranges::count(group.targets(), store::Target::WAITING, &store::Target::phase) > 0)
+      waiting.insert(group.uid());
   }
   return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
-    if (job.is_queued()) add(job.name(), "queued run");
+    if (job.is_queued() || waiting.contains(job.uid())) add(job.name(), "queued run");
     if (retrying.contains(job.uid())) add(job.name(), "retry");
     return true;
   });

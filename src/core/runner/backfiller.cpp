@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/runner/backfill_gap.h"
+#include "core/runner/node_choice.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
 #include "core/state/views.h"
@@ -126,6 +127,7 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
     model::set_time(command.mutable_scheduled_at(), time);
     command.set_group(groups_.next());
     state::add_targets(&command, targets);
+    command.set_has_limited_node(has_limited_node(services_.nodes, command.targets()));
     commands.push_back(state::make_command(state::Kind::BackfillRun, command));
     runs += targets.size();
   }

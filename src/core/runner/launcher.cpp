@@ -86,6 +86,7 @@ Launcher::Launcher(Services services, GroupIds& groups, Duration recheck)
                  recheck),
       admission_(services_.nodes),
       replays_(services_.loop, services_.clock, [this](const auto& uids) { take_in_hand(uids); }),
+      turns_(services_.loop, in_hand_, [this](const auto& uids) { launch(uids); }),
       renewal_(
           services_, "reschedule jobs after a backward clock step",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
@@ -122,6 +123,7 @@ void Launcher::stop() {
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
+  turns_.clear();
   catch_up_.clear();
   in_hand_.clear();
   held_.clear();
@@ -201,6 +203,8 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
       state::JobSummary summary;
       if (!services_.index.find(uids[i], &summary)) {
         in_hand_.erase(uids[i]);
+      } else if (summary.pool_hash != 0 && !turns_.take(uids[i], summary.pool_hash)) {
+        continue;
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         add_commands(summary, planned->second, &commands, &pending);
         planned->second.conflicts.reset();
@@ -272,7 +276,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (limit && waits_for_conflicts(summary, planned, *limit, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
-  if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)))
+  const bool has_pool = summary.pool_hash != 0;  // Then the pool sets the pace.
+  if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid));
+      node && !has_pool)
     return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
@@ -280,7 +286,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return put_off(summary.uid, now + kReviewPause);
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
     return put_off(summary.uid, now + kRetryPause);
-  if (was_missed && last.late && !replays_.take(summary.uid))
+  if (was_missed && last.late && !has_pool && !replays_.take(summary.uid))
     return put_off(summary.uid, last.next > now ? last.next : Instant());
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};

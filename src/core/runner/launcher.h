@@ -23,6 +23,7 @@
 #include "core/runner/planned_jobs.h"
 #include "core/runner/replay_pace.h"
 #include "core/runner/services.h"
+#include "core/runner/slots/launch_turns.h"
 #include "core/scheduler/plan.h"
 #include "core/scheduler/scheduler.h"
 
@@ -117,6 +118,7 @@ class Launcher {
   CatchUp catch_up_;
   std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
+  LaunchTurns turns_;
   // Were held back since their last outcome; with their tickets.
   std::unordered_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;

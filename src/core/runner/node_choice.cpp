@@ -6,14 +6,18 @@
 
 namespace dkron::runner {
 
-std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job) {
+std::optional<model::StringMap> tags_without_counts(const model::Job& job) {
   std::optional<model::StringMap> tags = job.tags;
   if (tags) {
     for (auto& [key, value] : *tags) {
       if (const auto filter = model::parse_tag_filter(value)) value = filter->value;
     }
   }
-  std::vector<state::RunTarget> others = nodes.select(job, tags);
+  return tags;
+}
+
+std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job) {
+  std::vector<state::RunTarget> others = nodes.select(job, tags_without_counts(job));
   const std::size_t count = std::min(others.size(), kOtherNodes);
   for (std::size_t i = 0; i < count; ++i)
     std::swap(others[i], others[i + random.below(others.size() - i)]);

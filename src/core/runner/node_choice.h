@@ -3,7 +3,9 @@
 // Main loop's thread, as runner::Nodes.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "core/runner/services.h"
@@ -15,6 +17,14 @@ namespace dkron::runner {
 
 // Nodes that are proposed beside those of the job's tags; the first free one is taken.
 inline constexpr std::size_t kOtherNodes = 64;
+
+std::optional<model::StringMap> tags_without_counts(const model::Job& job);
+
+template <class Names>
+bool has_limited_node(const Nodes& nodes, const Names& names) {
+  return std::ranges::any_of(names,
+                             [&nodes](const auto& name) { return nodes.limit_of(name) != 0; });
+}
 
 // Those that match the job's tags, whatever number of them a run takes; by chance, so that runs
 // do not gather on one node.
@@ -31,6 +41,8 @@ void add_nodes(Nodes& nodes, Random& random, const model::Job& job,
     if (targets.empty()) command->set_why_no_target(nodes.explain_no_match(job));
   }
   if (job.concurrency_scope == "node") state::add_others(command, other_nodes(nodes, random, job));
+  command->set_has_limited_node(has_limited_node(nodes, command->targets()) ||
+                                has_limited_node(nodes, command->others()));
 }
 
 template <class Command>

@@ -6,6 +6,7 @@
 #include "core/runner/node_choice.h"
 #include "core/runner/report.h"
 #include "core/state/commands.h"
+#include "core/state/pools/waiting.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
@@ -51,6 +52,13 @@ Runner::Runner(Services services, GroupIds& groups)
 
 void Runner::start() {
   running_ = true;
+  slots_ = std::make_unique<SlotQueue>(
+      services_, [this] { return services_.clock.steady() < reports_awaited_until_; });
+}
+
+std::map<std::string, state::PoolUsage> Runner::pool_usage() const {
+  if (!running_) return {};
+  return slots_->usage();
 }
 
 struct Runner::TakeOver {
@@ -62,8 +70,8 @@ struct Runner::TakeOver {
 
 void Runner::take_over(state::OpenWork work, OnTakenOver done) {
   on_change(state::SchedulerChanged{work.scheduler});
-  for (const store::DeletedRun& run : work.deleted_runs.list())
-    on_change(state::DeletedRunChanged{run, true});
+  for (const store::DeletedRun& run : work.deleted_runs.list()) dispatch(run);
+  if (running_) slots_->load(work);
   auto take_over = std::make_shared<TakeOver>();
   take_over->term = term_;
   take_over->work = std::move(work);
@@ -94,6 +102,7 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
   if (take_over->term != term_ || first == groups.size()) {
     if (take_over->term == term_)
       for (const store::FollowUp& f : take_over->work.follow_ups) start_children(f);
+    if (take_over->term == term_ && running_) slots_->open();
     take_over->done({});
     return;
   }
@@ -118,10 +127,13 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
 }
 
 void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job) {
+  if (!running_) return;
+  for (const state::AttemptWaiting& attempt : state::waiting_attempts(job, group))
+    slots_->load(attempt);
   for (int index = 0; index < group.targets_size(); ++index) {
     const store::Target& target = group.targets(index);
     if (target.phase() == store::Target::OPEN) {
-      on_change(state::attempt_of(job, group, index, model::get_inputs(group)));
+      dispatch(state::attempt_of(job, group, index, model::get_inputs(group)));
       if (!target.canceled_by().empty()) {
         on_change(state::CancelOrdered{group.uid(), job->name, group.group(), target.node(),
                                        target.attempt(), target.canceled_by()});
@@ -131,13 +143,17 @@ void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const m
                                       target.attempt() + 1, get_time(target.retry_at()),
                                       Duration(target.retry_pause_ns()),
                                       job->retry_node == "other"});
-      begin_limits(*job, {group.uid(), group.group(), target.node()});
     }
+    if (target.phase() == store::Target::RETRY_PENDING ||
+        (target.phase() == store::Target::WAITING && target.has_admitted_at()))
+      begin_limits(*job, {group.uid(), group.group(), target.node()},
+                   state::admission_time(group, target));
   }
 }
 
 void Runner::stop() {
   running_ = false;
+  slots_.reset();
   ++term_;
   retry_timer_->cancel();
   follow_up_timer_->cancel();
@@ -150,39 +166,66 @@ void Runner::stop() {
 }
 
 void Runner::on_change(const state::AttemptOpened& change) {
-  if (!running_) return;
-  services_.nodes.dispatch(change);
-  begin_limits(*change.job, {change.job->uid, change.group, change.node});
+  update_slots(change);
+  if (running_) dispatch(change);
 }
 
-void Runner::begin_limits(const model::Job& job, const TimeLimits::Key& run) {
-  allowed_times_.begin(job, run);
-  expected_times_.begin(job, run);
+void Runner::dispatch(const state::AttemptOpened& attempt) {
+  services_.nodes.dispatch(attempt);
+  begin_limits(*attempt.job, {attempt.job->uid, attempt.group, attempt.node}, attempt.admitted_at);
+}
+
+void Runner::on_change(const state::AttemptWaiting& change) {
+  update_slots(change);
+  const store::Target& target = change.run->targets(change.index);
+  if (running_ && target.has_admitted_at())
+    begin_limits(*change.job, {change.job->uid, change.run->group(), target.node()},
+                 get_time(target.admitted_at()));
+}
+
+void Runner::on_change(const state::WaitEnded& change) {
+  update_slots(change);
+  allowed_times_.end({change.uid, change.group, change.node});
+  expected_times_.end({change.uid, change.group, change.node});
+}
+
+void Runner::begin_limits(const model::Job& job, const TimeLimits::Key& run, Instant since) {
+  allowed_times_.begin(job, run, since);
+  expected_times_.begin(job, run, since);
 }
 
 void Runner::on_change(const state::AttemptFinished& change) {
+  update_slots(change);
   allowed_times_.end(change);
   expected_times_.end(change);
 }
 
 void Runner::on_change(const state::AttemptMoved& change) {
+  update_slots(change);
   allowed_times_.end({change.uid, change.group, change.node});
   expected_times_.end({change.uid, change.group, change.node});
 }
 
 // The attempt is followed to its end like any other. It is dispatched without an executor, so a
 // node that never received the real dispatch fails it instead of starting anything.
-void Runner::on_change(const state::DeletedRunChanged& change) {
-  if (!running_ || !change.is_open) return;
+void Runner::dispatch(const store::DeletedRun& run) {
+  if (!running_) return;
   auto job = std::make_shared<model::Job>();
-  job->uid = change.run.uid();
-  job->name = change.run.job_name();
-  services_.nodes.dispatch({std::move(job), change.run.group(), change.run.node(),
-                            change.run.attempt(), 0, Instant(), change.run.journal()});
+  job->uid = run.uid();
+  job->name = run.job_name();
+  services_.nodes.dispatch(
+      {std::move(job), run.group(), run.node(), run.attempt(), 0, Instant(), run.journal()});
+}
+
+void Runner::on_change(const state::DeletedRunChanged& change) {
+  update_slots(change);
+  if (change.is_open) dispatch(change.run);
 }
 
 void Runner::on_change(const state::CancelOrdered& change) {
-  if (running_) services_.nodes.cancel(change);
+  if (running_ && !slots_->is_waiting({change.uid, change.group, change.node}))
+    services_.nodes.cancel(change);
+  update_slots(change);
 }
 
 void Runner::on_change(const state::RetryScheduled& change) {
@@ -234,17 +277,28 @@ void Runner::propose_retry(const Retry& retry) {
   if (!accepted) propose_retry_later(retry);
 }
 
+store::RetryCommand Runner::retry_command(const Retry& retry,
+                                          const std::vector<state::RunTarget>& others) const {
+  store::RetryCommand command;
+  command.set_uid(retry.uid);
+  command.set_group(retry.group);
+  command.set_node(retry.node);
+  command.set_attempt(retry.attempt);
+  command.set_journal(services_.nodes.journal_of(retry.node));
+  state::add_others(&command, others);
+  command.set_has_limited_node(services_.nodes.limit_of(retry.node) != 0 ||
+                               has_limited_node(services_.nodes, command.others()));
+  set_time(command.mutable_now(), services_.clock.wall());
+  return command;
+}
+
 void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job);
   if (!running_ || is_held() || others.empty()) return stays();
-  store::RetryCommand command;
-  command.set_uid(attempt.job->uid);
-  command.set_group(attempt.group);
-  command.set_node(attempt.node);
-  command.set_attempt(attempt.attempt);
+  auto command =
+      retry_command({attempt.job->uid, attempt.group, attempt.node, attempt.attempt}, others);
   command.set_is_move(true);
-  state::add_others(&command, others);
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
       [stays = std::move(stays)](const Result<std::vector<raft::Outcome>>& outcomes) {
@@ -256,13 +310,7 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
 
 void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others) {
   if (!running_ || is_held()) return propose_retry_later(retry);
-  store::RetryCommand command;
-  command.set_uid(retry.uid);
-  command.set_group(retry.group);
-  command.set_node(retry.node);
-  command.set_attempt(retry.attempt);
-  command.set_journal(services_.nodes.journal_of(retry.node));
-  state::add_others(&command, others);
+  const store::RetryCommand command = retry_command(retry, others);
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
       [this, retry](const Result<std::vector<raft::Outcome>>& outcomes) {
@@ -284,6 +332,7 @@ void Runner::on_change(const state::FollowUpOpened& change) {
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {
+  update_slots(change);
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause()) return;

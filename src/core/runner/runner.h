@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/runner/services.h"
+#include "core/runner/slots/slot_queue.h"
 #include "core/runner/time_limits.h"
 #include "core/state/views.h"
 
@@ -54,6 +55,12 @@ class Runner {
   void on_change(const state::AttemptMoved& change);
   void on_change(const state::DeletedRunChanged& change);
   void on_change(const state::SchedulerChanged& change);
+  void on_change(const state::AttemptWaiting& change);
+  void on_change(const state::WaitEnded& change);
+  void on_change(const state::PoolChanged& change) { update_slots(change); }
+  void on_change(const state::JobDeleted& change) { update_slots(change); }
+
+  std::map<std::string, state::PoolUsage> pool_usage() const;
 
  private:
   struct Retry {
@@ -64,7 +71,15 @@ class Runner {
     bool elsewhere = false;
   };
   bool is_held() const;
-  void begin_limits(const model::Job& job, const TimeLimits::Key& run);
+  template <class Kind>
+  void update_slots(const Kind& change) {
+    if (slots_ != nullptr) slots_->on_change(change);
+  }
+  void dispatch(const state::AttemptOpened& attempt);
+  void dispatch(const store::DeletedRun& run);
+  void begin_limits(const model::Job& job, const TimeLimits::Key& run, Instant since);
+  store::RetryCommand retry_command(const Retry& retry,
+                                    const std::vector<state::RunTarget>& others) const;
   void arm_retries();
   void propose_due_retries();
   void propose_retry(const Retry& retry);
@@ -83,6 +98,7 @@ class Runner {
   Services services_;
   GroupIds& groups_;
   bool running_ = false;
+  std::unique_ptr<SlotQueue> slots_;  // Null unless it is running.
   std::uint64_t term_ = 0;     // Grows with each stop().
   TimeLimits allowed_times_;   // Behind which runs are ended,
   TimeLimits expected_times_;  // and told.

@@ -4,12 +4,11 @@
 
 namespace dkron::runner {
 
-void TimeLimits::begin(const model::Job& job, const Key& run) {
+void TimeLimits::begin(const model::Job& job, const Key& run, Instant since) {
   const Duration length = job.*length_;
   if (length <= Duration(0)) return;
-  // A group's number is the time of its launch, so neither a retry nor a new leader gives a run its
-  // time again.
-  const Duration passed = services_.clock.wall() - Instant::from_unix_nanos(std::get<1>(run));
+  // Neither a retry nor a new leader gives a run its time again.
+  const Duration passed = services_.clock.wall() - since;
   const Duration left = std::clamp<Duration>(length - passed, Duration(0), length);
   set(run, {services_.clock.steady() + left, length});
 }

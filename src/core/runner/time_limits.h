@@ -33,7 +33,7 @@ class TimeLimits {
         timer_(services.loop.make_timer()) {}
 
   // Also behind an attempt that failed, while the next one waits.
-  void begin(const model::Job& job, const Key& run);
+  void begin(const model::Job& job, const Key& run, Instant since);
   void end(const state::AttemptFinished& attempt);
   void end(const Key& key);
   void clear();

@@ -31,6 +31,9 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->has_parent = !model::parents_of(definition).empty();
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
+  const std::string& pool = definition.pool();
+  summary->pool_hash = static_cast<std::uint16_t>(
+      pool.empty() ? 0 : 1 + std::hash<std::string>()(pool) % UINT16_MAX);
 }
 
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state) {
@@ -66,6 +69,11 @@ model::RunOrigin::Cause cause_of(const store::OpenGroup& group) {
 
 }  // namespace
 
+Instant admission_time(const store::OpenGroup& group, const store::Target& target) {
+  return target.has_admitted_at() ? model::get_time(target.admitted_at())
+                                  : Instant::from_unix_nanos(group.group());
+}
+
 AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::OpenGroup& group,
                          int index, model::RunInputsPtr inputs) {
   const store::Target& target = group.targets(index);
@@ -82,7 +90,9 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
           .is_repetition = !group.repeats().empty() || target.has_lost_at() ||
                            group.kind() == store::OpenGroup::BACKFILL,
           .started_at = model::get_time(target.started_at()),
-          .origin = {cause_of(group), number, group.root().uid(), group.root().group()}};
+          .origin = {cause_of(group), number, group.root().uid(), group.root().group()},
+          .pool = target.pool(),
+          .admitted_at = admission_time(group, target)};
 }
 
 std::string_view reason_name(store::LedgerRow::Reason reason) {
@@ -104,6 +114,8 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::DRAINED: return "drained";
     case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";
     case store::LedgerRow::PARENT_LOST: return "parent lost";
+    case store::LedgerRow::POOL_FULL: return "pool full";
+    case store::LedgerRow::NODE_FULL: return "node full";
     default: return "";
   }
 }

@@ -89,6 +89,7 @@ struct AttemptOpened {
   std::string pool{};
   Instant admitted_at{};  // When the run was launched, or got its first slot for this target.
 };
+Instant admission_time(const store::OpenGroup& group, const store::Target& target);
 // Describes the target at `index` for a node that may already have the attempt.
 AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::OpenGroup& group,
                          int index, model::RunInputsPtr inputs);
@@ -96,8 +97,9 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
 // An attempt waits for a slot. Published again when its job is edited.
 struct AttemptWaiting {
   std::shared_ptr<const model::Job> job;
-  std::shared_ptr<const store::OpenGroup> run;
+  std::shared_ptr<const store::OpenGroup> run;  // Without its inputs.
   int index = 0;  // Among the run's targets.
+  std::vector<std::string> taken_nodes{};  // By runs that its concurrency policy excludes.
 };
 
 // The attempt no longer waits. If it has a slot, an AttemptOpened follows.

@@ -9,7 +9,8 @@ namespace dkron::state {
 std::span<const Subject> subjects() {
   static const std::vector kSubjects{access_subject(),    backfill_subject(), backup_subject(),
                                      calendars_subject(), cluster_subject(),  jobs_subject(),
-                                     runs_subject(),      secrets_subject(),  nodes_subject()};
+                                     pools_subject(),     runs_subject(),     secrets_subject(),
+                                     nodes_subject()};
   return kSubjects;
 }
 

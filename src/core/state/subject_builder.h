@@ -20,6 +20,7 @@ Subject calendars_subject();
 Subject cluster_subject();
 Subject jobs_subject();
 Subject nodes_subject();
+Subject pools_subject();
 Subject runs_subject();
 Subject secrets_subject();
 

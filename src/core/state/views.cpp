@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/state/calendars/calendars.h"
+#include "core/state/pools/pools.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
@@ -31,6 +32,11 @@ Result<std::optional<model::Job>> join(const store::Reader& reader,
   // Definition and state are written together; a gap between two reads means that it was deleted.
   if (!state) return std::nullopt;
   return with_days(reader, model::to_job(**definition, *state));
+}
+
+bool is_active_on(const store::Target& target, std::string_view node) {
+  return target.node() == node && target.phase() != store::Target::FINAL &&
+         target.phase() != store::Target::WAITING;
 }
 
 // Of the attempts whose next one waits.
@@ -253,7 +259,7 @@ Result<std::set<std::string>> find_busy_jobs(const store::Reader& reader, std::s
   DK_TRY(scan_prefix<store::OpenGroup>(
       reader, "g/", [&](std::string_view, const store::OpenGroup& group) {
         const bool is_meant = std::ranges::any_of(group.targets(), [node](const store::Target& t) {
-          return t.phase() != store::Target::FINAL && (node.empty() || t.node() == node);
+          return node.empty() ? t.phase() != store::Target::FINAL : is_active_on(t, node);
         });
         if (!is_meant) return true;
         auto name = reader.get(keys::name_of(group.uid()));
@@ -329,6 +335,7 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   DK_ASSIGN(const auto restore, read_restore(reader));
   work.decided_until = get_time(restore.decided_until());
   DK_ASSIGN(work.scheduler, read_scheduler(reader));
+  DK_ASSIGN(work.pools, list_pools(reader));
   return work;
 }
 
@@ -386,7 +393,7 @@ Result<std::uint32_t> count_active_runs(const store::Reader& reader, std::string
   DK_TRY(scan_prefix<store::OpenGroup>(
       reader, "g/", [&](std::string_view, const store::OpenGroup& group) {
         for (const store::Target& target : group.targets()) {
-          if (target.node() == node && target.phase() != store::Target::FINAL) ++count;
+          if (is_active_on(target, node)) ++count;
         }
         return true;
       }));

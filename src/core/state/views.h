@@ -92,6 +92,7 @@ struct OpenWork {
   // Instants up to here are not launched, since the state is that of a snapshot; zero: none.
   Instant decided_until;
   store::SchedulerState scheduler;
+  std::vector<store::Pool> pools{};
 };
 Result<OpenWork> list_open_work(const store::Reader& reader);
 

@@ -83,6 +83,7 @@ void read_state(const store::JobState& s, Job* job) {
   job->last_error = get_time(s.last_error());
   job->last_missed = get_time(s.last_missed());
   job->dependent_jobs.assign(s.dependent_jobs().begin(), s.dependent_jobs().end());
+  job->sticky_nodes.assign(s.sticky_nodes().begin(), s.sticky_nodes().end());
   job->status = s.status();
   job->next = get_time(s.next());
   job->last_instant = get_time(s.last_instant());

@@ -266,6 +266,8 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
          services_.peers.select_absent(job.tags.value_or(model::StringMap()),
                                        executor_need(job, services_.executors, services_.peers)))
       state::add_targets(&command, {{peer->name, peer->journal}});
+    command.set_has_limited_node(
+        runner::has_limited_node(services_.runner.nodes, command.targets()));
   }
   command.set_respect_concurrency(request.respect_concurrency);
   model::set_inputs(request.inputs, &command);

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -109,6 +110,8 @@ class Leader {
   RemoteRuns& remote_runs() { return remote_; }
   runner::Launcher& launcher() { return launcher_; }
   const runner::Services& runner_services() const { return runner_services_; }
+  // Empty unless this server leads.
+  std::map<std::string, state::PoolUsage> pool_usage() const { return runner_.pool_usage(); }
 
  private:
   RemoteRuns::Services remote_services();

@@ -138,8 +138,8 @@ void RunNews::on_change(const state::AttemptOpened& change) {
   if (change.attempt > 1 || change.scheduled_at.is_zero() || change.is_repetition ||
       !wants(job, News::Late))
     return;
-  // A group's number is the time of its launch.
-  const Duration lag = Instant::from_unix_nanos(change.group) - change.scheduled_at;
+  const Duration lag =
+      std::max(change.admitted_at, Instant::from_unix_nanos(change.group)) - change.scheduled_at;
   if (lag <= job.late_after) return;
   model::Execution run;
   run.job_name = job.name;

@@ -60,6 +60,11 @@ void RunWaiters::on_change(const state::AttemptOpened& change) {
   if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
 }
 
+void RunWaiters::on_change(const state::AttemptWaiting& change) {
+  const auto waiter = waiting_.find(change.run->group());
+  if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
+}
+
 void RunWaiters::on_change(const state::AttemptStarted& change) {
   on_listed(change.execution.group);
 }

@@ -44,6 +44,7 @@ class RunWaiters {
   void give_up(const std::string& why);
 
   void on_change(const state::AttemptOpened& change);
+  void on_change(const state::AttemptWaiting& change);
   void on_change(const state::AttemptStarted& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::JobDeleted& change);

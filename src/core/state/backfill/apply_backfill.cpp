@@ -11,6 +11,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/cluster/rules.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -173,7 +174,9 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   group.set_group(command.group());
   group.set_kind(store::OpenGroup::BACKFILL);
   *group.mutable_scheduled_at() = command.scheduled_at();
-  DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets), false));
+  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+  DK_TRY_RULE(
+      open_group(txn, definition, &state, std::move(group), std::move(targets), false, waits));
   store::BackfilledRun run;
   run.set_group(command.group());
   txn.put(store::keys::backfilled(command.uid(), model::get_time(command.scheduled_at())), run);

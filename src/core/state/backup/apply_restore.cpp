@@ -10,6 +10,8 @@
 #include "core/state/backfill/rules.h"
 #include "core/state/backup/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pools/rules.h"
+#include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
@@ -73,8 +75,11 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     txn.batch().erase(key);
     return {};
   }
+  // A scheduled time has its ledger row. Other waiting runs are recorded as lost.
+  if (is_scheduled(group) && !is_complete(group) && is_unstarted(group))
+    DK_TRY(skip_waiting_run(txn, store::LedgerRow::RESTORED, now, &group, &*state));
   for (store::Target& target : *group.mutable_targets()) {
-    if (target.phase() == store::Target::OPEN) {
+    if (target.phase() == store::Target::OPEN || target.phase() == store::Target::WAITING) {
       const store::DoneCommand done = lost_result(group, target, kLostOutput, now);
       const store::Execution row = execution_row(done, definition->name(), &group);
       DK_TRY(store_result(txn, done, row, &*state));

@@ -6,6 +6,7 @@
 #include "core/state/jobs/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
@@ -131,6 +132,8 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (command.is_restore()) merge_restored(command.restored(), &state);
   adopt_failure_options(stored ? stored->definition : store::JobDefinition::default_instance(),
                         definition, get_time(command.now()), &state);
+  DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
+  DK_TRY(update_waiting(txn, definition, state));
   DK_TRY_RULE(move_to_key(txn, definition.uid(), old_key, definition.concurrency_key()));
   if (state.is_queued() && old_key != definition.concurrency_key())
     DK_TRY(give_turns(txn, definition, &state));
@@ -169,6 +172,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   txn.batch().erase(keys::definition(definition.name()));
   txn.publish(JobDeleted{uid, definition.name()});
   DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));
+  DK_TRY(move_to_pool(txn, definition.pool(), ""));
   DK_TRY(move_to_key(txn, uid, definition.concurrency_key(), ""));
   return move_to_parents(txn, definition.name(), model::parents_of(definition), {});
 }
@@ -200,6 +204,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   set_next_row(&found->state, command.next_if_enabled(), !disable && command.has_next_if_enabled());
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &found->state, true);
+  DK_TRY(update_waiting(txn, definition, found->state));
   return accept(answer_of(definition, found->state));
 }
 

@@ -80,6 +80,7 @@ Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job) {
       run->set_node(target.node());
       run->set_attempt(target.attempt());
       run->set_journal(target.journal());
+      run->set_pool(target.pool());
       run->set_job_name(job.definition.name());
       run->set_concurrency_key(job.definition.concurrency_key());
       run->set_counts_by_node(job.definition.concurrency_scope() == "node");

@@ -373,20 +373,27 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
 
   if (target->has_lost_at())
     return finish_reopened(txn, command, definition, group, target, &state);
+  return finish_attempt(txn, command, definition, group, target, &state);
+}
 
+Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
+                               const store::JobDefinition& definition, store::OpenGroup* group,
+                               store::Target* target, store::JobState* state) {
   store::Execution row = execution_row(command, definition.name(), group);
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
-  row.set_has_retry(!is_superseded && !group->lacks_inputs() &&
-                    is_retried(definition, *target, row));
-  DK_TRY(store_result(txn, command, row, &state));
+  row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded &&
+                    !group->lacks_inputs() && is_retried(definition, *target, row));
+  DK_TRY(store_result(txn, command, row, state));
   target->set_success(command.success());
   if (command.has_started_at()) *target->mutable_started_at() = command.started_at();
   if (row.has_retry()) {
-    const Duration pause = definition.has_retry_pauses()
-                               ? model::get_pauses(definition.retry_pauses())
-                                     .before(command.attempt() + 1, command.chance())
-                               : Duration(command.retry_delay_ns());
+    Duration pause = definition.has_retry_pauses()
+                         ? model::get_pauses(definition.retry_pauses())
+                               .before(command.attempt() + 1, command.chance())
+                         : Duration(command.retry_delay_ns());
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= 9) pause = std::max(pause, Duration(command.retry_after_ns()));
     const Instant due = get_time(command.now()) + pause;
     target->set_phase(store::Target::RETRY_PENDING);
     target->set_retry_pause_ns(pause.count());
@@ -400,9 +407,9 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
   const bool counts = is_complete(*group) && speaks_for_job(*group);
   txn.publish(AttemptFinished{command.uid(), model::to_execution(row, {}), is_complete(*group),
                               false, row.has_retry(),
-                              counts && is_recovery(state, status_of(*group))});
-  DK_TRY(trim_executions(txn, command, definition, &state, row.is_backfill()));
-  return keep_or_complete(txn, definition, *group, &state);
+                              counts && is_recovery(*state, status_of(*group))});
+  DK_TRY(trim_executions(txn, command, definition, state, row.is_backfill()));
+  return keep_or_complete(txn, definition, *group, state);
 }
 
 Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definition,

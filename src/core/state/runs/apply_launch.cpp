@@ -9,6 +9,7 @@
 
 #include "core/state/cluster/rules.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -103,15 +104,20 @@ Result<void> place_retry(Txn& txn, const store::RetryCommand& command, const Tak
     target->set_journal(other.journal);
     break;
   }
-  for (target->set_attempt(command.attempt());; target->set_attempt(target->attempt() + 1)) {
-    DK_ASSIGN(auto present, txn.batch().get(keys::execution(command.uid(), command.group(),
+  target->set_attempt(command.attempt());
+  return skip_used_attempts(txn, group, target);
+}
+
+}  // namespace
+
+Result<void> skip_used_attempts(Txn& txn, const store::OpenGroup& group, store::Target* target) {
+  for (;; target->set_attempt(target->attempt() + 1)) {
+    DK_ASSIGN(auto present, txn.batch().get(keys::execution(group.uid(), group.group(),
                                                             target->node(), target->attempt())));
     if (!present.has_value()) return {};
     target->set_skipped_attempts(target->skipped_attempts() + 1);
   }
 }
-
-}  // namespace
 
 // What a run is not given has the job's default, and is recorded with it.
 void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group) {
@@ -175,8 +181,10 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
     group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
     *group.mutable_scheduled_at() = command.instant();
     const auto& parsed = found->parsed;
+    DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+    if (waits) row.mutable_wait()->set_pool(definition.pool());
     DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets), true,
-                           {parsed, &parsed->job}));
+                           waits, {parsed, &parsed->job}));
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
     if (reason == LedgerRow::QUEUED)
@@ -249,8 +257,9 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   if (command.has_inputs()) *group.mutable_inputs() = command.inputs();
   group.set_repeats(command.repeats());
   if (command.has_scheduled_at()) *group.mutable_scheduled_at() = command.scheduled_at();
+  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
   DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets),
-                         command.respect_concurrency()));
+                         command.respect_concurrency(), waits && !command.is_recalled()));
   txn.put_state(definition, &state);
   return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
@@ -338,7 +347,9 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   group.set_kind(instant ? store::OpenGroup::LATE : store::OpenGroup::DEPENDENT);
   if (instant) *group.mutable_scheduled_at() = *instant;
   if (root) *group.mutable_root() = *root;
-  DK_TRY_RULE(open_group(txn, definition, &state, std::move(group), std::move(targets), true));
+  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+  DK_TRY_RULE(
+      open_group(txn, definition, &state, std::move(group), std::move(targets), true, waits));
   txn.put_state(definition, &state);
   return accept(launch_answer(LedgerRow::NONE, command.group()));
 }
@@ -368,11 +379,22 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     }
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
     target.set_fence(fence);
+    target.clear_pool();
+    DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+    if (waits) {
+      const Instant admitted_at = admission_time(*group, target);
+      set_time(target.mutable_admitted_at(), admitted_at);
+      begin_wait(definition, get_time(command.now()), &target);
+    }
     txn.put(group_key, *group);
     txn.put_state(definition, &state);
-    auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
-    publish_first_dispatch(txn,
-                           attempt_of(std::move(job), *group, index, model::get_inputs(*group)));
+    if (waits) {
+      DK_TRY(publish_waiting(txn, definition, state, *group, target.node()));
+    } else {
+      auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
+      publish_first_dispatch(txn,
+                             attempt_of(std::move(job), *group, index, model::get_inputs(*group)));
+    }
     return accept(launch_answer(LedgerRow::NONE, command.group()));
   }
   return refuse(ErrorCode::Conflict, "the retry has already been started");
@@ -420,7 +442,7 @@ Result<Outcome> apply_too_long(Txn& txn, const store::TooLongCommand& command) {
 // for ever.
 Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                            store::OpenGroup group, std::vector<RunTarget> targets, bool may_replace,
-                           std::shared_ptr<const model::Job> job) {
+                           bool waits, std::shared_ptr<const model::Job> job) {
   DK_ASSERT(!targets.empty() && group.targets().empty());
   const std::string key = keys::group(definition.uid(), group.group());
   if (state->open_groups() > 0) {
@@ -447,7 +469,15 @@ Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, sto
     target->set_attempt(1);
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, state));
     target->set_fence(fence);
-    publish_first_dispatch(txn, attempt_of(job, group, group.targets_size() - 1, inputs));
+    if (waits) {
+      begin_wait(definition, Instant::from_unix_nanos(group.group()), target);
+    } else {
+      publish_first_dispatch(txn, attempt_of(job, group, group.targets_size() - 1, inputs));
+    }
+  }
+  if (waits) {
+    DK_TRY(show_wait_in_ledger(txn, group));
+    DK_TRY(publish_waiting(txn, definition, *state, group));
   }
   state->set_open_groups(state->open_groups() + 1);
   txn.put(key, group);

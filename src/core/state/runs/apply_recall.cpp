@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/state/machine.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -69,6 +70,11 @@ store::OpenGroup open_recalled_run(Txn& txn, const store::RecallRunCommand& comm
   return group;
 }
 
+bool is_dispatched_as(const ReportedAttempt& reported, const store::Target& target) {
+  return target.phase() != store::Target::WAITING && target.node() == reported.node() &&
+         target.attempt() == reported.attempt();
+}
+
 // Null if the attempt belongs to none of the group's targets.
 store::Target* find_reported_target(const ReportedAttempt& reported, store::OpenGroup* group) {
   const auto find = [group](auto matches) {
@@ -89,6 +95,7 @@ store::Target* find_reported_target(const ReportedAttempt& reported, store::Open
 // Whether the lost servers had retried the target's attempt, or reassigned it before it started.
 bool is_superseded_by(const store::Target& target, const ReportedAttempt& reported,
                       const store::RecallRunCommand& command) {
+  if (target.phase() == store::Target::WAITING) return reported.attempt() >= target.attempt();
   if (target.phase() == store::Target::FINAL || !target.canceled_by().empty() ||
       target.has_lost_at())
     return false;
@@ -126,7 +133,7 @@ Result<void> advance_target(Txn& txn, const store::RecallRunCommand& command,
                                                    reported.attempt())));
   if (result) return {};
   for (const store::Target& known : group->targets()) {
-    if (known.node() == reported.node() && known.attempt() == reported.attempt()) return {};
+    if (is_dispatched_as(reported, known)) return {};
   }
   store::Target* target = find_reported_target(reported, group);
   if (target == nullptr) {
@@ -137,13 +144,19 @@ Result<void> advance_target(Txn& txn, const store::RecallRunCommand& command,
     return {};
   } else if (target->phase() == store::Target::OPEN && target->attempt() < reported.attempt()) {
     DK_TRY(record_superseded(txn, command, *group, *target, true, state));
+  } else if (target->phase() == store::Target::WAITING) {
+    txn.publish(WaitEnded{group->uid(), group->group(), target->node()});
   }
   const std::uint32_t number = target->number();
+  const bool was_waiting = target->has_waiting_since() || target->has_admitted_at();
   target->Clear();
   target->set_number(number);
   target->set_node(reported.node());
   target->set_journal(reported.journal());
   target->set_attempt(reported.attempt());
+  if (was_waiting)
+    *target->mutable_admitted_at() =
+        reported.has_started_at() ? reported.started_at() : command.now();
   if (reported.has_started_at()) *target->mutable_started_at() = reported.started_at();
   return {};
 }
@@ -162,6 +175,7 @@ Result<void> open_advanced_targets(Txn& txn, const store::RecallRunCommand& comm
     if (target.fence() != 0) continue;
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &job->state));
     target.set_fence(fence);
+    target.set_pool(job->definition.pool());
     if (nodes.insert(target.node()).second) {
       txn.publish(attempt_of(shared, *group, index, inputs));
       continue;
@@ -205,9 +219,8 @@ Result<std::vector<raft::Command>> plan_recall(const store::Reader& reader,
     DK_ASSIGN(const auto open,
               find_message<store::OpenGroup>(reader, store::keys::group(run.uid(), run.group())));
     const auto is_current = [&open](const ReportedAttempt& reported) {
-      return std::ranges::any_of(open->targets(), [&](const store::Target& target) {
-        return target.node() == reported.node() && target.attempt() == reported.attempt();
-      });
+      return std::ranges::any_of(open->targets(),
+                                 std::bind_front(is_dispatched_as, std::cref(reported)));
     };
     if (!is_known || (open && !std::ranges::all_of(run.attempts(), is_current)))
       commands.push_back(make_command(Kind::RecallRun, run));
@@ -234,6 +247,7 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
   for (const ReportedAttempt& reported : attempts)
     DK_TRY(advance_target(txn, command, reported, &*group, &job->state));
   DK_TRY(open_advanced_targets(txn, command, &*group, &*job));
+  DK_TRY(show_wait_in_ledger(txn, *group));
   return keep_or_complete(txn, job->definition, *group, &job->state);
 }
 

@@ -58,6 +58,7 @@ Result<void> reopen_attempt(Txn& txn, const std::string& node, const model::RunK
   target.set_node(node);
   target.set_phase(store::Target::OPEN);
   target.set_fence(fence);
+  target.set_pool(definition.pool());
   // With a start time, the dispatch can only reattach.
   *target.mutable_started_at() = lost->started_at();
   *target.mutable_lost_at() = lost->finished_at();

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -28,6 +29,7 @@ Result<std::set<Instant>> find_waiting_times(const store::Reader& reader,
 Result<void> check_ledger(InvariantCheck& check, const store::JobState& state) {
   DK_ASSIGN(const auto waiting, find_waiting_times(check.reader, state));
   std::optional<Instant> newer;
+  std::vector<std::int64_t> without_slot;
   std::uint64_t rows = 0;
   DK_TRY(scan_prefix<LedgerRow>(
       check.reader, store::keys::ledger_of(state.uid()),
@@ -46,10 +48,17 @@ Result<void> check_ledger(InvariantCheck& check, const store::JobState& state) {
         else if (row.reason() == LedgerRow::QUEUED && check.is_live)
           check.expect(waiting.contains(last),
                        "a time is listed as queued, but no run waits for it");
+        if (row.has_wait() && !row.wait().is_over()) without_slot.push_back(row.group());
         newer = first;
         return true;
       }));
   check.expect_count(rows, state.ledger_rows(), "ledger rows");
+  for (const std::int64_t group : without_slot) {
+    DK_ASSIGN(const auto run,
+              find_message<store::OpenGroup>(check.reader, store::keys::group(state.uid(), group)));
+    check.expect(run && is_unstarted(*run),
+                 "a time is listed as waiting for a slot, but its run is not");
+  }
   return {};
 }
 

@@ -79,6 +79,10 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
 // Whether no attempt is open and no retry is pending.
 bool is_complete(const store::OpenGroup& group);
 Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command);
+// Records the result of the target's attempt. A target that is already final gets no retry.
+Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
+                               const store::JobDefinition& definition, store::OpenGroup* group,
+                               store::Target* target, store::JobState* state);
 Result<Outcome> keep_or_complete(Txn& txn, const store::JobDefinition& definition,
                                  const store::OpenGroup& group, store::JobState* state);
 Result<void> store_result(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
@@ -112,6 +116,8 @@ Result<void> disable_failing_jobs(Txn& txn);
 Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueCommand& command);
 
 // apply_launch.cpp
+// Another target of the run may have used the attempt's number on its node.
+Result<void> skip_used_attempts(Txn& txn, const store::OpenGroup& group, store::Target* target);
 void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group);
 // Records why a dependent job did not run at `time`.
 Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
@@ -125,7 +131,7 @@ Result<Outcome> apply_started(Txn& txn, const store::StartedCommand& command);
 Result<Outcome> apply_too_long(Txn& txn, const store::TooLongCommand& command);
 Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                            store::OpenGroup group, std::vector<RunTarget> targets, bool may_replace,
-                           std::shared_ptr<const model::Job> job = nullptr);
+                           bool waits, std::shared_ptr<const model::Job> job = nullptr);
 
 // apply_ledger.cpp
 Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::LedgerRow& row);

@@ -1,0 +1,291 @@
+#include "core/runner/slots/slot_queue.h"
+
+#include <algorithm>
+
+#include "core/state/commands.h"
+#include "core/state/pools/waiting.h"
+#include "domain/model/rows.h"
+
+namespace dkron::runner {
+namespace {
+
+constexpr std::size_t kSlotBatch = 256;
+// No change announces a new node, the end of a node's backlog, or an expired wait.
+constexpr Duration kSlotPoll = milliseconds(500);
+constexpr Duration kBacklogPoll = milliseconds(10);
+// A pool that is this little behind its rate catches up.
+constexpr Duration kRateSlack = milliseconds(50);
+
+Duration start_interval(const store::Pool& pool) {
+  const double rate = pool.max_starts_per_second();
+  return Duration(rate > 0 ? static_cast<std::int64_t>(1e9 / rate) : 0);
+}
+
+std::string describe_obstacle(store::LedgerRow::Reason reason, const std::string& pool) {
+  switch (reason) {
+    case store::LedgerRow::POOL_FULL: return "a slot in the pool " + pool;
+    case store::LedgerRow::NODE_FULL: return "a node below its max-running-jobs";
+    case store::LedgerRow::NO_TARGET: return "a matching node";
+    default: return "the cluster to start it";
+  }
+}
+
+}  // namespace
+
+// ---- Following the state
+
+void SlotQueue::load(const state::OpenWork& work) {
+  scheduler_ = work.scheduler;
+  // The previous leader may just have started a run.
+  for (const store::Pool& pool : work.pools) pools_[pool.name()] = {pool, services_.clock.steady()};
+  for (const store::DeletedRun& run : work.deleted_runs.list())
+    apply(state::DeletedRunChanged{run, true});
+  for (const store::OpenGroup& run : work.groups) {
+    for (const store::Target& target : run.targets()) {
+      if (target.phase() == store::Target::OPEN)
+        slots_.take({run.uid(), run.group(), target.node()}, target.attempt(), target.pool());
+    }
+  }
+}
+
+void SlotQueue::open() {
+  is_open_ = true;
+  for (const Task& change : std::exchange(deferred_, {})) change();
+  wake_after(Duration(0));
+}
+
+void SlotQueue::apply(const state::AttemptWaiting& change) {
+  Waiter& waiter = waiting_.add(change);
+  const std::string& pool = waiter.target->pool();
+  if (waiting_.pools().at(pool).by_age.size() <= kPoolWaitingLimit &&
+      waiting_.all().size() <= kWaitingLimit)
+    return review(waiter);
+  drop(waiter, store::LedgerRow::OVERLOAD,
+       "too many runs were waiting; the limits are 100000 in a pool and 500000 in all");
+}
+
+void SlotQueue::apply(const state::WaitEnded& change) {
+  waiting_.remove({change.uid, change.group, change.node});
+}
+
+void SlotQueue::apply(const state::AttemptOpened& change) {
+  slots_.take({change.job->uid, change.group, change.node}, change.attempt, change.pool);
+}
+
+void SlotQueue::apply(const state::AttemptFinished& change) {
+  const model::Execution& ended = change.execution;
+  slots_.release({change.uid, ended.group, ended.node_name}, ended.attempt);
+}
+
+void SlotQueue::apply(const state::AttemptMoved& change) {
+  slots_.release({change.uid, change.group, change.node}, change.attempt);
+}
+
+void SlotQueue::apply(const state::CancelOrdered& change) {
+  const SlotKey key{change.uid, change.group, change.node};
+  if (is_waiting(key)) drop(waiting_.all().at(key));
+}
+
+// DeletedRunChanged follows for the attempts that continue.
+void SlotQueue::apply(const state::JobDeleted& change) {
+  waiting_.remove_job(change.uid);
+  slots_.release_job(change.uid);
+}
+
+void SlotQueue::apply(const state::DeletedRunChanged& change) {
+  const store::DeletedRun& run = change.run;
+  const SlotKey key{run.uid(), run.group(), run.node()};
+  change.is_open ? slots_.take(key, run.attempt(), run.pool()) : slots_.release(key, run.attempt());
+}
+
+void SlotQueue::apply(const state::PoolChanged& change) {
+  pools_[change.pool.name()].limits = change.pool;
+  if (change.is_deleted) pools_.erase(change.pool.name());
+}
+
+void SlotQueue::apply(const state::SchedulerChanged& change) {
+  if (change.state.revision() < scheduler_.revision()) return;
+  scheduler_ = change.state;
+  for (auto next = waiting_.all().begin(); next != waiting_.all().end();) review((next++)->second);
+}
+
+std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
+  std::map<std::string, state::PoolUsage> usage;
+  for (const auto& [name, pool] : pools_)
+    usage[name] = {.running = slots_.in_pool(name), .max_wait = state::max_wait_of(pool.limits)};
+  for (const auto& [name, pool] : waiting_.pools()) {
+    usage[name].waiting = pool.by_age.size();
+    usage[name].oldest_wait = (*pool.by_age.begin())->since;
+  }
+  return usage;
+}
+
+// ---- Deciding
+
+void SlotQueue::review(Waiter& waiter) {
+  const Reason skipped = state::reason_to_skip(scheduler_, *waiter.run, *waiter.target,
+                                               waiter.is_disabled, services_.clock.wall());
+  if (skipped != store::LedgerRow::NONE || !waiter.target->canceled_by().empty())
+    return drop(waiter);
+  WaitLine& line = waiter.line->second;
+  if (state::is_paused(scheduler_, *waiter.run, *waiter.target)) {
+    line.ready.erase(&waiter);
+    line.obstacle = store::LedgerRow::PAUSED;
+  } else {
+    line.ready.insert(&waiter);
+  }
+}
+
+store::EndWaitCommand SlotQueue::end_wait(const Waiter& waiter, Reason reason) {
+  store::EndWaitCommand command;
+  command.set_uid(waiter.run->uid());
+  command.set_group(waiter.run->group());
+  command.set_node(waiter.target->node());
+  command.set_attempt(waiter.target->attempt());
+  command.set_job_revision(waiter.job_revision);
+  command.set_reason(reason);
+  waiting_.remove(waiter.key());
+  return command;
+}
+
+void SlotQueue::drop(const Waiter& waiter, Reason reason, const std::string& why) {
+  drops_.push_back(end_wait(waiter, reason));
+  if (!why.empty()) drops_.back().set_failure("the run did not start: " + why);
+}
+
+// A pause is no reason to fail, so the limit counts from its end.
+void SlotQueue::drop_expired() {
+  if (scheduler_.has_pause()) return;
+  const Instant now = services_.clock.wall();
+  const Instant resumed_at =
+      scheduler_.past().empty() ? Instant() : model::get_time(scheduler_.past().rbegin()->until());
+  std::vector<const Waiter*> expired;
+  for (const auto& [name, pool] : waiting_.pools()) {
+    const Instant cutoff = now - state::max_wait_of(pools_[name].limits);
+    for (const Waiter* waiter : pool.by_age) {
+      if (std::max(waiter->since, resumed_at) > cutoff) break;
+      expired.push_back(waiter);
+    }
+  }
+  for (const Waiter* waiter : expired) {
+    const std::string& pool = waiter->target->pool();
+    Reason reason = waiter->line->second.obstacle;
+    if (reason == store::LedgerRow::NONE) reason = store::LedgerRow::OVERLOAD;
+    drop(*waiter, reason,
+         "it waited " + format_duration(state::max_wait_of(pools_[pool].limits)) +
+             ", which is the limit, for " + describe_obstacle(reason, pool));
+  }
+}
+
+void SlotQueue::wake_after(Duration delay) {
+  if (!batch_.empty() || (waiting_.all().empty() && drops_.empty())) return;
+  const Duration now = services_.clock.steady();
+  const Duration time = std::max(now + delay, rests_until_);
+  if (wakes_at_ && *wakes_at_ <= time) return;
+  wakes_at_ = time;
+  timer_->start(time - now, [this] { decide(); });
+}
+
+void SlotQueue::decide() {
+  wakes_at_.reset();
+  if (is_held_()) return wake_after(kSlotPoll);
+  const Duration began = services_.clock.steady();
+  drop_expired();
+  start_in_turns();
+  // Deciding takes at most a third of the main loop's time.
+  rests_until_ = began + 3 * (services_.clock.steady() - began);
+  for (std::size_t count = 0; count < kSlotBatch && !drops_.empty(); ++count) {
+    batch_.push_back(std::move(drops_.front()));
+    drops_.pop_front();
+  }
+  if (batch_.empty()) return wake_after(kSlotPoll);
+  timer_->cancel();
+  wakes_at_.reset();
+  propose();
+}
+
+// The pool whose last start is longest ago goes next.
+void SlotQueue::start_in_turns() {
+  std::map<std::pair<std::uint64_t, std::string>, std::set<Waiter*, ByPriority>> turns;
+  for (const auto& [name, pool] : waiting_.pools()) {
+    for (const auto& [key, line] : pool.lines) {
+      if (!line.ready.empty()) turns[{pools_[name].last_turn, name}].insert(*line.ready.begin());
+    }
+  }
+  Placer placer(services_, slots_);
+  while (!turns.empty() && batch_.size() < kSlotBatch) {
+    auto turn = turns.extract(turns.begin());
+    auto& heads = turn.mapped();
+    const Waiter& first = *heads.extract(heads.begin()).value();
+    const auto& ready = first.line->second.ready;
+    Waiter* second = ready.size() > 1 ? *std::next(ready.begin()) : nullptr;
+    if (try_to_start(first, placer) && second != nullptr) heads.insert(second);
+    turn.key().first = pools_[turn.key().second].last_turn;
+    if (!heads.empty()) turns.insert(std::move(turn));
+  }
+}
+
+bool SlotQueue::has_room(const std::string& name) {
+  const Pool& pool = pools_[name];
+  if (pool.limits.max_running() != 0 && slots_.in_pool(name) >= pool.limits.max_running())
+    return false;
+  if (!pool.last_start) return true;
+  const Duration remaining =
+      *pool.last_start + start_interval(pool.limits) - services_.clock.steady();
+  if (remaining > Duration(0)) wake_after(remaining);
+  return remaining <= Duration(0);
+}
+
+// Returns whether the waiter has left its line.
+bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
+  const std::string& name = waiter.target->pool();
+  auto& [shared, line] = *waiter.line;
+  const Duration now = services_.clock.steady();
+  const auto [obstacle, node] =
+      has_room(name) ? placer.choose(waiter) : Placer::Choice{store::LedgerRow::POOL_FULL};
+  if (obstacle != store::LedgerRow::NONE) line.obstacle = obstacle;
+  if (obstacle == store::LedgerRow::POOL_FULL) return false;
+  if (obstacle == store::LedgerRow::NO_TARGET) {
+    const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
+    if (std::min(now - since, services_.clock.wall() - waiter.since) <
+        std::max(kNodeGrace, shared.wait_for_node))
+      return false;
+    drop(waiter, obstacle,
+         "its node became unavailable while it waited, and no other could take it");
+    return true;
+  }
+  line.without_node_since.reset();
+  if (obstacle == store::LedgerRow::OVERLOAD) wake_after(kBacklogPoll);
+  if (node.empty()) return false;
+
+  Pool& pool = pools_[name];
+  const Duration due = pool.last_start ? *pool.last_start + start_interval(pool.limits) : now;
+  pool.last_start = line.obstacle == store::LedgerRow::NONE ? now : std::max(due, now - kRateSlack);
+  pool.last_turn = ++turns_;
+  slots_.take({waiter.run->uid(), waiter.run->group(), node}, SlotTable::kReserved, name);
+  batch_.push_back(end_wait(waiter, line.obstacle));
+  batch_.back().set_chosen_node(node);
+  batch_.back().set_journal(services_.nodes.journal_of(node));
+  return true;
+}
+
+// A failed proposal may still be committed, so it is repeated rather than decided again.
+void SlotQueue::propose() {
+  std::vector<raft::Command> commands;
+  const Instant now = services_.clock.wall();
+  for (store::EndWaitCommand& command : batch_) {
+    // The time is part of the ID of a dropped attempt's execution.
+    model::set_time(command.mutable_now(), now + nanoseconds(std::ssize(commands)));
+    commands.push_back(state::make_command(state::Kind::EndWait, command));
+  }
+  const auto on_outcome = [this, alive = std::weak_ptr(alive_)](const auto& outcomes) {
+    if (alive.expired()) return;
+    if (!outcomes) return timer_->start(kSlotPoll, [this] { propose(); });
+    for (const store::EndWaitCommand& command : std::exchange(batch_, {}))
+      slots_.release({command.uid(), command.group(), command.chosen_node()}, SlotTable::kReserved);
+    wake_after(Duration(0));
+  };
+  services_.propose(std::move(commands), on_outcome, false);
+}
+
+}  // namespace dkron::runner

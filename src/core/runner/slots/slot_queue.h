@@ -1,0 +1,98 @@
+// SlotQueue: decides when each waiting attempt starts, within the limits of its pool and its nodes.
+//
+// Part of Runner, and only for one period of leadership. It has at most one proposal in flight,
+// whose slots are reserved until its outcome is known. Main loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/runner/slots/placer.h"
+#include "core/state/pools/pools.h"
+#include "core/state/views.h"
+
+namespace dkron::runner {
+
+class SlotQueue {
+ public:
+  static constexpr std::size_t kPoolWaitingLimit = 100'000;
+  static constexpr std::size_t kWaitingLimit = 500'000;
+  static constexpr Duration kNodeGrace = seconds(30);  // Unless wait_for_node is longer.
+
+  // `is_held`: whether nothing may start yet.
+  SlotQueue(const Services& services, std::function<bool()> is_held)
+      : services_(services), is_held_(std::move(is_held)), timer_(services.loop.make_timer()) {}
+
+  // A new leader loads its state, and then opens the queue. Changes may be newer than that state,
+  // so they take effect only then.
+  void load(const state::OpenWork& work);
+  void load(const state::AttemptWaiting& attempt) { apply(attempt); }
+  void open();
+
+  template <class Kind>
+  void on_change(const Kind& change) {
+    if (!is_open_) return deferred_.push_back([this, change] { apply(change); });
+    apply(change);
+    wake_after(Duration(0));
+  }
+
+  bool is_waiting(const SlotKey& key) { return waiting_.all().contains(key); }
+  std::map<std::string, state::PoolUsage> usage() const;
+
+ private:
+  using Reason = store::LedgerRow::Reason;
+  struct Pool {
+    store::Pool limits;
+    std::optional<Duration> last_start;  // Steady time, on the grid of its rate.
+    std::uint64_t last_turn = 0;
+  };
+
+  void apply(const state::AttemptWaiting& change);
+  void apply(const state::WaitEnded& change);
+  void apply(const state::AttemptOpened& change);
+  void apply(const state::AttemptFinished& change);
+  void apply(const state::AttemptMoved& change);
+  void apply(const state::CancelOrdered& change);
+  void apply(const state::JobDeleted& change);
+  void apply(const state::DeletedRunChanged& change);
+  void apply(const state::PoolChanged& change);
+  void apply(const state::SchedulerChanged& change);
+
+  void review(Waiter& waiter);
+  // Both remove the waiter.
+  store::EndWaitCommand end_wait(const Waiter& waiter, Reason reason);
+  void drop(const Waiter& waiter, Reason reason = store::LedgerRow::NONE,
+            const std::string& why = {});
+  void drop_expired();
+  void wake_after(Duration delay);
+  void decide();
+  void start_in_turns();
+  bool has_room(const std::string& name);
+  bool try_to_start(const Waiter& waiter, Placer& placer);
+  void propose();
+
+  const Services& services_;
+  const std::function<bool()> is_held_;
+  SlotTable slots_;
+  WaitList waiting_;
+  std::map<std::string, Pool> pools_;
+  store::SchedulerState scheduler_;
+  bool is_open_ = false;
+  std::vector<Task> deferred_;
+  std::deque<store::EndWaitCommand> drops_;
+  std::vector<store::EndWaitCommand> batch_;  // Being decided or proposed.
+  std::uint64_t turns_ = 0;
+  std::optional<Duration> wakes_at_;
+  Duration rests_until_{0};
+  std::unique_ptr<Timer> timer_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,35 @@
+#include "core/runner/slots/slot_table.h"
+
+namespace dkron::runner {
+
+void SlotTable::take(const SlotKey& key, std::uint32_t attempt, const std::string& pool) {
+  auto next = slots_.lower_bound(key);
+  if (next != slots_.end() && next->first == key) next = erase(next);
+  slots_.emplace_hint(next, key, Slot{attempt, pool});
+  ++pools_[pool];
+  ++nodes_[std::get<2>(key)];
+}
+
+void SlotTable::release(const SlotKey& key, std::uint32_t attempt) {
+  const auto slot = slots_.find(key);
+  if (slot != slots_.end() && slot->second.attempt == attempt) erase(slot);
+}
+
+void SlotTable::release_job(std::uint64_t uid) {
+  auto slot = slots_.lower_bound({uid, INT64_MIN, ""});
+  while (slot != slots_.end() && std::get<0>(slot->first) == uid) slot = erase(slot);
+}
+
+std::size_t SlotTable::count_in(const Counts& counts, const std::string& name) {
+  const auto found = counts.find(name);
+  return found == counts.end() ? 0 : found->second;
+}
+
+SlotTable::Slots::iterator SlotTable::erase(Slots::iterator slot) {
+  const std::string& node = std::get<2>(slot->first);
+  if (--nodes_[node] == 0) nodes_.erase(node);
+  if (--pools_[slot->second.pool] == 0) pools_.erase(slot->second.pool);
+  return slots_.erase(slot);
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,66 @@
+#include "core/runner/slots/wait_list.h"
+
+#include "core/runner/node_choice.h"
+#include "core/state/features.h"
+#include "domain/model/rows.h"
+
+namespace dkron::runner {
+
+bool OldestFirst::operator()(const Waiter* a, const Waiter* b) const {
+  return a->since != b->since ? a->since < b->since : a->key() < b->key();
+}
+
+bool ByPriority::operator()(const Waiter* a, const Waiter* b) const {
+  return a->priority != b->priority ? a->priority > b->priority : OldestFirst()(a, b);
+}
+
+Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
+  const model::Job& job = *attempt.job;
+  const store::Target& target = attempt.run->targets(attempt.index);
+  const SlotKey key{job.uid, attempt.run->group(), target.node()};
+  remove(key);
+  // The Retry command has already chosen the node of a retry.
+  WaitLine::Key shared{
+      {tags_without_counts(job), job.executor, state::requirement_to_run(job).version},
+      job.wait_for_node,
+      !model::has_node_count(job) || target.attempt() > 1};
+  if (shared.keeps_node || attempt.run->targets_size() > 1 || !attempt.taken_nodes.empty())
+    shared.node = target.node();
+  Pool& pool = pools_[target.pool()];
+  const auto line = pool.lines.try_emplace(std::move(shared)).first;
+  line->second.job = attempt.job;
+  ++line->second.size;
+  Waiter& waiter = waiters_[key];
+  waiter = {.run = attempt.run,
+            .target = &target,
+            .since = model::get_time(target.waiting_since()),
+            .line = line,
+            .job_revision = job.revision,
+            .priority = job.priority,
+            .is_disabled = job.disabled,
+            .placement = job.placement,
+            .prefer_tags = job.prefer_tags,
+            .sticky_nodes = job.sticky_nodes,
+            .taken_nodes = attempt.taken_nodes};
+  pool.by_age.insert(&waiter);
+  return waiter;
+}
+
+void WaitList::remove(const SlotKey& key) {
+  const auto found = waiters_.find(key);
+  if (found == waiters_.end()) return;
+  Waiter& waiter = found->second;
+  Pool& pool = pools_.at(waiter.target->pool());
+  pool.by_age.erase(&waiter);
+  waiter.line->second.ready.erase(&waiter);
+  if (--waiter.line->second.size == 0) pool.lines.erase(waiter.line);
+  if (pool.lines.empty()) pools_.erase(waiter.target->pool());
+  waiters_.erase(found);
+}
+
+void WaitList::remove_job(std::uint64_t uid) {
+  auto next = waiters_.lower_bound({uid, INT64_MIN, ""});
+  while (next != waiters_.end() && next->second.run->uid() == uid) remove((next++)->second.key());
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,91 @@
+// WaitList: the attempts that wait for a slot, by pool.
+//
+// Attempts that can use the same nodes share a line. Only the first of each line has to be
+// considered, and one whose nodes are full does not hold up the other lines.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/runner/slots/slot_table.h"
+#include "core/state/changes.h"
+
+namespace dkron::runner {
+
+// What decides which nodes match a job.
+struct NodeNeeds {
+  std::optional<model::StringMap> tags;
+  std::string executor;
+  std::uint64_t version = 0;
+  auto operator<=>(const NodeNeeds&) const = default;
+};
+
+struct Waiter;
+struct OldestFirst {
+  bool operator()(const Waiter* a, const Waiter* b) const;
+};
+struct ByPriority {
+  bool operator()(const Waiter* a, const Waiter* b) const;
+};
+
+struct WaitLine {
+  struct Key {
+    NodeNeeds needs;
+    Duration wait_for_node{0};
+    bool keeps_node = false;  // They move only if `node` can no longer run them.
+    std::string node{};       // Empty if their provisional nodes make no difference.
+    auto operator<=>(const Key&) const = default;
+  };
+  std::shared_ptr<const model::Job> job;  // Any with these needs.
+  std::set<Waiter*, ByPriority> ready;
+  std::size_t size = 0;                                        // Includes those that are not ready.
+  store::LedgerRow::Reason obstacle = store::LedgerRow::NONE;  // The most recent one.
+  std::optional<Duration> without_node_since;
+};
+using WaitLines = std::map<WaitLine::Key, WaitLine>;
+
+// It does not keep its job, which can be large.
+struct Waiter {
+  std::shared_ptr<const store::OpenGroup> run;
+  const store::Target* target = nullptr;  // Within `run`.
+  Instant since;
+  WaitLines::iterator line;
+  std::uint64_t job_revision = 0;
+  std::uint32_t priority = 0;
+  bool is_disabled = false;
+  std::string placement;
+  std::optional<model::StringMap> prefer_tags;
+  std::vector<std::string> sticky_nodes;
+  std::vector<std::string> taken_nodes;
+
+  SlotKey key() const { return {run->uid(), run->group(), target->node()}; }
+};
+
+class WaitList {
+ public:
+  struct Pool {
+    WaitLines lines;
+    std::set<Waiter*, OldestFirst> by_age;
+  };
+
+  // Replaces an earlier entry of the attempt. The caller decides whether it is ready.
+  Waiter& add(const state::AttemptWaiting& attempt);
+  // Also removes its line and its pool if they become empty.
+  void remove(const SlotKey& key);
+  void remove_job(std::uint64_t uid);
+
+  std::map<SlotKey, Waiter>& all() { return waiters_; }
+  std::map<std::string, Pool>& pools() { return pools_; }
+  const std::map<std::string, Pool>& pools() const { return pools_; }
+
+ private:
+  std::map<SlotKey, Waiter> waiters_;
+  std::map<std::string, Pool> pools_;
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,245 @@
+// Attempts that wait for a slot. The leader counts the slots (runner/slots); these rules check the
+// rest. If its decision is out of date, the attempt is published again, and it decides anew.
+#include <algorithm>
+
+#include "core/state/cluster/rules.h"
+#include "core/state/pools/rules.h"
+#include "core/state/pools/waiting.h"
+#include "core/state/runs/rules.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "domain/model/twin_messages.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+
+constexpr Duration kLateStart = seconds(5);  // As scheduler::kOnTime.
+
+// Does nothing if the run has no row, or if that was trimmed.
+template <class Edit>
+Result<void> edit_ledger_row(Txn& txn, const store::OpenGroup& run, Edit edit) {
+  if (!is_scheduled(run)) return {};
+  const std::string key = store::keys::ledger(run.uid(), model::get_time(run.scheduled_at()));
+  DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
+  if (!row || row->group() != run.group()) return {};
+  edit(*row);
+  txn.put(key, *row);
+  return {};
+}
+
+void close_ledger_wait(LedgerRow::Reason reason, Instant now, LedgerRow* row) {
+  const Duration length = now - Instant::from_unix_nanos(row->group());
+  row->mutable_wait()->set_is_over(true);
+  row->mutable_wait()->set_reason(reason);
+  row->mutable_wait()->set_length_ns(std::max(length, Duration(0)).count());
+}
+
+Result<void> record_never_started(Txn& txn, const store::OpenGroup& run, LedgerRow::Reason reason,
+                                  Instant now, const store::JobState& state) {
+  const Instant time = is_scheduled(run) ? model::get_time(run.scheduled_at()) : Instant();
+  txn.publish(InstantsSkipped{run.uid(), state.name(), reason, 1, time, time});
+  return edit_ledger_row(txn, run, [&](LedgerRow& row) {
+    close_ledger_wait(reason, now, &row);
+    row.set_outcome(may_have_run(reason) ? LedgerRow::MISSED : LedgerRow::SKIPPED);
+    row.set_reason(reason);
+    row.clear_group();
+  });
+}
+
+Result<Taken> find_taken_nodes(Txn& txn, const store::JobDefinition& definition,
+                               const store::JobState& state) {
+  return definition.concurrency_scope() == "node" ? find_taken(txn, definition, state) : Taken();
+}
+
+// One EndWait command, and the rows that it is about.
+struct EndingWait {
+  Txn& txn;
+  const store::EndWaitCommand& command;
+  const store::JobDefinition& definition;
+  store::JobState& state;
+  store::OpenGroup& run;
+  int index;
+  store::Target& target = *run.mutable_targets(index);
+  Instant now = model::get_time(command.now());
+
+  Result<Outcome> keep_waiting() const {
+    DK_TRY(publish_waiting(txn, definition, state, run, target.node()));
+    return Outcome{};
+  }
+
+  Result<Outcome> skip(LedgerRow::Reason reason) {
+    if (!is_unstarted(run))
+      return drop(reason,
+                  "the run may have started in the lost region, so it was not started here");
+    DK_TRY(skip_waiting_run(txn, reason, now, &run, &state));
+    DK_TRY(close_group(txn, definition, run, &state));
+    return Outcome{};
+  }
+
+  // `reason` is NONE for an attempt that was canceled.
+  Result<Outcome> drop(LedgerRow::Reason reason, const std::string& output) {
+    txn.publish(WaitEnded{run.uid(), run.group(), target.node()});
+    target.set_phase(store::Target::FINAL);
+    target.clear_node();  // It ran nowhere.
+    if (is_complete(run) && is_unstarted(run)) {
+      if (reason == LedgerRow::NONE) {
+        DK_TRY(show_wait_in_ledger(txn, run));
+      } else if (is_scheduled(run)) {
+        DK_TRY(record_never_started(txn, run, reason, now, state));
+        *state.mutable_last_missed() = run.scheduled_at();
+      }
+    }
+    store::DoneCommand done = lost_result(run, target, output, now);
+    done.set_lost(false);
+    return finish_attempt(txn, done, definition, &run, &target, &state);
+  }
+
+  Result<bool> is_usable(const std::string& node) const {
+    DK_ASSIGN(const auto drained, read_drained_nodes(txn.batch()));
+    if (node.empty() || is_drained(drained, node)) return false;
+    if (node == target.node()) return true;
+    DK_ASSIGN(const auto taken, find_taken_nodes(txn, definition, state));
+    return !taken.nodes.contains(node) &&
+           std::ranges::count(run.targets(), node, &store::Target::node) == 0;
+  }
+
+  void record_delay(LedgerRow& row) const {
+    const bool is_late = now - model::get_time(row.first()) > kLateStart;
+    if (is_late) row.set_outcome(LedgerRow::LATE);
+    if (command.reason() == LedgerRow::NONE) return row.clear_wait();
+    close_ledger_wait(command.reason(), now, &row);
+    if (is_late) row.set_reason(command.reason());
+  }
+
+  void remember_node() {
+    auto& nodes = *state.mutable_sticky_nodes();
+    nodes.erase(std::remove(nodes.begin(), nodes.end(), target.node()), nodes.end());
+    state.add_sticky_nodes(target.node());
+    nodes.DeleteSubrange(0, std::max(nodes.size() - run.targets_size(), 0));
+  }
+
+  Result<Outcome> start(std::shared_ptr<const model::Job> job) {
+    txn.publish(WaitEnded{run.uid(), run.group(), target.node()});
+    if (is_unstarted(run))
+      DK_TRY(edit_ledger_row(txn, run, [this](LedgerRow& row) { record_delay(row); }));
+    target.set_phase(store::Target::OPEN);
+    target.set_node(command.chosen_node());
+    target.set_journal(command.journal());
+    target.clear_waiting_since();
+    if (!target.has_admitted_at()) *target.mutable_admitted_at() = command.now();
+    DK_TRY(skip_used_attempts(txn, run, &target));
+    DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
+    target.set_fence(fence);
+    if (definition.placement() == "sticky") remember_node();
+    AttemptOpened attempt = attempt_of(std::move(job), run, index, model::get_inputs(run));
+    attempt.is_first_order = true;
+    txn.publish(std::move(attempt));
+    return keep_or_complete(txn, definition, run, &state);
+  }
+};
+
+}  // namespace
+
+Result<bool> needs_slot(Txn& txn, const store::JobDefinition& definition, bool has_limited_node) {
+  const bool is_placed = !definition.prefer_tags().entries().empty() ||
+                         (!definition.placement().empty() && definition.placement() != "random");
+  if (!has_limited_node && !is_placed && definition.pool().empty()) return false;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  return version >= 9;
+}
+
+void begin_wait(const store::JobDefinition& definition, Instant now, store::Target* target) {
+  target->set_phase(store::Target::WAITING);
+  target->set_pool(definition.pool());
+  model::set_time(target->mutable_waiting_since(), now);
+}
+
+Result<void> publish_waiting(Txn& txn, const store::JobDefinition& definition,
+                             const store::JobState& state, const store::OpenGroup& run,
+                             const std::string& node) {
+  DK_ASSIGN(const auto taken, node.empty() ? Taken() : find_taken_nodes(txn, definition, state));
+  const auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
+  for (AttemptWaiting& attempt : waiting_attempts(job, run)) {
+    if (!node.empty() && run.targets(attempt.index).node() != node) continue;
+    for (const auto& [name, holder] : taken.nodes) attempt.taken_nodes.push_back(name);
+    txn.publish(std::move(attempt));
+  }
+  return {};
+}
+
+Result<void> update_waiting(Txn& txn, const store::JobDefinition& definition,
+                            const store::JobState& state) {
+  DK_ASSIGN(auto runs, groups_to_outlive(txn, state));
+  for (store::OpenGroup& run : runs) {
+    if (std::ranges::count(run.targets(), store::Target::WAITING, &store::Target::phase) == 0)
+      continue;
+    for (store::Target& target : *run.mutable_targets()) {
+      if (target.phase() == store::Target::WAITING) target.set_pool(definition.pool());
+    }
+    txn.put(store::keys::group(run.uid(), run.group()), run);
+    DK_TRY(show_wait_in_ledger(txn, run));
+    DK_TRY(publish_waiting(txn, definition, state, run));
+  }
+  return {};
+}
+
+Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
+  return edit_ledger_row(txn, run, [&run](LedgerRow& row) {
+    const auto waiting =
+        std::ranges::find(run.targets(), store::Target::WAITING, &store::Target::phase);
+    if (is_unstarted(run) && waiting != run.targets().end()) {
+      row.mutable_wait()->set_pool(waiting->pool());
+    } else if (!row.wait().is_over()) {
+      row.clear_wait();
+    }
+  });
+}
+
+Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
+                              store::OpenGroup* run, store::JobState* state) {
+  for (store::Target& target : *run->mutable_targets()) {
+    txn.publish(WaitEnded{run->uid(), run->group(), target.node()});
+    target.set_phase(store::Target::FINAL);
+  }
+  run->set_is_replaced(true);
+  if (run->kind() == store::OpenGroup::DEPENDENT && !state->has_next()) {
+    store::Time recorded_at;
+    model::set_time(&recorded_at, now);
+    DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(run->group()), recorded_at, {reason, {}},
+                             state));
+  }
+  return record_never_started(txn, *run, reason, now, *state);
+}
+
+Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
+  DK_ASSIGN(auto job, txn.find_runnable_job(command.uid()));
+  DK_ASSIGN(auto run,
+            txn.read<store::OpenGroup>(store::keys::group(command.uid(), command.group())));
+  const auto target = std::ranges::find(run.targets(), command.node(), &store::Target::node);
+  if (!job || target == run.targets().end() || target->phase() != store::Target::WAITING ||
+      target->attempt() != command.attempt())
+    return refuse(ErrorCode::Conflict, "the attempt is no longer waiting");
+  const store::JobDefinition& definition = job->parsed->definition;
+  EndingWait wait{txn,        command, definition,
+                  job->state, run,     static_cast<int>(target - run.targets().begin())};
+  DK_ASSIGN(const auto scheduler, read_scheduler(txn.batch()));
+  const auto skipped = reason_to_skip(scheduler, run, *target, definition.disabled(), wait.now);
+  if (skipped != LedgerRow::NONE) return wait.skip(skipped);
+  if (!target->canceled_by().empty())
+    return wait.drop(LedgerRow::NONE,
+                     "canceled by " + target->canceled_by() + " while it was waiting for a slot");
+  // The new definition of a one-off job must not run before its new time.
+  if (definition.schedule().starts_with("@at ") && job->state.has_next() && is_scheduled(run) &&
+      is_unstarted(run))
+    return wait.skip(LedgerRow::EDITED);
+  if (definition.revision() != command.job_revision()) return wait.keep_waiting();
+  if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
+  DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));
+  if (!is_usable || is_paused(scheduler, run, *target)) return wait.keep_waiting();
+  return wait.start({job->parsed, &job->parsed->job});
+}
+
+}  // namespace dkron::state
