@@ -1,6 +1,7 @@
 #include "administrator.h"
 
 #include "backfill.pb.h"
+#include "core/state/pools/pools.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "random_job.h"
@@ -26,8 +27,22 @@ void Administrator::create_calendars() {
   create("tomorrow", 1, 1);
 }
 
+void Administrator::create_pools() {
+  if (env_.witness.cluster_version() < 9) return;
+  for (const std::string name : {"small", "paced"}) {
+    if (must(state::find_pool(env_.witness.reader(), name))) continue;
+    store::Pool pool;
+    pool.set_name(name);
+    pool.set_max_running(name == "small" ? 2 : 20);
+    pool.set_max_starts_per_second(name == "small" ? 0 : 2);
+    pool.set_max_wait_ns(Duration(seconds(20)).count());
+    submit(make_write(state::Kind::SetPool, pool));
+  }
+}
+
 void Administrator::act() {
   if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
+  create_pools();
   Random& random = env_.random;
   const std::uint64_t kind = random.below(20);
   if (kind < 7) {

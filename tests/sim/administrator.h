@@ -28,6 +28,7 @@ class Administrator {
 
   // Creates the calendars that random jobs refer to.
   void create_calendars();
+  void create_pools();
   // Makes at most one request.
   void act();
   // Resumes the scheduler and undrains every node.

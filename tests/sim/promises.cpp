@@ -7,6 +7,7 @@
 #include "core/state/commands.h"
 #include "core/state/features.h"
 #include "core/state/machine.h"
+#include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "random_job.h"
@@ -47,6 +48,7 @@ void Promises::broken(std::uint64_t uid, Instant time, const std::string& what) 
 void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
   index_ = entry.index;
   for (const state::Change& change : changes) state::notify(*this, change);
+  check_slots(changes);
   for (std::size_t i = 0; i < entry.commands.size(); ++i) {
     if (entry.outcomes[i].code != ErrorCode::Ok) continue;
     const auto kind = static_cast<state::Kind>(entry.commands[i].kind);
@@ -61,6 +63,28 @@ void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
       check_launch(decode<store::LaunchCommand>(payload),
                    decode<store::LaunchAnswer>(entry.outcomes[i].payload));
     }
+  }
+}
+
+// Counts from the stored runs, not from the leader's table.
+void Promises::check_slots(const state::Changes& changes) const {
+  std::optional<state::SlotUsage> usage;
+  for (const state::Change& change : changes) {
+    const auto* attempt = std::get_if<state::AttemptOpened>(&change);
+    if (attempt == nullptr || !attempt->is_first_order) continue;
+    const model::Job& job = *attempt->job;
+    const std::uint32_t limit = node_limit(attempt->node);
+    if (job.pool.empty() && limit == 0) continue;
+    const bool raises_version = std::ranges::any_of(changes, [](const auto& other) {
+      return std::holds_alternative<state::ClusterVersionRaised>(other);
+    });
+    if (raises_version || must(state::read_cluster(reader_)).cluster_version() < 9) return;
+    if (!usage) usage = must(state::read_slot_usage(reader_));
+    const auto pool = must(state::find_pool(reader_, job.pool));
+    if (attempt->pool != job.pool || (pool && usage->pools[job.pool].running > pool->max_running()))
+      broken(job.uid, attempt->scheduled_at, "a run starts without a slot in its pool");
+    if (limit != 0 && usage->nodes[attempt->node] > limit)
+      broken(job.uid, attempt->scheduled_at, "a run starts on a full node");
   }
 }
 
@@ -202,9 +226,18 @@ void Promises::check_deadlines(Instant now) const {
   const state::OpenWork work = must(state::list_open_work(reader_));
   for (const store::OpenGroup& run : work.groups) {
     const Duration limit = must(state::find_job(reader_, run.uid()))->max_run_time;
-    const Instant launched = Instant::from_unix_nanos(run.group());
-    if (limit > Duration(0) && !run.is_outdated() && now - launched > limit + kPromptly)
-      broken(run.uid(), launched, "a run outlasts max_run_time");
+    for (const store::Target& target : run.targets()) {
+      if (target.phase() == store::Target::FINAL) continue;
+      const auto pool = must(state::find_pool(reader_, target.pool())).value_or(store::Pool());
+      const bool is_waiting = target.phase() == store::Target::WAITING;
+      if (is_waiting && now - std::max(get_time(target.waiting_since()), resumed_at_) >
+                            state::max_wait_of(pool) + kPromptly)
+        broken(run.uid(), now, "a run waits for longer than max_wait");
+      if (is_waiting && !target.has_admitted_at()) continue;
+      const Instant admitted = state::admission_time(run, target);
+      if (limit > Duration(0) && !run.is_outdated() && now - admitted > limit + kPromptly)
+        broken(run.uid(), admitted, "a run outlasts max_run_time");
+    }
   }
 }
 

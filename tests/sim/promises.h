@@ -69,6 +69,7 @@ class Promises {
   void check_launch(const store::LaunchCommand& launch, const store::LaunchAnswer& answer);
   void check_catch_up(const model::Job& job, const store::LaunchCommand& launch,
                       const store::LaunchAnswer& answer);
+  void check_slots(const state::Changes& changes) const;
   void check_miss(const store::MissCommand& miss) const;
   void check_backfill_run(const std::string& payload);
   void check_progress(const model::Job& job, Instant now) const;

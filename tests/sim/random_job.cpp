@@ -59,6 +59,11 @@ constexpr Generator kGenerators[] = {
     {"name", 1, [](Draw& d) { d.job.name = job_name(d.context.number); }},
     {"displayname", 1, [](Draw& d) { d.job.displayname = d.context.mark; }},
     {"schedule", 1, [](Draw& d) { d.job.schedule = random_schedule(d); }},
+    {"schedules", 6,
+     [](Draw& d) {
+       if (d.has_cron_schedule())
+         d.job.schedules = {std::exchange(d.job.schedule, ""), "*/15 * * * * *"};
+     }},
     {"timezone", 8, [](Draw& d) { d.job.timezone = "Europe/Berlin"; }},
     {"dst_policy", 8,
      [](Draw& d) {
@@ -86,6 +91,24 @@ constexpr Generator kGenerators[] = {
     {"disabled", 15, [](Draw& d) { d.job.disabled = true; }},
     {"ephemeral", 20, [](Draw& d) { d.job.ephemeral = true; }},
     {"tags", 1, [](Draw& d) { d.job.tags = random_tags(d); }},
+    {"pool", 3,
+     [](Draw& d) {
+       d.job.pool = d.pick({"small", "paced"});
+     }},
+    {"priority", 4, [](Draw& d) { d.job.priority = d.count(3); }},
+    {"placement", 4,
+     [](Draw& d) {
+       if (model::has_node_count(d.job)) d.job.placement = d.pick({"least_busy", "sticky"});
+     }},
+    {"prefer_tags", 6,
+     [](Draw& d) {
+       if (model::has_node_count(d.job)) d.job.prefer_tags = model::StringMap{{"host", "node1"}};
+     }},
+    {"delete_after", 2,
+     [](Draw& d) {
+       if (d.job.schedule.starts_with("@at") && !d.job.ephemeral)
+         d.job.delete_after = seconds(d.count(60));
+     }},
     {"wait_for_node", 3, [](Draw& d) { d.job.wait_for_node = d.up_to(seconds(90)); }},
     {"concurrency", 1,
      [](Draw& d) {

@@ -27,4 +27,9 @@ bool can_find_node(const model::Job& job);
 // Fails unless generators and settings correspond, and each setting occurs in valid jobs.
 void check_job_generators();
 
+// The max-running-jobs of a simulated node.
+inline std::uint32_t node_limit(const std::string& node) {
+  return node == "node2" ? 12 : 0;
+}
+
 }  // namespace dkron::sim

@@ -1,6 +1,7 @@
 #include "sim_nodes.h"
 
 #include "core/runner/admission.h"
+#include "random_job.h"
 
 namespace dkron::sim {
 
@@ -52,6 +53,7 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
     bool matches_drained_node(const model::Job& job) const override {
       return nodes_.peers().matches_drained_node(job.tags);
     }
+    std::uint32_t limit_of(const std::string& node) const override { return node_limit(node); }
     std::uint64_t journal_of(const std::string& node) const override {
       return nodes_.journal_of(node);
     }

@@ -154,6 +154,7 @@ Summary Simulation::run() {
     if (time_.now() > minutes(2)) fail_simulation("no cluster comes about");
   }
   administrator_.create_calendars();
+  administrator_.create_pools();
   time_.run_until(time_.now() + seconds(1));
   for (std::size_t i = 0; i < scenario_.jobs; ++i) client_.set_job(find_office()->control(), i);
   be_client();

@@ -80,6 +80,9 @@ void Witness::read_entry(const Entry& entry) {
       if (groups_.insert(opened->group).second) admitted_[opened->job->uid] = opened->group;
       opened_.emplace(opened->job->uid, opened->group, opened->node, opened->attempt,
                       opened->fence);
+    } else if (const auto* waiting = std::get_if<state::AttemptWaiting>(&change)) {
+      if (groups_.insert(waiting->run->group()).second)
+        admitted_[waiting->job->uid] = waiting->run->group();
     } else if (const auto* moved = std::get_if<state::AttemptMoved>(&change)) {
       on_move(*moved);
     } else if (const auto* left = std::get_if<state::DeletedRunChanged>(&change)) {
@@ -163,6 +166,11 @@ void Witness::read_command(const raft::Command& command, const raft::Outcome& ou
     case state::Kind::Done: {
       const auto done = decode<store::DoneCommand>(command.payload);
       results_.try_emplace(done.uid(), get_time(done.now()));
+      break;
+    }
+    case state::Kind::EndWait: {
+      const auto end = decode<store::EndWaitCommand>(command.payload);
+      results_.try_emplace(end.uid(), get_time(end.now()));
       break;
     }
     case state::Kind::CancelRuns: {
@@ -354,10 +362,10 @@ void Witness::forget_future(Watched* w, Instant now) {
 // Whether an edit leaves a job that has an activation ahead its schedule, but for the jitter.
 bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Instant now) {
   return before.schedule && before.next == before.schedule->next_after(now) &&
-         before.job.schedule == job.schedule && before.job.timezone == job.timezone &&
-         before.job.dst_policy == job.dst_policy && before.job.starts_at == job.starts_at &&
-         before.job.only_on == job.only_on && before.job.not_on == job.not_on &&
-         !before.job.disabled && !before.job.is_child();
+         before.job.schedule == job.schedule && before.job.schedules == job.schedules &&
+         before.job.timezone == job.timezone && before.job.dst_policy == job.dst_policy &&
+         before.job.starts_at == job.starts_at && before.job.only_on == job.only_on &&
+         before.job.not_on == job.not_on && !before.job.disabled && !before.job.is_child();
 }
 
 // The first activation of a new or edited job, from the definition alone.

@@ -104,11 +104,17 @@ class RecordingNodes final : public Nodes {
   std::vector<state::RunTarget> select(const model::Job&,
                                        const std::optional<model::StringMap>& tags) override {
     wanted = tags;
+    if (tags && tags->contains("fleet") && tags->at("fleet") == "all") {
+      std::vector<state::RunTarget> all{{"n1", journal}, {"n2", journal}, {"n3", journal}};
+      std::erase_if(all, [this](const auto& target) { return !is_alive(target.node); });
+      return all;
+    }
     const std::string node = tags && tags->contains("node") ? tags->at("node") : "n1";
     if (!is_alive(node) || is_drained(node)) return {};
     return {{node, journal}};
   }
   std::uint64_t journal_of(const std::string&) const override { return journal; }
+  std::uint32_t limit_of(const std::string&) const override { return limit; }
   bool is_alive(const std::string& node) const override { return dead.count(node) == 0; }
   bool is_drained(const std::string& node) const override { return drained.contains(node); }
   void dispatch(const state::AttemptOpened& attempt) override { dispatched.push_back(attempt); }
@@ -124,6 +130,7 @@ class RecordingNodes final : public Nodes {
   std::map<std::string, Backlog> backlogs;
   std::optional<model::StringMap> wanted;  // By who asked last.
   std::vector<state::CancelOrdered> canceled;
+  std::uint32_t limit = 0;
   std::set<std::string> dead;
   std::set<std::string> drained;
   std::vector<state::AttemptOpened> dispatched;

@@ -78,6 +78,8 @@ raft::Command RandomCommands::next() {
   }
   if (version_ >= 9 && one_in(10)) return report_command();
   if (version_ >= 9 && one_in(30)) return node_command();
+  if (version_ >= 9 && one_in(40))
+    return from_text(one_in(3) ? Kind::DeletePool : Kind::SetPool, "name: {}", name("p", 3));
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -103,6 +105,8 @@ raft::Command RandomCommands::save_job() {
   }
   if (version_ >= 7 && one_in(5)) job += " disable_after_failures: 2";
   if (version_ >= 7 && one_in(4)) job += " expect_success_within_ns: 9000000000";
+  if (version_ >= 9 && one_in(4)) job += " pool: " + name("p", 2);
+  if (version_ >= 9 && one_in(8)) job += " placement: 'sticky'";
   if (one_in(12)) job += " expires_at " + time(60);
   const bool has_calendar = one_in(8);
   if (has_calendar) job += " not_on: 'days'";
@@ -200,6 +204,13 @@ raft::Command RandomCommands::attempt_command() {
       fmt::format("uid: {} group: {} node: '{}'", group.uid(), group.group(), target.node());
   if (one_in(12)) return from_text(Kind::CancelRuns, "{} by: 'user'", run);
   if (one_in(30)) return from_text(Kind::TooLong, run);
+  if (target.phase() == store::Target::WAITING) {
+    const std::string job = any<store::JobState>(store::keys::state(group.uid())).name();
+    const auto revision = any<store::JobDefinition>(store::keys::definition(job)).revision();
+    return from_text(Kind::EndWait, "{} attempt: {} job_revision: {} now {} reason: POOL_FULL {}",
+                     run, target.attempt(), revision, time(),
+                     one_in(5) ? "failure: 'x'" : "chosen_node: " + name("n", 3));
+  }
   const bool is_open = target.phase() == store::Target::OPEN;
   if (!is_open || one_in(30)) {
     return from_text(Kind::Retry, "{} attempt: {} is_move: {} others: {} other_journals: 1", run,

@@ -97,6 +97,17 @@ struct EndingWait {
     return finish_attempt(txn, done, definition, &run, &target, &state);
   }
 
+  // Whether an edit has moved the job away from the run's time. The run would use the new
+  // definition.
+  bool is_rescheduled() const {
+    if (!run.is_outdated() || !is_scheduled(run) || !is_unstarted(run)) return false;
+    const Instant time = model::get_time(run.scheduled_at());
+    const bool is_one_off =
+        definition.schedule().starts_with("@at ") || definition.schedule().starts_with("@after ");
+    return (is_one_off && state.has_next()) || time < model::get_time(definition.starts_at()) ||
+           (definition.has_expires_at() && time > model::get_time(definition.expires_at()));
+  }
+
   Result<bool> is_usable(const std::string& node) const {
     DK_ASSIGN(const auto drained, read_drained_nodes(txn.batch()));
     if (node.empty() || is_drained(drained, node)) return false;
@@ -231,10 +242,7 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   if (!target->canceled_by().empty())
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");
-  // The new definition of a one-off job must not run before its new time.
-  if (definition.schedule().starts_with("@at ") && job->state.has_next() && is_scheduled(run) &&
-      is_unstarted(run))
-    return wait.skip(LedgerRow::EDITED);
+  if (wait.is_rescheduled()) return wait.skip(LedgerRow::EDITED);
   if (definition.revision() != command.job_revision()) return wait.keep_waiting();
   if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
   DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));

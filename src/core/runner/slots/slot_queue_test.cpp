@@ -1,0 +1,219 @@
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+
+#include "core/runner/leader_fixture.h"
+#include "core/runner/node_choice.h"
+
+namespace dkron::runner {
+namespace {
+
+class SlotQueueTest : public testing_support::LeaderFixture {
+ protected:
+  SlotQueueTest() {
+    store::SetClusterVersionCommand version;
+    version.set_version(9);
+    bench_.apply(state::Kind::SetClusterVersion, version);
+    set_pool("p", 1);
+    fail_over();
+  }
+  // `meanwhile` happens after the new leader has read the open runs.
+  void fail_over(const Task& meanwhile = [] {}) {
+    step_down();
+    become_leader();
+    state::OpenWork work = state::list_open_work(bench_.store.reader()).value();
+    meanwhile();
+    runner_.take_over(std::move(work), [](const auto&) {});
+    settle();
+  }
+  void set_pool(const std::string& name, std::uint32_t running, double rate = 0) {
+    store::Pool pool;
+    pool.set_name(name);
+    pool.set_max_running(running);
+    pool.set_max_starts_per_second(rate);
+    pool.set_max_wait_ns(Duration(seconds(60)).count());
+    bench_.apply(state::Kind::SetPool, pool);
+  }
+  void save(const std::string& name, const std::string& fields = "pool: 'p'") {
+    store::SetJobCommand command;
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+        "schedule: '@every 1h' name: '" + name + "' " + fields, command.mutable_definition()));
+    model::set_time(command.mutable_now(), leader_.clock.wall());
+    model::set_time(command.mutable_next(),
+                    leader_.clock.wall() + (name == "a" ? seconds(1) : hours(1)));
+    ASSERT_EQ(bench_.apply(state::Kind::SetJob, command).code, ErrorCode::Ok);
+    settle();
+  }
+  void save_movable(const std::string& name, const std::string& fields) {
+    save(name, "tags <entries <key: 'fleet' value: 'all:1'>> " + fields);
+  }
+  void run(const std::string& name, int count = 1) {
+    for (; count > 0; --count) {
+      store::ManualRunCommand command;
+      command.set_name(name);
+      command.set_group(groups_.next());
+      state::add_targets(&command, {{"n1", 1}});
+      command.set_has_limited_node(has_limited_node(leader_.nodes, command.targets()));
+      ASSERT_EQ(bench_.apply(state::Kind::ManualRun, command).code, ErrorCode::Ok);
+    }
+    settle();
+  }
+  // The job "b" holds the slot, and the first scheduled time of "a" waits.
+  void block_a(const std::string& fields = "") {
+    save("b");
+    run("b");
+    save("a", "pool: 'p' " + fields);
+    pass_until(1);
+  }
+  template <class Command>
+  void apply_now(state::Kind kind, Command command) {
+    model::set_time(command.mutable_now(), leader_.clock.wall());
+    ASSERT_EQ(bench_.apply(kind, command).code, ErrorCode::Ok);
+    settle();
+  }
+  std::string started() const {
+    std::string names;
+    for (const auto& attempt : published<state::AttemptOpened>()) names += attempt.job->name;
+    return names;
+  }
+  std::string nodes() const {
+    std::string digits;
+    for (const auto& attempt : leader_.nodes.dispatched) digits += attempt.node.back();
+    return digits;
+  }
+};
+
+TEST_F(SlotQueueTest, runs_start_by_priority_and_age_and_a_retry_waits_again) {
+  save("b", "pool: 'p' retries: 1");
+  save("c");
+  save("d");
+  save("e", "pool: 'p' priority: 1");
+  for (const char* name : {"b", "d", "c", "e"}) run(name);
+  pass_until(1);
+  finish(0, false);
+  pass_until(9);
+  EXPECT_EQ(started(), "be");
+  for (std::size_t i = 1; i < 4; ++i) finish(i, true);
+  EXPECT_EQ(started(), "bedcb");
+}
+
+TEST_F(SlotQueueTest, a_wait_survives_a_failover_and_does_not_count_as_run_time) {
+  block_a("max_run_time_ns: 5000000000");
+  fail_over();
+  pass_until(20);
+  EXPECT_EQ(started(), "b");
+  EXPECT_EQ(bench_.ledger("a").front().wait().pool(), "p");
+  finish(0, true);
+  EXPECT_EQ(rows(), Texts{"1+1 pool full run"});
+  pass_until(24);
+  EXPECT_TRUE(leader_.nodes.canceled.empty());
+  pass_until(26);
+  EXPECT_EQ(leader_.nodes.canceled.size(), 1U);
+}
+
+TEST_F(SlotQueueTest, a_result_during_a_failover_frees_its_slot) {
+  block_a();
+  fail_over([this] { finish(0, true); });
+  EXPECT_EQ(started(), "ba");
+}
+
+TEST_F(SlotQueueTest, a_run_fails_without_a_retry_after_the_longest_wait) {
+  block_a("retries: 3");
+  pass_until(62);
+  EXPECT_EQ(rows(), Texts{"1+1 pool full"});
+  EXPECT_EQ(bench_.state("a").status(), "failed");
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+}
+
+TEST_F(SlotQueueTest, a_pause_holds_a_scheduled_run_and_skipping_it_is_no_failure) {
+  block_a();
+  apply_now(state::Kind::PauseScheduler, store::PauseSchedulerCommand());
+  finish(0, true);
+  run("b");
+  pass_until(100);
+  store::ResumeSchedulerCommand resume;
+  resume.set_skips_missed(true);
+  apply_now(state::Kind::ResumeScheduler, resume);
+  EXPECT_EQ(started(), "bb");
+  EXPECT_EQ(rows(), Texts{"1+1 paused"});
+  EXPECT_EQ(bench_.state("a").status(), "");
+}
+
+TEST_F(SlotQueueTest, a_waiting_run_follows_edits_and_cancellation) {
+  block_a();
+  save("a", "pool: 'p' disabled: true");
+  EXPECT_EQ(rows(), Texts{"1+1 disabled"});
+  save("c");
+  run("c");
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(bench_.state("c").uid());
+  cancel.set_by("user");
+  apply_now(state::Kind::CancelRuns, cancel);
+  EXPECT_EQ(bench_.state("c").open_groups(), 0U);
+  run("c");
+  save("c", "tags <entries <key: 'node' value: 'n2'>>");
+  EXPECT_EQ(nodes(), "12");
+}
+
+TEST_F(SlotQueueTest, a_run_that_a_node_reports_after_a_recovery_does_not_start_again) {
+  block_a();
+  store::RecallRunCommand recall;
+  recall.set_uid(bench_.state("a").uid());
+  recall.set_group(bench_.ledger("a").front().group());
+  recall.add_attempts()->set_node("n2");
+  recall.mutable_attempts(0)->set_attempt(1);
+  apply_now(state::Kind::RecallRun, recall);
+  EXPECT_EQ(runner_.pool_usage().at("p").running, 2U);
+  finish(0, true);
+  finish(1, true);
+  EXPECT_EQ(nodes(), "12");
+}
+
+TEST_F(SlotQueueTest, the_run_of_a_deleted_job_keeps_its_slot) {
+  block_a();
+  store::DeleteJobCommand deletion;
+  deletion.set_name("b");
+  bench_.apply(state::Kind::DeleteJob, deletion);
+  pass_until(3);
+  fail_over();
+  EXPECT_EQ(started(), "b");
+}
+
+TEST_F(SlotQueueTest, starts_follow_the_rate) {
+  set_pool("q", 0, 0.5);
+  save("b", "pool: 'q'");
+  run("b", 9);
+  pass_until(5);
+  EXPECT_EQ(started(), "bbb");
+}
+
+TEST_F(SlotQueueTest, pools_take_turns_on_a_full_node) {
+  leader_.nodes.limit = 1;
+  set_pool("p", 0);
+  save("b", "pool: 'p' priority: 9");
+  save("c", "");
+  run("b", 9);
+  run("c", 2);
+  for (std::size_t i = 0; i < 5; ++i) finish(i, true);
+  EXPECT_EQ(started(), "bcbcbb");
+}
+
+TEST_F(SlotQueueTest, a_preferred_node_is_filled_first_and_then_the_others) {
+  leader_.nodes.limit = 2;
+  save_movable("b", "placement: 'least_busy' prefer_tags <entries <key: 'node' value: 'n3'>>");
+  run("b", 9);
+  EXPECT_THAT(nodes(), testing::MatchesRegex("33(12|21)(12|21)"));
+}
+
+TEST_F(SlotQueueTest, a_sticky_job_moves_only_when_its_node_is_gone) {
+  save_movable("b", "placement: 'sticky'");
+  run("b", 3);
+  leader_.nodes.dead = {leader_.nodes.dispatched[0].node};
+  run("b");
+  leader_.nodes.dead.clear();
+  run("b", 2);
+  EXPECT_NE(nodes()[0], nodes()[3]);
+  EXPECT_EQ(nodes(), std::string(3, nodes()[0]) + std::string(3, nodes()[3]));
+}
+
+}  // namespace
+}  // namespace dkron::runner
