@@ -71,6 +71,7 @@ dkron_integration_test(ledger TIMEOUT 180 CORES 0.2 SECONDS 30)
 dkron_integration_test(backfill TIMEOUT 180 CORES 0.3 SECONDS 10)
 dkron_integration_test(daily_commands TIMEOUT 120 CORES 0.3 SECONDS 5)
 dkron_integration_test(overload TIMEOUT 180 CORES 1.2 SECONDS 40)
+dkron_integration_test(pools TIMEOUT 180 CORES 0.6 SECONDS 20)
 dkron_integration_test(life TIMEOUT 180 CORES 0.4 SECONDS 20)
 dkron_integration_test(processes TIMEOUT 180 CORES 0.5 SECONDS 20)
 dkron_integration_test(members TIMEOUT 120 CORES 0.3 SECONDS 20)
@@ -177,6 +178,7 @@ set_tests_properties(soak.sites.rates soak.sites.lag soak.sites.switches soak.si
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
 dkron_soak_test(removals removals ENVIRONMENT ROUNDS=20)
+dkron_soak_test(pools pools ENVIRONMENT BURST=50000)
 dkron_soak_test(portable portable)
 dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
 dkron_soak_test(image image)  # Also needs buildah and podman.

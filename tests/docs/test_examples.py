@@ -61,6 +61,7 @@ class Examples(PageTest):
         self.follow("README.md", cluster, {"the job has run": lambda: server.wait_finished("hello")})
 
     def test_jobs(self):
+        self.follow("docs/pools.md", self.one_server()[0])
         self.follow("docs/jobs.md", self.one_server()[0])
 
     def test_jobs_as_code(self):
