@@ -28,6 +28,8 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->name = definition.name();
   summary->displayname = definition.displayname();
   summary->disabled = definition.disabled();
+  summary->has_delete_after = definition.delete_after_ns() > 0;
+  summary->has_expiry = definition.has_expires_at();
   summary->has_parent = !model::parents_of(definition).empty();
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);

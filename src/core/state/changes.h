@@ -44,7 +44,9 @@ struct JobSummary {
   std::int32_t error_count = 0;
   Status status = Status::None;
   bool disabled = false;
-  bool has_parent = false;
+  bool has_parent : 1 = false;
+  bool has_delete_after : 1 = false;
+  bool has_expiry : 1 = false;
   bool has_processors = false;
   bool has_webhook = false;  // Of its own, see notify/notifications.h.
   bool is_running = false;   // A run is under way, or waits for its retry.

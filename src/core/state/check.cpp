@@ -57,7 +57,7 @@ class Check {
     }
     model::Job decoded;
     model::read_definition(definition, &decoded);
-    const bool runs_behind_others = decoded.schedule.empty() && decoded.is_child();
+    const bool runs_behind_others = !decoded.has_schedule() && decoded.is_child();
     if (runs_behind_others) return {};
     const auto schedule = model::parse_schedule(decoded, zone_);
     if (!schedule && report_.warnings.size() < CheckReport::kProblemsLimit) {

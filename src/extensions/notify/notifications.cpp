@@ -258,7 +258,7 @@ Value template_data(const Report& report) {
                   {"Owner", job.owner},
                   {"OwnerEmail", job.owner_email},
                   {"Status", job.status},
-                  {"Schedule", job.schedule},
+                  {"Schedule", model::schedule_text(job)},
                   {"Attempt", Value(std::int64_t{e.attempt})},
                   {"Group", std::to_string(e.group)},
                   {"ExecutionID", e.id()},

@@ -1,6 +1,7 @@
 #include "lib/cron/schedule.h"
 
 #include <algorithm>
+#include <mutex>
 
 #include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
@@ -10,6 +11,41 @@
 #include "lib/cron/next_fields.h"
 
 namespace dkron::cron {
+
+namespace {
+
+// Remembers the last search of each part. A walk over the times of a frequent part would otherwise
+// repeat the long search of a rare one at every step.
+class ScheduleUnion {
+ public:
+  void add(Schedule schedule) { parts_.push_back({std::move(schedule)}); }
+  bool empty() const { return parts_.empty(); }
+
+  Instant next_after(Instant t) {
+    const std::lock_guard lock(mutex_);
+    Instant first;
+    for (Part& part : parts_) {
+      if (t < part.from || t >= part.valid_until) {
+        part.from = t;
+        part.next = part.schedule.next_after(t);
+        // A search looks years ahead, but not forever.
+        part.valid_until = part.next.is_zero() ? t + hours(24 * 30) : part.next;
+      }
+      if (!part.next.is_zero() && (first.is_zero() || part.next < first)) first = part.next;
+    }
+    return first;
+  }
+
+ private:
+  struct Part {
+    Schedule schedule;
+    Instant from{}, valid_until{}, next{};
+  };
+  std::mutex mutex_;
+  std::vector<Part> parts_;
+};
+
+}  // namespace
 
 struct Schedule::Impl {
   Kind kind = Kind::Manually;
@@ -22,6 +58,7 @@ struct Schedule::Impl {
   Instant instant;
   Duration grace{0};
   Remarks remarks;
+  std::unique_ptr<ScheduleUnion> parts;  // Not null: it replaces `fields`.
 };
 
 namespace {
@@ -268,6 +305,41 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
   return schedule;
 }
 
+Result<Schedule> Schedule::parse_union(const std::vector<std::string>& expressions,
+                                       std::string_view job_name, const Options& options) {
+  if (expressions.size() > kUnionLimit)
+    return invalid("schedules can have at most " + std::to_string(kUnionLimit) + " entries");
+  auto impl = std::make_shared<Impl>();
+  impl->kind = Kind::Fields;
+  impl->zone = options.zone;
+  impl->delay = options.delay;
+  impl->parts = std::make_unique<ScheduleUnion>();
+  bool has_zone = false;
+  for (std::size_t i = 0; i < expressions.size(); ++i) {
+    const std::string entry = "entry " + std::to_string(i + 1) + " of schedules";
+    const auto part = parse(expressions[i], job_name, options);
+    if (!part) return invalid(entry + ": " + part.error().message);
+    if (part->kind() == Kind::Fields) {
+      if (has_zone && part->zone().name() != impl->zone.name())
+        return invalid(entry + " has another time zone than those before it; set timezone instead");
+      impl->zone = part->zone();
+      has_zone = true;
+    } else if (part->kind() != Kind::At) {
+      return invalid(entry + R"( must be a cron expression, such as "0 */5 * * * *", or @at)");
+    }
+    for (const std::string& warning : part->warnings())
+      impl->remarks.warnings.emplace_back(entry + ": ").append(warning);
+    if (part->never_fires()) {
+      impl->remarks.warnings.push_back(entry + " never fires");
+    } else {
+      impl->parts->add(*part);
+    }
+  }
+  Schedule schedule;
+  schedule.impl_ = std::move(impl);
+  return schedule;
+}
+
 Schedule::Kind Schedule::kind() const {
   return impl_->kind;
 }
@@ -276,6 +348,7 @@ Instant Schedule::next_after(Instant t) const {
   const Impl& s = *impl_;
   switch (s.kind) {
     case Kind::Fields: {
+      if (s.parts != nullptr) return s.parts->next_after(t);
       const Instant next =
           next_activation(s.fields, s.zone, s.dst_policy, t - s.delay, s.days.get());
       return next.is_zero() ? next : next + s.delay;
@@ -315,6 +388,7 @@ bool Schedule::is_extended() const {
 }
 
 bool Schedule::never_fires() const {
+  if (impl_->parts != nullptr) return impl_->parts->empty();
   return impl_->kind == Kind::Fields && selects_no_date(impl_->fields);
 }
 

@@ -55,6 +55,12 @@ class Schedule {
   static Result<Schedule> parse(std::string_view expression, std::string_view job_name,
                                 const Options& options);
 
+  // The union of cron expressions and @at times in one time zone. Its kind is Fields, and a search
+  // costs at most one search of each expression.
+  static constexpr std::size_t kUnionLimit = 16;
+  static Result<Schedule> parse_union(const std::vector<std::string>& expressions,
+                                      std::string_view job_name, const Options& options);
+
   Kind kind() const;
 
   // The first activation strictly after `t`, or the zero Instant when there is none. @every counts

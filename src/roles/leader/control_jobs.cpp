@@ -213,7 +213,7 @@ Result<raft::Command> LeaderControl::make_set_command(model::Job job, const mode
     before = model::parse_schedule(*stored, zone);
     *command.mutable_overdue() = find_overdue(*stored, before, now);
     // The phase of an @every job hangs on its last activation.
-    if (stored->schedule == job.schedule) job.last_instant = stored->last_instant;
+    if (stored->has_same_schedule(job)) job.last_instant = stored->last_instant;
   }
   *command.mutable_definition() = model::to_definition(job);
   if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {

@@ -24,7 +24,8 @@ std::string masked(const std::vector<std::string>& arguments) {
 
 // "Job: a, scheduled at: @every 1s, tags:map[k:v]"
 std::string describe_job(const model::Job& job) {
-  std::string text = "Job: " + job.name + ", scheduled at: " + job.schedule + ", tags:map[";
+  std::string text =
+      "Job: " + job.name + ", scheduled at: " + model::schedule_text(job) + ", tags:map[";
   if (job.tags) {
     for (const auto& [key, value] : *job.tags)
       text += (text.ends_with('[') ? "" : " ") + key + ":" + value;

@@ -118,7 +118,7 @@ std::string list_runs(const model::Job& job, const DiffContext& context) {
 std::string describe_runs(const JobStep& step, const DiffContext& context) {
   if (!step.before) return "  next runs: " + list_runs(*step.after, context) + "\n";
   model::Job edited = *step.after;
-  if (edited.schedule == step.before->schedule) edited.next = step.before->next;
+  if (edited.has_same_schedule(*step.before)) edited.next = step.before->next;
   const std::string before = list_runs(*step.before, context);
   const std::string after = list_runs(edited, context);
   if (before == after) return step.action == Action::Keep ? "" : "  next runs: unchanged\n";

@@ -13,9 +13,10 @@ bool is_due_at(const cron::Schedule& schedule, Instant time) {
 
 // The job's schedule, without jitter, if the clocks stayed at this UTC offset.
 Result<cron::Schedule> at_fixed_offset(const model::Job& job, Duration offset) {
-  return cron::Schedule::parse(
-      job.schedule, job.name,
-      {.zone = TimeZone::fixed(offset), .days = job.days, .is_zone_forced = true});
+  return model::parse_expressions(job, {.zone = TimeZone::fixed(offset),
+                                        .days = job.days,
+                                        .is_zone_named = true,
+                                        .is_zone_forced = true});
 }
 
 // Whether the schedule has the minute and second of `time` in each hour of that local day.

@@ -44,7 +44,8 @@ model::Job job_of(const Placement& placement) {
 
 void count_job(const model::Job& job, Instant now, Census* census) {
   const bool has_ended = (!job.expires_at.is_zero() && job.expires_at < now) ||
-                         (job.schedule.starts_with("@at ") && job.next.is_zero());
+                         ((job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) &&
+                          job.next.is_zero());
   if (job.disabled || has_ended) return;
   const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
                             state::requirement_to_run(job).version};

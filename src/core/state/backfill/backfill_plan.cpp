@@ -124,7 +124,7 @@ bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobV
   auto version = std::ranges::find_if(
       versions, [time](const JobVersion& one) { return one.changed_at < time; });
   if (version == versions.end() || !version->job.disabled || version->changed_at.is_zero() ||
-      version->job.schedule != job.schedule || version->job.timezone != job.timezone)
+      !version->job.has_same_schedule(job) || version->job.timezone != job.timezone)
     return false;
   return std::any_of(version, versions.end(),
                      [](const JobVersion& one) { return !one.job.disabled; });

@@ -24,6 +24,7 @@ Terms all_terms_of(const store::JobDefinition& definition) {
   }
   if (!definition.owner().empty()) add(TermKind::Owner, "", definition.owner());
   if (!definition.executor().empty()) add(TermKind::Executor, "", definition.executor());
+  if (!definition.pool().empty()) add(TermKind::Pool, "", definition.pool());
   for (const std::string& parent : model::parents_of(definition)) add(TermKind::Parent, "", parent);
   return terms;
 }

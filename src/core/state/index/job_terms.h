@@ -17,7 +17,7 @@ class JobDefinition;
 
 namespace dkron::state {
 
-enum class TermKind : char { Metadata, Tag, Owner, Executor, Parent };
+enum class TermKind : char { Metadata, Tag, Owner, Executor, Parent, Pool };
 
 // A field (a kind and a key) is hashed to a group, and a value to a bucket of that group.
 constexpr std::uint32_t kTermGroups = 128;

@@ -27,9 +27,10 @@ bool same_names(const Names& a, const Names& b) {
 }
 
 bool same_activations(const store::JobDefinition& a, const store::JobDefinition& b) {
-  return a.schedule() == b.schedule() && a.timezone() == b.timezone() &&
-         a.dst_policy() == b.dst_policy() && a.jitter_ns() == b.jitter_ns() &&
-         a.disabled() == b.disabled() && get_time(a.starts_at()) == get_time(b.starts_at()) &&
+  return a.schedule() == b.schedule() && same_names(a.schedules(), b.schedules()) &&
+         a.timezone() == b.timezone() && a.dst_policy() == b.dst_policy() &&
+         a.jitter_ns() == b.jitter_ns() && a.disabled() == b.disabled() &&
+         get_time(a.starts_at()) == get_time(b.starts_at()) &&
          same_names(a.only_on(), b.only_on()) && same_names(a.not_on(), b.not_on()) &&
          model::parents_of(a).empty() == model::parents_of(b).empty();
 }

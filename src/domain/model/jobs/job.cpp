@@ -28,6 +28,22 @@ Result<void> validate_failure_options(const Job& job) {
   return {};
 }
 
+bool is_fixed_time(const std::string& expression) {
+  return expression.find("@at ") != expression.npos;
+}
+
+Result<void> validate_timer_options(const Job& job) {
+  if (job.delete_after != Duration(0) &&
+      (job.delete_after < seconds(1) || job.delete_after > hours(24 * 1'830)))
+    return invalid("delete_after must be between 1s and 1830d");
+  if (!job.schedule.empty() && !job.schedules.empty())
+    return invalid("schedule and schedules cannot both be set");
+  const bool has_at = std::ranges::any_of(job.schedules, is_fixed_time);
+  if (has_at && (job.jitter > Duration(0) || !job.only_on.empty() || !job.not_on.empty()))
+    return invalid("@at in schedules cannot be combined with jitter, only_on or not_on");
+  return {};
+}
+
 Result<void> validate_tags(const Job& job) {
   if (!job.tags) return {};
   for (const auto& [key, value] : *job.tags) {
@@ -167,9 +183,10 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto parents = validate_parents(job); !parents) return parents;
   const auto policy = cron::parse_dst_policy(job.dst_policy);
   std::optional<cron::Schedule::Kind> kind;
-  if (!job.schedule.empty() || !job.is_child()) {
-    auto schedule = cron::Schedule::parse(
-        job.schedule, job.name, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
+  if (auto options = validate_timer_options(job); !options) return options;
+  if (job.has_schedule() || !job.is_child()) {
+    auto schedule =
+        parse_expressions(job, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
     if (!schedule) return invalid("can't parse job schedule: " + schedule.error().message);
     kind = schedule->kind();
   }
@@ -218,10 +235,26 @@ Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   const auto window =
       static_cast<std::uint64_t>(std::max<std::int64_t>(job.jitter / seconds(1), 0));
   if (window > 0) options.delay = seconds(checksum64(job.name) % (window + 1));
-  return cron::Schedule::parse(job.schedule, job.name, options);
+  return parse_expressions(job, options);
 }
 
 }  // namespace
+
+std::string schedule_text(const Job& job) {
+  std::string text = job.schedule;
+  for (const std::string& entry : job.schedules)
+    text.append(text.empty() ? "" : "; ").append(entry);
+  return text;
+}
+
+bool has_only_fixed_times(const Job& job) {
+  return !job.schedules.empty() && std::ranges::all_of(job.schedules, is_fixed_time);
+}
+
+Result<cron::Schedule> parse_expressions(const Job& job, const cron::Options& options) {
+  return job.schedules.empty() ? cron::Schedule::parse(job.schedule, job.name, options)
+                               : cron::Schedule::parse_union(job.schedules, job.name, options);
+}
 
 Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone) {
   const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
@@ -278,7 +311,7 @@ Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule
                         const cron::Schedule& schedule, Instant now) {
   const auto is_scheduled = [](const Job& j) { return !j.disabled && !j.is_child(); };
   const bool is_the_same = schedule.kind() == cron::Schedule::Kind::Fields &&
-                           before.schedule == job.schedule && before.timezone == job.timezone &&
+                           before.has_same_schedule(job) && before.timezone == job.timezone &&
                            before.dst_policy == job.dst_policy &&
                            before.starts_at == job.starts_at && before.only_on == job.only_on &&
                            before.not_on == job.not_on && is_scheduled(before) &&

@@ -145,6 +145,10 @@ struct Job {
   std::vector<std::string> all_parents() const {
     return parent_job.empty() ? parents : std::vector<std::string>{parent_job};
   }
+  bool has_schedule() const { return !schedule.empty() || !schedules.empty(); }
+  bool has_same_schedule(const Job& other) const {
+    return schedule == other.schedule && schedules == other.schedules;
+  }
   // A child has no activations.
   bool is_child() const { return !parent_job.empty() || !parents.empty(); }
   MissedRuns missed() const { return missed_runs.value_or(MissedRuns{}); }
@@ -156,6 +160,15 @@ Result<void> validate_name(const std::string& name);
 // The checks of spec rest-api 10 in their order, and ours (names over 255 bytes, expires_at before
 // starts_at, dst_policy, missed_runs, tag counts). Executor settings are checked by the executors.
 Result<void> validate(const Job& job, const TimeZone& server_zone);
+
+// For display: `schedule`, or the entries of `schedules` with "; " between them.
+std::string schedule_text(const Job& job);
+
+// Whether the job has `schedules`, and all of them are @at.
+bool has_only_fixed_times(const Job& job);
+
+// `schedule` or the union of `schedules`, with exactly these options.
+Result<cron::Schedule> parse_expressions(const Job& job, const cron::Options& options);
 
 // The schedule as it runs: hash expanded, the job's zone (else the server's) applied.
 Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zone);

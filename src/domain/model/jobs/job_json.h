@@ -34,6 +34,8 @@ bool has_malformed_characters(std::string_view json);
 // The body of a request that runs a job: {"env":{..},"args":[..],"payload":".."}, each optional.
 // Null when it speaks of none of them; an error when it does and is broken or has other members.
 Result<RunInputsPtr> parse_run_inputs(std::string_view json);
+// For a body without inputs: whether it is empty, null, or an object with only empty inputs.
+bool is_blank_run_body(std::string_view json);
 
 void append_json_string(std::string* out, std::string_view text);
 void append_map(std::string* out, const StringMap& map);

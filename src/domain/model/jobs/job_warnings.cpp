@@ -88,7 +88,14 @@ void warn_about_times(const Job& job, const cron::Schedule& schedule, Instant no
     warnings->emplace_back("the scheduled time is before starts_at, so the job never runs");
   if (job.expires_at >= now && job.next > job.expires_at)
     warnings->emplace_back("the job expires before its next scheduled time; check expires_at");
+  const bool is_endless =
+      kind == ScheduleKind::Every || (kind == ScheduleKind::Fields && !has_only_fixed_times(job));
+  if (job.delete_after > Duration(0) && is_endless && job.expires_at.is_zero())
+    warnings->emplace_back(
+        "delete_after has no effect, because the schedule repeats; set expires_at");
   if (!job.next.is_zero()) return;
+  if (has_only_fixed_times(job) && !job.disabled)
+    warnings->emplace_back("all scheduled times are in the past, or before starts_at");
   const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
   if (has_calendars && !job.disabled && !schedule.never_fires())
     warnings->emplace_back("the job's calendars exclude every day of its schedule");

@@ -493,4 +493,14 @@ Result<RunInputsPtr> parse_run_inputs(std::string_view text) {
   return inputs.is_empty() ? RunInputsPtr() : std::make_shared<const RunInputs>(std::move(inputs));
 }
 
+bool is_blank_run_body(std::string_view text) {
+  if (go::trim_space(text).empty()) return true;
+  const auto parsed = read_body(text);
+  if (!parsed || parsed->more) return false;
+  if (!parsed->value.is(ValueKind::Map)) return parsed->value.is(ValueKind::Null);
+  return std::ranges::all_of(fields_of(parsed->value), [](const auto& member) {
+    return std::ranges::count(kInputs, member.first) > 0;
+  });
+}
+
 }  // namespace dkron::model

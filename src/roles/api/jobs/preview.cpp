@@ -70,6 +70,9 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   model::Job job;
   job.name = exchange->has_query("name") ? std::string(exchange->query("name")) : "preview";
   job.schedule = exchange->query("schedule");
+  for (const net::QueryParameter& parameter : exchange->request().query) {
+    if (parameter.name == "schedules") job.schedules.push_back(parameter.value);
+  }
   job.timezone = exchange->query("timezone");
   job.dst_policy = exchange->query("dst_policy");
   const auto jitter = parse_duration(exchange->query("jitter"));
