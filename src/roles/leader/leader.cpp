@@ -22,11 +22,12 @@ Leader::Leader(Services services)
       runner_(runner_services_, groups_),
       backfiller_(runner_services_, groups_),
       success_watch_(runner_services_),
+      job_expiry_(runner_services_),
       recall_({runner_services_, services_.own_server, services_.peers, services_.client, launcher_,
                runner_}),
       office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
-               [this] { start_duties(); }, [this] { stop_duties(); }, &services_.timings,
-               std::bind_front(&RunRecall::start, &recall_)}),
+               job_expiry_, [this] { start_duties(); }, [this] { stop_duties(); },
+               &services_.timings, std::bind_front(&RunRecall::start, &recall_)}),
       control_({runner_services_, groups_, services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor,
@@ -106,6 +107,7 @@ void Leader::on_applied(const state::Change& change) {
   state::notify(runner_, change);
   state::notify(backfiller_, change);
   state::notify(success_watch_, change);
+  state::notify(job_expiry_, change);
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);
 }

@@ -125,6 +125,7 @@ class Leader {
   runner::Runner runner_;
   runner::Backfiller backfiller_;
   runner::SuccessWatch success_watch_;
+  runner::JobExpiry job_expiry_;
   RunRecall recall_;
   Office office_;
   LeaderControl control_;

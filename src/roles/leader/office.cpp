@@ -110,6 +110,7 @@ void Office::enter(std::size_t open_runs) {
     state_cleaner_.start();
     services_.backfiller.start();
     services_.success_watch.start();
+    services_.job_expiry.start();
   }
   observe(&telemetry::Timings::establish, elected_at_);
   services_.on_taken();
@@ -142,6 +143,7 @@ void Office::stop_proposers() {
   state_cleaner_.stop();
   services_.backfiller.stop();
   services_.success_watch.stop();
+  services_.job_expiry.stop();
 }
 
 void Office::try_again_later(const char* step, const Error& error) {

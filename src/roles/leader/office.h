@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/runner/backfiller.h"
+#include "core/runner/job_expiry.h"
 #include "core/runner/launcher.h"
 #include "core/runner/ledger_cleaner.h"
 #include "core/runner/runner.h"
@@ -32,6 +33,7 @@ class Office {
     runner::Runner& runs;
     runner::Backfiller& backfiller;
     runner::SuccessWatch& success_watch;
+    runner::JobExpiry& job_expiry;
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.

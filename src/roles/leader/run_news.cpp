@@ -220,7 +220,11 @@ void RunNews::on_change(const state::AttemptFinished& change) {
 void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
                    notify::Report report) {
   state::JobSummary job;
-  if (is_silent_ && !(index_.find(uid, &job) && job.has_webhook)) return;
+  index_.find(uid, &job);
+  if (is_silent_ && !job.has_webhook) return;
+  // The job can be deleted before the lane gets to it.
+  const std::shared_ptr<const store::Reader> snapshot =
+      job.has_delete_after ? store_.snapshot() : nullptr;
   report.news = news;
   report.execution = std::move(execution);
   report.reporting_node = node_name_;
@@ -231,9 +235,10 @@ void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
       report.execution.job_name, lost_);
   lanes_.try_post(
       kReadingLane,
-      [this, errand, uid, report = std::move(report), settings = settings_]() mutable {
+      [this, errand, uid, snapshot, report = std::move(report), settings = settings_]() mutable {
+        const store::Reader& reader = snapshot != nullptr ? *snapshot : store_.reader();
         const Result<bool> is_there =
-            report.job.uid != 0 ? Result<bool>(true) : complete(store_.reader(), uid, &report);
+            report.job.uid != 0 ? Result<bool>(true) : complete(reader, uid, &report);
         if (!is_there)
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
         errand->is_over = is_there.has_value();

@@ -7,6 +7,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/completion_scripts.h"
+#include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
 namespace {
@@ -50,7 +51,7 @@ int offer_job_names(const Flags& flags, const std::string& prefix, const Candida
   if (!jobs || !jobs->is_array()) return kNoFiles;
   for (const json::value& value : jobs->as_array()) {
     if (const json::object* job = value.if_object())
-      candidates.offer(text_of(*job, "name"), text_of(*job, "schedule"));
+      candidates.offer(text_of(*job, "name"), job_trigger(*job));
   }
   return kNoFiles;
 }

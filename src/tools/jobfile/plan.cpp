@@ -86,6 +86,7 @@ class Planner {
   Result<void> add_job(const JobDefinition& definition);
   void keep_server_fields(const JobDefinition& definition, JobStep* step);
   Result<void> link_calendars(const JobDefinition& definition, JobStep* step);
+  Result<void> check_pool(const JobDefinition& definition);
   Result<void> find_deletions();
   Result<void> load_ancestors();
   void check_parents(const JobDefinition& definition);
@@ -104,6 +105,7 @@ class Planner {
   Plan plan_;
   Calendars calendars_before_;
   Calendars calendars_after_;
+  std::map<std::string, Stored<std::monostate>> pools_;
   std::map<std::string, const JobDefinition*> defined_;
   std::map<std::string, JobStep> steps_;
   std::map<std::string, model::Job> deleted_;
@@ -158,6 +160,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
            "a confined token saved it; unless yours is confined too, this update lets its file "
            "settings name the node's credentials, so review them");
   }
+  DK_TRY(check_pool(definition));
   DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
     report(&plan_.warnings, definition, warning);
@@ -193,6 +196,21 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
     after.owner = step->before->owner;
   step->stays_disabled = !step->before->disabled_reason.empty() && !definition.sets_disabled;
   if (step->stays_disabled) after.disabled = true;
+}
+
+// Files cannot define a pool, so a warning about an unknown one would always fail --strict.
+Result<void> Planner::check_pool(const JobDefinition& definition) {
+  const std::string& name = definition.job.pool;
+  if (!model::validate_name(name)) return {};
+  if (!pools_.contains(name)) {
+    DK_ASSIGN(pools_[name], cluster_.find_pool(name));
+  }
+  if (pools_[name].is_absent()) {
+    report(
+        &plan_.errors, definition,
+        fmt::format("pool {0} is not on the server; create it with `dkron pool apply {0}`", name));
+  }
+  return {};
 }
 
 Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* step) {

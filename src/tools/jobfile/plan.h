@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "extensions/executor/registry.h"
@@ -28,6 +29,9 @@ class ClusterView {
   virtual Result<Stored<model::Job>> find_job(const std::string& name) = 0;
   virtual Result<Stored<model::Calendar>> find_calendar(const std::string& name) = 0;
   virtual Result<std::vector<model::Job>> list_set(const std::string& set) = 0;
+  virtual Result<Stored<std::monostate>> find_pool(const std::string& /*name*/) {
+    return Stored<std::monostate>{.is_unknown = true};
+  }
   // Whether the server makes the caller the owner of a job that has none.
   virtual bool fills_in_owner() { return false; }
 };

@@ -126,6 +126,10 @@ Result<Instant> Rollback::stop_on_target(const Tree& tree, const model::Job& roo
   if (auto idle = wait_before_switch(tree); !idle) return fail(idle.error());
   auto job = get_job(target_, root.name);
   if (!job) return fail(job.error());
+  if (!job->has_same_schedule(root)) {
+    session().report(root.name, "warning: its schedule was changed here, but the source keeps " +
+                                    model::schedule_text(root));
+  }
   const Instant at = switch_time_after(std::max(source_.now(), target_.now()));
   if (auto saved = save_checked(target_, as_leaving(std::move(*job), at)); !saved) {
     return fail(saved.error().code,

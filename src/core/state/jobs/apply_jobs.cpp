@@ -1,6 +1,7 @@
 // Commands about definitions (spec engine 2.3, rest-api 11).
 #include <algorithm>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/backup/rules.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/jobs/job_versions.h"
@@ -147,6 +148,13 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
   const store::JobDefinition& definition = found->definition;
   if (command.expected_uid() != 0 && command.expected_uid() != definition.uid()) {
     return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  }
+  if (command.expected_version() != 0) {
+    // Starting a backfill does not change the version.
+    DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), definition.uid()));
+    if (command.expected_version() != found->state.version() ||
+        (backfill && has_pending(*backfill)))
+      return refuse(ErrorCode::Conflict, kChangedMeanwhile);
   }
   if (found->state.dependent_jobs_size() > 0) {
     return refuse(ErrorCode::Conflict,

@@ -150,12 +150,13 @@ DK_JOB_SETTING("priority", priority, Number, 9, kNotSensitive,
     .schema = R"("type": "integer", "minimum": 0, "maximum": 1000)")
 DK_JOB_SETTING("placement", placement, Text, 9, kNotSensitive,
     "How to choose among the matching nodes: `random` (the default), `least_busy` or `sticky`.",
+    .default_text = "random",
     .schema = R"("type": "string", "enum": ["", "random", "least_busy", "sticky"])")
 DK_JOB_SETTING("prefer_tags", prefer_tags, Map, 9, kNotSensitive,
     "Tags of the preferred nodes. The other matching nodes are the fallback.")
 DK_JOB_SETTING("schedules", schedules, List, 9, kNotSensitive,
     "Several schedules, instead of `schedule`. A time that they share runs once.",
-    .schema = R"("type": "array", "items": {"type": "string"}, "maxItems": 16)")
+    .schema = R"("type": ["array", "null"], "items": {"type": "string"}, "maxItems": 16)")
 DK_JOB_SETTING("delete_after", delete_after, Interval, 9, kNotSensitive,
     "Delete the job this long after its last outcome, if it has no further scheduled time.")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,

@@ -5,6 +5,7 @@
 #include "coordination/cluster/version_gate.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
+#include "core/state/pools/pools.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_size.h"
 #include "extensions/executor/file_settings.h"
@@ -64,6 +65,10 @@ void try_set_calendar(const Services& services, const ExchangePtr& exchange) {
 Result<model::JobReview> try_definition(const Services& services, model::Job job) {
   DK_TRY(services.jobs.validate(job));
   DK_TRY(model::check_size(job));
+  if (!job.pool.empty()) {
+    DK_ASSIGN(const auto pool, state::find_pool(services.store.reader(), job.pool));
+    if (!pool) return fail(ErrorCode::NotFound, "pool " + job.pool + " not found");
+  }
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
   return services.jobs.review(job);

@@ -22,7 +22,7 @@ std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
 }
 
 void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange,
-                 const state::IndexPage& page) {
+                 const state::IndexPage& page, std::vector<std::string> warnings = {}) {
   const auth::Grant& grant = exchange->grant();
   JobCache::Redact redact;
   if (!grant.allows_all(auth::Capability::Read))
@@ -32,9 +32,11 @@ void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& e
   exchange->add_header("X-Total-Count", std::to_string(page.total));
   std::string body = concatenate(*rendered);
   if (body.size() > kFileLimitBytes) {
-    add_warning_header(exchange, {"this list exceeds the 64 MiB that POST /v1/restore accepts; "
-                                  "restore it with `dkron import`, or back up with a snapshot"});
+    warnings.emplace_back(
+        "this list exceeds the 64 MiB that POST /v1/restore accepts; "
+        "restore it with `dkron import`, or back up with a snapshot");
   }
+  add_warning_header(exchange, warnings);
   exchange->json(200, std::move(body));
 }
 
@@ -60,7 +62,9 @@ void add_job_list_route(Router& router, const Services& services) {
                  const auto page = find_jobs(*e, services.index, services.store.reader(),
                                              services.clock.wall(), auth::Capability::Read);
                  if (!page) return e->error(page.error());
-                 answer_jobs(services, cache, e, *page);
+                 answer_jobs(services, cache, e, *page,
+                             find_filter_faults(*e, {"_start", "_end", "_sort", "_order", "pretty",
+                                                     "consistent", "by"}));
                });
              });
 }

@@ -10,6 +10,8 @@
 #include "core/state/access/job_access.h"
 #include "core/state/views.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "roles/api/paging.h"
 
 namespace dkron::api {
@@ -23,7 +25,7 @@ struct ListQuery {
   model::StringMap metadata;
   model::StringMap tags;
   std::set<std::string> ids;
-  std::string owner, executor, parent_job;
+  std::string owner, executor, parent_job, pool;
   bool can_match = true;
 };
 
@@ -52,7 +54,8 @@ std::string time_key(Instant t) {
 // The text that jobs are sorted by for fields that the index lacks; null for an unknown field.
 using Text = std::string (*)(const model::Job&);
 Text definition_field(std::string_view name) {
-  if (name == "schedule") return [](const model::Job& j) { return j.schedule; };
+  if (name == "schedule") return model::schedule_text;
+  if (name == "pool") return [](const model::Job& j) { return j.pool; };
   if (name == "timezone") return [](const model::Job& j) { return j.timezone; };
   if (name == "owner") return [](const model::Job& j) { return j.owner; };
   if (name == "owner_email") return [](const model::Job& j) { return j.owner_email; };
@@ -113,6 +116,7 @@ state::Terms terms_of_query(const ListQuery& query) {
   if (!query.owner.empty()) add(TermKind::Owner, "", query.owner);
   if (!query.executor.empty()) add(TermKind::Executor, "", query.executor);
   if (!query.parent_job.empty()) add(TermKind::Parent, "", query.parent_job);
+  if (!query.pool.empty()) add(TermKind::Pool, "", query.pool);
   return terms;
 }
 
@@ -142,6 +146,7 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
       query.ids.insert(p.value);
     }
   }
+  query.pool = exchange.query("pool");
   query.owner = exchange.query("owner");
   query.executor = exchange.query("executor");
   query.parent_job = exchange.query("parent_job");
@@ -169,7 +174,7 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
 
 bool matches_definition(const ListQuery& query, const model::Job& job) {
   return has_all(job.metadata, query.metadata, std::equal_to<>()) &&
-         has_all(job.tags, query.tags, is_tag) &&
+         has_all(job.tags, query.tags, is_tag) && (query.pool.empty() || job.pool == query.pool) &&
          (query.owner.empty() || job.owner == query.owner) &&
          (query.executor.empty() || job.executor == query.executor) &&
          (query.parent_job.empty() || std::ranges::count(job.all_parents(), query.parent_job) > 0);
@@ -228,6 +233,43 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
 }
 
 }  // namespace
+
+bool is_job_filter(std::string_view parameter) {
+  static constexpr std::string_view kNames[] = {
+      "id", "q", "owner", "executor", "parent_job", "pool", "status", "disabled", "missed_within"};
+  std::string key;
+  return std::ranges::count(kNames, parameter) > 0 || bracketed(parameter, "metadata[", &key) ||
+         bracketed(parameter, "tags[", &key);
+}
+
+std::vector<std::string> find_filter_faults(const Exchange& exchange,
+                                            std::initializer_list<std::string_view> others) {
+  const auto shown = [](const std::string& text) { return go::quote(text.substr(0, 64)); };
+  std::vector<std::string> faults;
+  const std::string& target = exchange.request().target;
+  if (const std::size_t mark = target.find('?');
+      mark != target.npos && split_nonempty(std::string_view(target).substr(mark + 1), '&').size() >
+                                 exchange.request().query.size())
+    faults.emplace_back("a parameter is malformed: write % as %25, and a semicolon as %3B");
+  std::set<std::string_view> seen;
+  for (const net::QueryParameter& p : exchange.request().query) {
+    if (faults.size() == 8) break;
+    if (!is_job_filter(p.name) && std::ranges::count(others, p.name) == 0) {
+      faults.push_back("unknown filter " + shown(p.name));
+    } else if (p.name != "id" && !seen.insert(p.name).second) {
+      faults.push_back(shown(p.name) + " can be given only once");
+    } else if (p.value.empty()) {
+      continue;
+    } else if (p.name == "status" && p.value != "untriggered" &&
+               state::parse_status(p.value) == state::Status::None) {
+      faults.push_back("unknown value " + shown(p.value) +
+                       " for status: use success, failed, partially_failed or untriggered");
+    } else if (p.name == "disabled" && p.value != "true" && p.value != "false") {
+      faults.push_back("unknown value " + shown(p.value) + " for disabled: use true or false");
+    }
+  }
+  return faults;
+}
 
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,

@@ -5,11 +5,22 @@
 // decide, and to sort the matches by a field that the index lacks.
 #pragma once
 
+#include <initializer_list>
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "core/state/index/job_index.h"
 #include "roles/api/exchange.h"
 #include "storage/store/store.h"
 
 namespace dkron::api {
+
+bool is_job_filter(std::string_view parameter);
+// A sentence for each of the first few parameters that are neither filters nor among `others`, are
+// repeated in vain, or have a value that no job can have.
+std::vector<std::string> find_filter_faults(const Exchange& exchange,
+                                            std::initializer_list<std::string_view> others);
 
 // Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.
 // It finds only jobs on which the caller has the capability.

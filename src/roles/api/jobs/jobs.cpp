@@ -232,7 +232,13 @@ void run_with_inputs(const Services& services, const ExchangePtr& exchange,
 void run_job(const Services& services, const ExchangePtr& exchange) {
   compute(
       services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
-      [exchange] { return model::parse_run_inputs(exchange->request().body); },
+      [exchange] {
+        auto inputs = model::parse_run_inputs(exchange->request().body);
+        if (inputs && !*inputs && !model::is_blank_run_body(exchange->request().body))
+          add_warning_header(exchange, {"the request body is ignored: to pass inputs, send a JSON "
+                                        "object with env, args or payload"});
+        return inputs;
+      },
       std::bind_front(run_with_inputs, std::cref(services), exchange));
 }
 

@@ -13,6 +13,7 @@ void add_executor_routes(Router& router, const Services& services);
 void add_plugin_routes(Router& router, const Services& services);
 void add_preview_routes(Router& router, const Services& services);
 void add_migration_routes(Router& router, const Services& services);
+void add_bulk_job_routes(Router& router, const Services& services);
 void add_graph_routes(Router& router, const Services& services);
 
 inline void add_job_routes(Router& router, const Services& services) {
@@ -24,6 +25,7 @@ inline void add_job_routes(Router& router, const Services& services) {
   add_plugin_routes(router, services);
   add_preview_routes(router, services);
   add_migration_routes(router, services);
+  add_bulk_job_routes(router, services);
   add_graph_routes(router, services);
 }
 

@@ -9,12 +9,13 @@
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/runs/routes.h"
+#include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
 
-constexpr std::array<std::string_view, 8> kFilters = {
-    "id", "owner", "executor", "parent_job", "status", "disabled", "q", "node"};
+constexpr std::array<std::string_view, 9> kFilters = {
+    "id", "owner", "executor", "parent_job", "pool", "status", "disabled", "q", "node"};
 
 // A slip of the pen must not end everything.
 Result<void> check_filters(const Exchange& exchange) {
@@ -87,6 +88,7 @@ void cancel_all(const Services& services, const ExchangePtr& exchange,
 void cancel_matching(const Services& services, const ExchangePtr& exchange) {
   auto jobs = find_busy(*exchange, services.index, services.store.reader(), services.clock.wall());
   if (!jobs) return exchange->error(jobs.error());
+  add_warning_header(exchange, find_filter_faults(*exchange, {"node", "all", "by", "pretty"}));
   services.loop.post(
       [&services, exchange, jobs = std::move(*jobs)] { cancel_all(services, exchange, jobs); });
 }

@@ -143,6 +143,8 @@ std::string job_json(const store::JobDefinition& job) {
   model::append_json_string(&body, job.name());
   body += ",\"schedule\":";
   model::append_json_string(&body, job.schedule());
+  if (!job.schedules().empty())
+    model::append_texts(&body.append(",\"schedules\":"), job.schedules());
   body += ",\"executor\":";
   model::append_json_string(&body, job.executor());
   body += ",\"parent_job\":";
@@ -155,6 +157,7 @@ std::string job_line(const store::JobDefinition& job) {
   for (const std::string& parent : model::parents_of(job))
     when += (when.empty() ? "after " : ", ") + parent;
   if (when.empty()) when = job.schedule();
+  for (const std::string& entry : job.schedules()) when += (when.empty() ? "" : "; ") + entry;
   return "  " + job.name() + ": " + when + (job.disabled() ? " (disabled)" : "") + "\n";
 }
 

@@ -63,9 +63,11 @@ Command job_command() {
   cancel.rules = {{"all", FlagRule::Kind::Excludes, "where"}};
   group.commands = {
       std::move(cancel),
-      {"delete", "Delete jobs", "", "NAME...", kPlainOptions, delete_jobs, {}},
-      {"disable", "Disable scheduled runs", "", "NAME...", kPlainOptions, disable_jobs, {}},
-      {"enable", "Enable scheduled runs", "", "NAME...", kPlainOptions, enable_jobs, {}},
+      with_job_filters({"delete", "Delete jobs", "", "[NAME...]", kPlainOptions, delete_jobs, {}}),
+      with_job_filters(
+          {"disable", "Disable scheduled runs", "", "[NAME...]", kPlainOptions, disable_jobs, {}}),
+      with_job_filters(
+          {"enable", "Enable scheduled runs", "", "[NAME...]", kPlainOptions, enable_jobs, {}}),
       {"get", "Show a job", "", "NAME", kDocumentOptions, get_job, {}},
       job_backfill_command(),
       job_logs_command(),
@@ -77,7 +79,7 @@ Command job_command() {
        replay_options(),
        replay_run,
        {}},
-      {"run", "Run a job now", "", "NAME", run_options(), run_job, {}},
+      with_job_filters({"run", "Run a job now", "", "[NAME]", run_options(), run_job, {}}),
   };
   for (const auto& more : {job_list_commands(), job_status_commands(), job_ledger_commands()})
     group.commands.insert(group.commands.end(), more.begin(), more.end());

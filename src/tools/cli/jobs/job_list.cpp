@@ -19,7 +19,10 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::array kJobListOptions{
-    kApiAddr, kFormat,
+    kApiAddr,
+    kFormat,
+    kWhere,
+    Option{"pool", Type::String, "", "Show only the jobs of this pool"},
     Option{"filter", Type::String, "",
            "Show only jobs whose name or display name contains this text"},
     Option{"status", Type::String, "",
@@ -91,7 +94,14 @@ Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
 }
 
 Result<int> list_jobs(const Flags& flags) {
-  std::string path = "/v1/jobs?_start=0";
+  DK_ASSIGN(const std::string filters, where_query(flags));
+  std::string path = "/v1/jobs?_start=0" + filters;
+  if (flags.has("pool")) path += "&pool=" + net::encode_query(flags.get("pool", kJobListOptions));
+  if (!filters.empty()) {
+    DK_ASSIGN(const auto probe, client_of(flags).get_list(path + "&_end=1"));
+    const std::string warning(net::find_header(probe.headers, "X-Dkron-Warning"));
+    if (!warning.empty()) print_notes("warning: ", {warning});
+  }
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
   if (flags.get("status", kJobListOptions) == "running") return list_running_jobs(flags, path);

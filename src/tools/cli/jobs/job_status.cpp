@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lib/base/clock.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
@@ -43,6 +44,21 @@ std::string describe_attempt(const json::object& execution, Instant now) {
   return text;
 }
 
+void add_waiting_lines(std::string* text, const json::object& status, Instant now) {
+  const json::array& shown = array_in(status, "waiting");
+  for (const json::value& value : shown) {
+    const json::object* run = value.if_object();
+    if (run == nullptr) continue;
+    const std::string reason = text_of(*run, "reason");
+    add_status_line(text, "Waiting:",
+                    "for " + readable_duration(now - instant_of(*run, "waiting_since")) +
+                        (reason.empty() ? "" : " (" + reason + ")") + ", group " +
+                        text_of(*run, "group_id"));
+  }
+  if (const std::uint64_t all = status.at("waiting_count").as_uint64(); all > shown.size())
+    add_status_line(text, "Waiting:", std::to_string(all - shown.size()) + " more");
+}
+
 std::string job_status_text(const json::object& status, Instant now) {
   const json::object& job = status.at("job").as_object();
   const std::string zone = text_of(job, "timezone");
@@ -52,9 +68,16 @@ std::string job_status_text(const json::object& status, Instant now) {
   add_status_line(
       &text, "State:", text_of(status, "state") + (reason.empty() ? "" : " because " + reason));
   add_status_line(&text, "Schedule:", job_trigger(job) + (zone.empty() ? "" : " (" + zone + ")"));
+  add_status_line(&text, "Pool:", text_of(job, "pool"));
+  add_status_line(&text, "Priority:", text_of(job, "priority"));
+  add_status_line(&text, "Placement:", text_of(job, "placement"));
+  if (const std::string tags = pairs_or_dash(job, "prefer_tags"); tags != "-")
+    add_status_line(&text, "Prefers:", tags);
+  add_status_line(&text, "Delete after:", text_of(job, "delete_after"));
   add_status_line(&text, "Next run:", status_time(job, "next", now));
   for (const json::value& execution : status.at("running").as_array())
     add_status_line(&text, "Now:", describe_attempt(execution.as_object(), now));
+  add_waiting_lines(&text, status, now);
   if (const json::object* last = status.at("last_execution").if_object())
     add_status_line(&text, "Last attempt:", describe_attempt(*last, now));
   add_status_line(&text, "Last success:", status_time(job, "last_success", now));
@@ -98,13 +121,22 @@ Result<int> show_job_status(const Flags& flags) {
     }
   }
   const auto backfill = object_from(client.call("GET", job_path(*name) + "/backfill"));
+  const auto queue =
+      client.get_list("/v1/waiting?_start=0&_end=10&job=" + net::encode_query(*name));
+  const json::array waiting =
+      array_from(queue.map(&net::FetchResult::body)).value_or(json::array());
+  const std::uint64_t waiting_count =
+      queue ? whole_number(net::find_header(queue->headers, "X-Total-Count")).value_or(0) : 0;
   const char* state = !running.empty()                     ? "running"
+                      : !waiting.empty()                   ? "waiting"
                       : is_true(job, "disabled")           ? "disabled"
                       : is_waiting_for_node(client, *name) ? "waiting"
                                                            : "idle";
   const json::object status{{"state", state},
                             {"job", job},
                             {"running", std::move(running)},
+                            {"waiting", waiting},
+                            {"waiting_count", waiting_count},
                             {"last_execution", std::move(last)},
                             {"backfill", backfill ? json::value(*backfill) : json::value()}};
   print_line(as_json ? formatted(flags, json::serialize(status))

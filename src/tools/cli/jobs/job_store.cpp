@@ -109,6 +109,11 @@ Result<jobfile::Stored<model::Calendar>> JobStore::find_calendar(const std::stri
       [this](const std::string& body) { return model::parse_calendar(body, now_); });
 }
 
+Result<jobfile::Stored<std::monostate>> JobStore::find_pool(const std::string& name) {
+  return to_stored<std::monostate>(client_.ask("GET", "/v1/pools/" + net::encode_segment(name)),
+                                   [](const std::string&) { return Result<std::monostate>(); });
+}
+
 Result<std::vector<model::Job>> JobStore::list_set(const std::string& set) {
   std::string path = "/v1/jobs?_start=0";
   if (!set.empty())

@@ -26,6 +26,7 @@ class JobStore final : public jobfile::ClusterView {
 
   Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
+  Result<jobfile::Stored<std::monostate>> find_pool(const std::string& name) override;
   // An empty `set` gives all jobs. find_job() then needs no request for them.
   Result<std::vector<model::Job>> list_set(const std::string& set) override;
   bool fills_in_owner() override;

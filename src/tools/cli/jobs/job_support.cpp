@@ -11,6 +11,20 @@
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
+namespace {
+
+model::Job schedule_fields_of(const json::object& stored) {
+  model::Job job;
+  job.name = text_of(stored, "name");
+  job.schedule = text_of(stored, "schedule");
+  job.timezone = text_of(stored, "timezone");
+  for (const json::value& entry : array_in(stored, "schedules")) {
+    if (entry.is_string()) job.schedules.emplace_back(entry.get_string().c_str());
+  }
+  return job;
+}
+
+}  // namespace
 
 std::string job_path(const std::string& name) {
   return "/v1/jobs/" + net::encode_segment(name);
@@ -21,6 +35,18 @@ Result<std::string> single_name(const Flags& flags) {
     return usage_error("expected exactly one job name");
   }
   return flags.positional.front();
+}
+
+Result<std::string> where_query(const Flags& flags) {
+  std::string query;
+  if (!flags.has("where")) return query;
+  for (const std::string& filter : flags.given.at("where")) {
+    const std::size_t sign = filter.find('=');
+    if (sign == filter.npos) return usage_error("--where must be NAME=VALUE");
+    query += "&" + net::encode_query(filter.substr(0, sign)) + "=" +
+             net::encode_query(filter.substr(sign + 1));
+  }
+  return query;
 }
 
 std::string execution_result(const json::object& execution) {
@@ -39,7 +65,7 @@ std::string execution_duration(const json::object& execution, Instant now) {
 
 std::string job_trigger(const json::object& job) {
   const std::string parent = job.contains("parents") ? "several" : text_of(job, "parent_job");
-  return parent.empty() ? text_of(job, "schedule") : "after " + parent;
+  return parent.empty() ? model::schedule_text(schedule_fields_of(job)) : "after " + parent;
 }
 
 Result<json::object> object_from(const Result<std::string>& body) {
@@ -64,11 +90,8 @@ Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
   if (date) {
     const auto stored = object_from(client.call("GET", job_path(job)));
     if (!stored) return fail(stored.error());
-    model::Job own;
-    own.name = job;
-    own.schedule = text_of(*stored, "schedule");
-    own.timezone = text_of(*stored, "timezone");
-    if (own.schedule.empty()) own.schedule = "@manually";
+    model::Job own = schedule_fields_of(*stored);
+    if (!own.has_schedule()) own.schedule = "@manually";
     const auto schedule = model::parse_schedule(own, JobStore(client, *date).guess_server_zone());
     if (!schedule) return fail(schedule.error());
     zone = schedule->zone();

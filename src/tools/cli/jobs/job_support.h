@@ -9,6 +9,14 @@
 
 namespace dkron::cli {
 
+inline constexpr Option kWhere{
+    "where", Type::String, "",
+    "Select jobs with a filter of GET /v1/jobs.\n"
+    "For example, use owner=ops or metadata[team]=web. Can be repeated."};
+Result<std::string> where_query(const Flags& flags);  // "&owner=ops", or empty.
+// Lets `enable`, `disable`, `run` or `delete` take a filter instead of names; job_bulk.cpp.
+Command with_job_filters(Command command);
+
 std::string job_path(const std::string& name);
 Result<std::string> single_name(const Flags& flags);  // The one positional argument.
 // "running", "success", "cancelled", "lost" or "failed".

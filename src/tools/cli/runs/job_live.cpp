@@ -4,6 +4,7 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "lib/base/try.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -11,10 +12,7 @@ namespace {
 
 constexpr std::array kCancelOptions{
     kApiAddr, Option{"all", Type::Bool, "", "Cancel the runs of all jobs"},
-    Option{"node", Type::String, "", "Cancel only the runs on this node"},
-    Option{"where", Type::String, "",
-           "Select jobs with a filter of GET /v1/jobs.\n"
-           "For example, use owner=ops or metadata[team]=web. Can be repeated."}};
+    Option{"node", Type::String, "", "Cancel only the runs on this node"}, kWhere};
 
 std::string user_name() {
   const char* name = ::getlogin();
@@ -34,17 +32,9 @@ std::string count_in(const json::object& response, std::string_view field, std::
 }
 
 Result<int> cancel_selected(const Flags& flags) {
-  std::string filters;
+  DK_ASSIGN(std::string filters, where_query(flags));
   if (flags.has("all")) filters += "&all=" + flags.get("all", kCancelOptions);
   if (flags.has("node")) filters += "&node=" + net::encode_query(flags.get("node", kCancelOptions));
-  if (const auto given = flags.given.find("where"); given != flags.given.end()) {
-    for (const std::string& filter : given->second) {
-      const std::size_t sign = filter.find('=');
-      if (sign == filter.npos) return usage_error("--where must be NAME=VALUE");
-      filters += "&" + net::encode_query(filter.substr(0, sign)) + "=" +
-                 net::encode_query(filter.substr(sign + 1));
-    }
-  }
   if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
   const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
   if (!answer) return fail(answer.error());

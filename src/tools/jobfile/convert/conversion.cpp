@@ -123,7 +123,7 @@ std::string Conversion::unused_name(std::string_view wanted) {
 
 void Conversion::set_times(const Times& times, model::Job* job) {
   const JobTimes converted = to_job_times(times);
-  job->schedule = converted.schedule;
+  if (job->schedules.empty()) job->schedule = converted.schedule;
   if (!times.timezone.empty()) job->timezone = times.timezone;
   if (times.hours.size() < 24) job->dst_policy = times.dst_policy;
   if (!converted.years.empty()) job->only_on = {add_year_calendar(converted.years)};

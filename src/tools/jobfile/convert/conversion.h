@@ -52,6 +52,7 @@ class Conversion {
   // The file's text as UTF-8 with line feeds. Nullopt after an error, which is recorded.
   std::optional<std::string> decode(const InputFile& file);
   // Makes the job's name valid and unique, and adds its tags. `times` gives its schedule, if set.
+  // If the job has `schedules`, it gives only their time zone and calendars.
   // A job that a server would refuse becomes an error.
   void add_job(const Source& source, model::Job job, const std::optional<Times>& times);
   void add_error(const Source& source, std::string_view why);

@@ -48,6 +48,20 @@ bool is_template(std::string_view unit) {
   return unit.ends_with("@.timer") || unit.ends_with("@.service");
 }
 
+// The triggers that become one job.
+struct TriggerGroup {
+  const UnitSetting* first = nullptr;
+  std::optional<Times> times{};  // Of one of its OnCalendar lines.
+  std::vector<std::string> schedules{};
+
+  // A job has one time zone and one set of calendars.
+  bool accepts(const Times& other) const {
+    return times && schedules.size() < cron::Schedule::kUnionLimit &&
+           times->timezone == other.timezone && times->years == other.years &&
+           to_job_times(*times).weekdays == to_job_times(other).weekdays;
+  }
+};
+
 class TimerReader {
  public:
   TimerReader(std::string timer, std::string service, Conversion* conversion)
@@ -65,7 +79,8 @@ class TimerReader {
   Result<bool> read_time_limit(const UnitSetting& setting);
   Result<bool> read_directory(std::string_view value);
   bool set_command(const std::vector<UnitSetting>& service);
-  void add_trigger(const UnitSetting& trigger);
+  std::vector<TriggerGroup> group_triggers();
+  void add_trigger(const TriggerGroup& group);
 
   std::string timer_;
   std::string service_;
@@ -123,13 +138,15 @@ void TimerReader::convert(const std::vector<UnitSetting>& timer,
         service.front().source,
         "without User=, the job runs as the node's user; set su to keep the unit's user");
   }
-  if (triggers_.size() > 1) {
+  const std::vector<TriggerGroup> groups = group_triggers();
+  if (groups.size() > 1) {
     job_.concurrency_key = to_job_name(job_.name);
-    conversion_->add_warning(triggers_[1].source,
-                             "each trigger becomes a job. If several are due together or during a "
-                             "run, each of them runs, whereas systemd starts the service once");
+    conversion_->add_warning(
+        groups[1].first->source,
+        "the triggers need several jobs. If these are due together or during a "
+        "run, each of them runs, whereas systemd starts the service once");
   }
-  for (const UnitSetting& trigger : triggers_) add_trigger(trigger);
+  for (const TriggerGroup& group : groups) add_trigger(group);
 }
 
 // False after an error, which is recorded.
@@ -283,17 +300,41 @@ Result<bool> TimerReader::read_time_limit(const UnitSetting& setting) {
   return true;
 }
 
-void TimerReader::add_trigger(const UnitSetting& trigger) {
+std::vector<TriggerGroup> TimerReader::group_triggers() {
+  constexpr std::ptrdiff_t kGroupsSearched = 16;
+  std::vector<TriggerGroup> groups;
+  for (const UnitSetting& trigger : triggers_) {
+    if (groups.size() > kConvertedJobsLimit) break;
+    if (trigger.key != "OnCalendar") {
+      groups.push_back({&trigger});
+      continue;
+    }
+    const auto times = expand_specifiers(trigger.value, timer_).and_then(parse_on_calendar);
+    if (!times) {
+      conversion_->add_error(trigger.source, "OnCalendar: " + times.error().message);
+      continue;
+    }
+    auto group =
+        std::find_if(groups.end() - std::min(std::ssize(groups), kGroupsSearched), groups.end(),
+                     [&times](const TriggerGroup& one) { return one.accepts(*times); });
+    if (group == groups.end()) group = groups.insert(group, TriggerGroup{&trigger, *times});
+    // A line with fixed hours needs its dst_policy, which does not affect the others.
+    if (times->hours.size() < 24) group->times = *times;
+    group->schedules.push_back(to_job_times(*times).schedule);
+  }
+  return groups;
+}
+
+void TimerReader::add_trigger(const TriggerGroup& group) {
+  const UnitSetting& trigger = *group.first;
   if (conversion_->is_full()) return;
   // If a timer elapses while its service runs, systemd starts the service again when it ends.
   const bool counts_from_end =
       trigger.key == "OnCalendar" ? defers_reactivation_ : trigger.key == "OnUnitInactiveSec";
   job_.concurrency = counts_from_end ? "forbid" : "queue";
-  if (trigger.key == "OnCalendar") {
-    const auto times = expand_specifiers(trigger.value, timer_).and_then(parse_on_calendar);
-    if (times) return conversion_->add_job(trigger.source, job_, *times);
-    return conversion_->add_error(trigger.source, "OnCalendar: " + times.error().message);
-  }
+  model::Job job = job_;
+  if (group.schedules.size() > 1) job.schedules = group.schedules;
+  if (group.times) return conversion_->add_job(trigger.source, std::move(job), group.times);
   const auto interval = parse_time_span(trigger.value);
   if (!interval || *interval < seconds(1))
     return conversion_->add_error(trigger.source, trigger.key + ": expected at least one second");
@@ -301,7 +342,6 @@ void TimerReader::add_trigger(const UnitSetting& trigger) {
     conversion_->add_warning(trigger.source,
                              "OnUnitInactiveSec=: the interval counts from each start, not end");
   }
-  model::Job job = job_;
   job.schedule = "@every " + short_duration(format_duration(*interval));
   conversion_->add_job(trigger.source, std::move(job), std::nullopt);
 }

@@ -1,0 +1,102 @@
+#include "core/runner/deletion_time.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::runner {
+namespace {
+
+// Nullopt while the job can still run by itself.
+using IdleSince = std::optional<Instant>;
+
+// The end of the job's own schedule. Calendars are ignored, because they can be extended.
+IdleSince end_of_schedule(model::Job job, const store::JobDefinition& definition,
+                          const TimeZone& zone, Instant now) {
+  const Instant changed_at = model::get_time(definition.changed_at());
+  if (job.is_child()) return changed_at;
+  const auto schedule = model::parse_schedule(job, zone);
+  if (!schedule) return std::nullopt;
+  const bool was_never_run = job.status.empty() && job.last_error.is_zero();
+  const bool awaits_run = schedule->kind() == cron::Schedule::Kind::Manually && was_never_run;
+  const bool has_calendars = !job.only_on.empty() || !job.not_on.empty();
+  const bool is_stopped =
+      std::exchange(job.disabled, false) && !model::next_activation(job, *schedule, now).is_zero();
+  if (job.next.is_zero() && !awaits_run && !has_calendars && !is_stopped) return changed_at;
+  if (job.expires_at.is_zero() || (!job.next.is_zero() && job.next <= job.expires_at))
+    return std::nullopt;
+  return std::max(changed_at, job.expires_at);
+}
+
+Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job& job,
+                                  const TimeZone& zone, Instant now) {
+  namespace keys = store::keys;
+  const bool is_held_by_user = job.disabled && job.disabled_reason.empty();
+  if (is_held_by_user || job.open_groups > 0) return std::nullopt;
+  DK_ASSIGN(const auto definition,
+            state::read_message<store::JobDefinition>(reader, keys::definition(job.name)));
+  const IdleSince end = end_of_schedule(job, definition, zone, now);
+  if (!end) return std::nullopt;
+
+  DK_ASSIGN(const auto row, state::read_message<store::JobState>(reader, keys::state(job.uid)));
+  DK_ASSIGN(const bool has_follow_up, state::has_rows(reader, keys::follow_up(job.uid, INT64_MIN),
+                                                      keys::follow_up(job.uid, INT64_MAX)));
+  DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.uid));
+  if (row.is_queued() || has_follow_up ||
+      (backfill && backfill->status() == store::Backfill::RUNNING))
+    return std::nullopt;
+
+  Instant last = std::max({*end, job.last_success, job.last_error});
+  if (backfill) last = std::max(last, model::get_time(backfill->finished_at()));
+  // A time that is missed in an outage gets its outcome much later. Those after expires_at go on
+  // getting outcomes, which do not count.
+  for (const Instant time : {job.last_instant, job.last_missed}) {
+    if (time.is_zero()) continue;
+    DK_ASSIGN(const auto outcome, state::find_outcome(reader, job.uid, time));
+    if (outcome &&
+        (job.expires_at.is_zero() || model::get_time(outcome->first()) <= job.expires_at))
+      last = std::max(last, model::get_time(outcome->recorded_at()));
+  }
+  return last;
+}
+
+// A child job can run for as long as one of its ancestors can.
+Result<IdleSince> find_family_idle_since(const store::Reader& reader, const model::Job& job,
+                                         const TimeZone& zone, Instant now) {
+  DK_ASSIGN(IdleSince since, find_idle_since(reader, job, zone, now));
+  std::set<std::string> seen;
+  for (std::vector<std::string> open = job.all_parents(); since && !open.empty();) {
+    const auto [name, is_new] = seen.insert(open.back());
+    open.pop_back();
+    if (!is_new) continue;
+    DK_ASSIGN(const auto ancestor, state::find_job(reader, *name));
+    if (!ancestor) continue;
+    DK_ASSIGN(const IdleSince other, find_idle_since(reader, *ancestor, zone, now));
+    since = other ? std::max(since, other) : std::nullopt;
+    for (std::string& parent : ancestor->all_parents()) open.push_back(std::move(parent));
+  }
+  return since;
+}
+
+}  // namespace
+
+Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t uid,
+                                   const TimeZone& server_zone, Instant now) {
+  DK_ASSIGN(const auto job, state::find_job(reader, uid));
+  if (!job || job->delete_after <= Duration(0) || !job->dependent_jobs.empty()) return Instant();
+  const bool is_scheduled = !job->next.is_zero() && job->next <= job->expires_at;
+  if (is_scheduled || (job->disabled && job->disabled_reason.empty())) return Instant();
+  DK_ASSIGN(const IdleSince since, find_family_idle_since(reader, *job, server_zone, now));
+  // A job that is not idle now cannot be due any sooner.
+  return since.value_or(now) + job->delete_after;
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,17 @@
+// When a job's delete_after deletes it. Reads the disk: worker threads only.
+#pragma once
+
+#include <cstdint>
+
+#include "lib/base/time.h"
+#include "lib/base/time_zone.h"
+#include "storage/store/store.h"
+
+namespace dkron::runner {
+
+// A time up to `now` means that the job is to be deleted. A later one says when to ask again, and
+// zero says that only a change of the job can make a difference. `reader` must be a snapshot.
+Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t uid,
+                                   const TimeZone& server_zone, Instant now);
+
+}  // namespace dkron::runner
