@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "core/runner/backfiller.h"
-#include "core/runner/job_expiry.h"
+#include "core/runner/expiry/job_expiry.h"
 #include "core/runner/launcher.h"
 #include "core/runner/ledger_cleaner.h"
 #include "core/runner/runner.h"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -105,20 +106,26 @@ class Place {
 
 class PlacedReader final : public Reader {
  public:
-  explicit PlacedReader(std::unique_ptr<Reader> below)
-      : below_(std::move(below)), place_(read_generation(*below_).value_or(0)) {}
+  explicit PlacedReader(std::unique_ptr<Reader> below) : below_(std::move(below)) {}
   Result<std::optional<std::string>> get(std::string_view key) const override {
     std::string buffer;
-    return below_->get(place_.find(key, &buffer));
+    return below_->get(place().find(key, &buffer));
   }
   Result<void> scan(std::string_view from, std::string_view to,
                     const Visitor& visit) const override {
-    return place_.scan(*below_, from, to, visit);
+    return place().scan(*below_, from, to, visit);
   }
 
  private:
+  // Read on first use, so that the main loop can take a snapshot.
+  const Place& place() const {
+    std::call_once(once_, [this] { place_.emplace(read_generation(*below_).value_or(0)); });
+    return *place_;
+  }
+
   const std::unique_ptr<Reader> below_;
-  const Place place_;
+  mutable std::once_flag once_;
+  mutable std::optional<Place> place_;
 };
 
 // The generation is looked up with each call: another thread may change it.

@@ -26,11 +26,6 @@ Result<Finding> check_job(const model::Job& job, const std::set<std::string>& ex
         return Finding{job.name, false, {"calendar " + name + " not found; create it here first"}};
     }
   }
-  if (!job.pool.empty()) {
-    DK_ASSIGN(const auto pools, target.pools());
-    if (!pools.contains(job.pool))
-      return Finding{job.name, false, {"pool " + job.pool + " not found; create it here first"}};
-  }
   Finding finding{job.name, verdict->runs, std::move(verdict->warnings)};
   if (finding.runs && !executors.contains(job.executor)) {
     finding.notes.push_back("the server does not list the executor " + job.executor +

@@ -233,10 +233,6 @@ Result<std::set<std::string>> RestCluster::executors() {
   return names_in(call("GET", "/v1/executors"), "name");
 }
 
-Result<std::set<std::string>> RestCluster::pools() {
-  return names_in(call("GET", "/v1/pools"), "name");
-}
-
 Result<std::set<std::string>> RestCluster::calendars() {
   return names_in(call("GET", "/v1/calendars"), "name");
 }

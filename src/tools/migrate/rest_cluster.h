@@ -63,7 +63,6 @@ class RestCluster final : public Target {
   Result<Verdict> validate(const model::Job& job);
   Result<std::set<std::string>> executors();
   Result<std::set<std::string>> calendars();
-  Result<std::set<std::string>> pools();
   Result<bool> is_scheduler_paused();
   // The cluster's ID and, after a recovery, its epoch. Empty if the caller may not read them.
   std::string cluster_id();

@@ -70,7 +70,8 @@ Result<void> validate_placement(const Job& job) {
   const bool chooses = !preferred.empty() || (!job.placement.empty() && job.placement != "random");
   if (chooses && !has_node_count(job))
     return invalid(
-        R"(placement and prefer_tags require a count in tags, such as {"role": "dkron:1"}; without one, the job runs on every matching node)");
+        R"(placement and prefer_tags require a count in tags, such as {"role": "dkron:1"}; )"
+        "without one, the job runs on every matching node");
   return {};
 }
 

@@ -33,7 +33,7 @@ constexpr std::array kSnapshotListOptions{kFormat};
 constexpr std::array kSnapshotInspectOptions{
     kFormat, Option{"jobs", Type::Bool, "", "Also list the jobs"},
     Option{"objects", Type::Bool, "",
-           "Also list every job, calendar, policy, token and secret by name"}};
+           "Also list every job, calendar, pool, policy, token and secret by name"}};
 constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile, kTimeline};
 
 using recover::ToldEntry;
@@ -393,7 +393,7 @@ Command snapshot_command() {
                   {"stale", FlagRule::Kind::Excludes, "data-dir"}};
   Command restoring = snapshot_subcommand(
       "restore", "Restore the cluster state from a snapshot",
-      "Atomically replaces the jobs, calendars, secrets and history of a running cluster\n"
+      "Atomically replaces the jobs, calendars, pools, secrets and history of a running cluster\n"
       "with those in a snapshot. The set of servers does not change. The command first saves\n"
       "the current state next to FILE, shows what will change, and asks for confirmation.",
       restore_options(), restore_snapshot);

@@ -1,4 +1,4 @@
-#include "core/runner/deletion_time.h"
+#include "core/runner/expiry/deletion_time.h"
 
 #include <algorithm>
 #include <optional>

@@ -1,8 +1,8 @@
-#include "core/runner/job_expiry.h"
+#include "core/runner/expiry/job_expiry.h"
 
 #include <utility>
 
-#include "core/runner/deletion_time.h"
+#include "core/runner/expiry/deletion_time.h"
 #include "core/state/author.h"
 #include "core/state/commands.h"
 #include "core/state/views.h"
