@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/runner/backfiller.h"
+#include "core/runner/expiry/job_expiry.h"
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
 #include "core/runner/success_watch.h"
@@ -29,12 +30,14 @@ class LeaderFixture : public testing::Test {
     launcher_.start(decided);
     backfiller_.start();
     success_watch_.start();
+    job_expiry_.start();
   }
   void step_down() {
     runner_.stop();
     launcher_.stop();
     backfiller_.stop();
     success_watch_.stop();
+    job_expiry_.stop();
   }
   void publish() {
     for (const state::Change& change : std::exchange(bench_.changes, {})) {
@@ -43,6 +46,7 @@ class LeaderFixture : public testing::Test {
       state::notify(runner_, change);
       state::notify(backfiller_, change);
       state::notify(success_watch_, change);
+      state::notify(job_expiry_, change);
       published_.push_back(change);
     }
   }
@@ -117,6 +121,7 @@ class LeaderFixture : public testing::Test {
   Runner runner_{leader_.services(), groups_};
   Backfiller backfiller_{leader_.services(), groups_};
   SuccessWatch success_watch_{leader_.services()};
+  JobExpiry job_expiry_{leader_.services()};
   std::vector<state::Change> published_;
 };
 

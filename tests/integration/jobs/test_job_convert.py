@@ -92,9 +92,23 @@ class Convert(JobCommandTest):
         events = "minutely hourly daily weekly monthly quarterly semiannually yearly".split()
         events += ["weekly Pacific/Auckland", "Fri *-*-13 9:00", "Wed, 17:48", "*:0/15", "*-03-26 2:30 Europe/Berlin"]
         events += [random_event(chance) for _ in range(EXPRESSIONS)]
-        text = "# /a.service\n[Service]\nExecStart=true\n# /a.timer\n[Timer]\n"
-        text += "".join(f"OnCalendar={e}\n" for e in events)
+        text = "# /a.service\n[Service]\nExecStart=true\n"
+        text += "".join(f"# /t{n:05}.timer\n[Timer]\nUnit=a.service\nOnCalendar={e}\n" for n, e in enumerate(events))
         self.check_times("systemd", text, events, lambda start: systemd_times(events, start))
+
+    def test_the_lines_of_a_timer_share_a_job_if_their_zones_and_calendars_agree(self):
+        def convert(*events):
+            text = "# /a.service\n[Service]\nExecStart=true\n# /a.timer\n[Timer]\n"
+            text += "".join(f"OnCalendar={event}\n" for event in events)
+            entries = json.loads(self.job("convert", "--from=systemd", "-ojson", "-", stdin=text).stdout)
+            return [entry for entry in entries if "kind" not in entry]
+
+        [job] = convert("hourly", "2:30")
+        self.assertEqual((job["schedules"], job["dst_policy"]), (["0 0 * * * *", "0 30 2 * * *"], "skip"))
+        self.assertNotIn("concurrency_key", job)
+        jobs = convert("1:00 Asia/Tokyo", "Fri *-*-13", *(f"{hour}:00" for hour in range(18)))
+        self.assertEqual([(len(job.get("schedules", [])), job["concurrency_key"]) for job in jobs],
+                         [(0, "a"), (0, "a"), (16, "a"), (2, "a")])
 
     def test_converted_jobs_are_valid_and_run(self):
         directory = self.shared.directory

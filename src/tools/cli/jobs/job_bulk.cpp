@@ -34,7 +34,10 @@ Result<json::object> post_bulk(const ApiClient& client, const std::string& path,
             client.ask("POST", path + "&cursor=" + net::encode_query(cursor), {}, minutes(1)));
   if (response.status == 404)
     return fail(ErrorCode::Unsupported, "the server is too old to select jobs by filter");
-  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  // Conflict: the server has refused the request as a whole.
+  if (!ApiClient::is_success(response))
+    return fail(response.status < 500 ? ErrorCode::Conflict : ErrorCode::Io,
+                ApiClient::error_text(response));
   return object_from(response.body);
 }
 
@@ -66,6 +69,9 @@ Result<int> send_bulk_requests(const ApiClient& client, const std::string& actio
     const auto part = post_bulk(client, path + std::exchange(condition, ""), cursor);
     if (!part) {
       stopped = part.error().message;
+      if (part.error().code != ErrorCode::Conflict)
+        stopped +=
+            "\nThe last request may have reached up to 1000 jobs that are not counted above.";
       break;
     }
     succeeded += bulk_count(*part, "succeeded");
