@@ -1,3 +1,4 @@
+#include "backfill.pb.h"
 #include "core/runner/leader_fixture.h"
 #include "core/state/command_table.h"
 
