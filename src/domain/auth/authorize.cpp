@@ -9,6 +9,8 @@
 namespace dkron::auth {
 namespace {
 
+constexpr std::string_view kPoolPath = "/v1/pools/";
+
 bool has_path(const Policy& policy, std::string_view path, unsigned verbs) {
   const Glob::Text text(path);
   return std::ranges::any_of(policy.paths, [&](const PathRule& rule) {
@@ -93,6 +95,25 @@ Result<Grant> authorize_jobs(const PrincipalPtr& principal, const Action& action
                               (kind == Rule::Kind::AllJobs ? "all jobs" : "at least one job"));
 }
 
+// The handler of the list leaves out the pools that the caller may not read.
+bool reads_own_pool(const Principal& principal, const Action& action) {
+  if ((action.verbs & bit(Verb::Read)) == 0) return false;
+  const bool is_list = action.path == "/v1/pools";
+  if (!is_list && !action.path.starts_with(kPoolPath)) return false;
+  return any_job_rule(principal, Capability::Write, [&](const JobRule& rule) {
+    return rule.pools &&
+           (is_list || matches_any(*rule.pools, action.path.substr(kPoolPath.size())));
+  });
+}
+
+// A broad path rule must not let a team raise its own quota.
+bool would_change_quota(const PrincipalPtr& principal, const Action& action) {
+  return action.path.starts_with(kPoolPath) && (action.verbs & bit(Verb::Read)) == 0 &&
+         any_job_rule(*principal, Capability::Write,
+                      [](auto& rule) { return rule.pools.has_value(); }) &&
+         Grant(principal).is_confined();
+}
+
 }  // namespace
 
 std::string as_one_segment(std::string parameter) {
@@ -111,6 +132,10 @@ Result<Grant> authorize(const PrincipalPtr& principal, const Action& action) {
     case Rule::Kind::SomeJobs:
     case Rule::Kind::AllJobs: return authorize_jobs(principal, action);
     case Rule::Kind::Path:
+      if (reads_own_pool(*principal, action)) return Grant(principal);
+      if (would_change_quota(principal, action))
+        return deny(*principal,
+                    "may not change pools, because a policy limits the pools of its jobs");
       for (const PolicyPtr& policy : principal->policies) {
         if (has_path(*policy, action.path, action.verbs)) return Grant(principal);
       }

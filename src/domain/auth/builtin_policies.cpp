@@ -18,7 +18,7 @@ constexpr std::string_view kDefaultRules = R"({
   "path": {
     "/v1": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
-    "/v1/{calendars,calendars/*}": {"capabilities": ["read"]},
+    "/v1/{calendars,calendars/*,pools,pools/*,nodes/load}": {"capabilities": ["read"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
     "/v1/leave": {"capabilities": ["create"]}
   }
@@ -29,8 +29,8 @@ constexpr std::string_view kOperatorRules = R"({
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
-    "/v1/{recoveries,secrets}": {"capabilities": ["read"]},
-    "/v1/{calendars,calendars/*}": {"capabilities": ["read", "update", "delete"]},
+    "/v1/{recoveries,secrets,nodes/load}": {"capabilities": ["read"]},
+    "/v1/{calendars,calendars/*,pools,pools/*}": {"capabilities": ["read", "update", "delete"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
     "/v1/{scheduler/*,nodes/**,leader/transfer}": {"capabilities": ["create"]}
   }
@@ -41,7 +41,7 @@ constexpr std::string_view kReadOnlyRules = R"({
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
-    "/v1/{recoveries,pause,calendars,calendars/*}": {"capabilities": ["read"]}
+    "/v1/{recoveries,pause,calendars,calendars/*,pools,pools/*,nodes/load}": {"capabilities": ["read"]}
   }
 })";
 

@@ -76,6 +76,12 @@ std::string find_secret_violation(const std::vector<Glob>& secrets, const model:
   return {};
 }
 
+std::string find_pool_violation(const std::vector<Glob>& pools, const model::Job& job) {
+  if (pools.empty()) return job.pool.empty() ? "" : "may not use a pool";
+  if (!job.pool.empty() && matches_any(pools, job.pool)) return {};
+  return "must set pool to " + one_of(pools);
+}
+
 }  // namespace
 
 bool matches_any(const std::vector<Glob>& globs, std::string_view text) {
@@ -86,10 +92,11 @@ bool matches_any(const std::vector<Glob>& globs, std::string_view text) {
 std::string find_violation(const JobRule& rule, const model::Job& job) {
   if (rule.executors && !matches_any(*rule.executors, job.executor))
     return "may not use the executor " + go::quote(job.executor);
-  for (const auto& [allowed, find] : {std::pair(&rule.processors, &find_processor_violation),
-                                      std::pair(&rule.secrets, &find_secret_violation),
-                                      std::pair(&rule.users, &find_user_violation),
-                                      std::pair(&rule.recipients, &find_recipient_violation)}) {
+  for (const auto& [allowed, find] :
+       {std::pair(&rule.processors, &find_processor_violation),
+        std::pair(&rule.secrets, &find_secret_violation),
+        std::pair(&rule.pools, &find_pool_violation), std::pair(&rule.users, &find_user_violation),
+        std::pair(&rule.recipients, &find_recipient_violation)}) {
     if (!*allowed) continue;
     if (std::string violation = find(**allowed, job); !violation.empty()) return violation;
   }

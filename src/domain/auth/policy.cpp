@@ -20,7 +20,8 @@ using codec::ValueKind;
 
 bool is_job_path(std::string_view path) {
   return path.starts_with("/v1/jobs") || path.starts_with("/v1/busy") || path == "/v1/restore" ||
-         path == "/v1/backup" || path == "/v1/events" || path == "/v1/stats";
+         path == "/v1/backup" || path == "/v1/events" || path == "/v1/stats" ||
+         path == "/v1/waiting" || path.starts_with("/v1/bulk/jobs");
 }
 
 class PolicyReader {
@@ -123,6 +124,7 @@ class PolicyReader {
       return read_job_field(key, field, &rule);
     });
     if ((rule.capabilities & bit(Capability::Trigger)) != 0) policy_.word_of_version_9 = "trigger";
+    if (rule.pools) policy_.word_of_version_9 = "pools";
     if (rule.users) policy_.word_of_version_9 = "users";
     if (rule.recipients) policy_.word_of_version_9 = "recipients";
     if ((rule.capabilities & bit(Capability::Run)) != 0)
@@ -141,6 +143,7 @@ class PolicyReader {
     if (name == "executors") return read_globs(value, &rule->executors.emplace());
     if (name == "processors") return read_globs(value, &rule->processors.emplace());
     if (name == "secrets") return read_globs(value, &rule->secrets.emplace());
+    if (name == "pools") return read_globs(value, &rule->pools.emplace());
     if (name == "users") return read_globs(value, &rule->users.emplace());
     if (name == "recipients") {
       DK_TRY(read_globs(value, &rule->recipients.emplace()));
@@ -150,8 +153,8 @@ class PolicyReader {
     if (name == "concurrency_keys") return read_globs(value, &rule->concurrency_keys);
     if (name != "tags") {
       return unknown_field(key,
-                           "capabilities, executors, processors, tags, secrets, users, recipients "
-                           "or concurrency_keys");
+                           "capabilities, executors, processors, tags, secrets, users, recipients, "
+                           "pools or concurrency_keys");
     }
     return each_field(value, "tags", [&](const JsonValue& tag, const JsonValue& values) {
       return read_globs(values, &rule->tags[tag.text()]);

@@ -50,11 +50,12 @@ struct JobRule {
   Allowed secrets{};
   Allowed users{};                                  // For the setting `su`.
   Allowed recipients{};                             // Email addresses, in lower case.
+  Allowed pools{};  // The job must name one, unless the list is empty.
   std::map<std::string, std::vector<Glob>> tags{};  // The job must select nodes by each of them.
   std::vector<Glob> concurrency_keys{};             // In addition to keys that match `name`.
 
   bool has_limits() const {
-    return executors || processors || secrets || users || recipients || !tags.empty();
+    return executors || processors || secrets || users || recipients || pools || !tags.empty();
   }
 };
 
