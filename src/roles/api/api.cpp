@@ -12,7 +12,8 @@ namespace {
 bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
-         route == "/v1/secrets" || route == "/v1/recent-runs";
+         route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
+         route == "/v1/waiting";
 }
 
 // `services` outlives what it is given to.
@@ -57,6 +58,8 @@ Api::Api(Services services, Access access)
   add_run_routes(router_, services_);
   add_backfill_routes(router_, services_);
   add_calendar_routes(router_, services_);
+  add_pool_routes(router_, services_);
+  add_waiting_route(router_, services_);
   add_secret_routes(router_, services_);
   add_credential_routes(router_, services_);
   add_cluster_routes(router_, services_);

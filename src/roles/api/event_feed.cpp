@@ -68,6 +68,15 @@ void EventFeed::tell(std::uint64_t index, const state::AttemptOpened& change) {
       });
 }
 
+void EventFeed::tell(std::uint64_t index, const state::AttemptWaiting& change) {
+  const store::Target& target = change.run->targets(change.index);
+  add(index, "run_waiting", change.job->name,
+      [name = change.job->name, group = change.run->group(), attempt = target.attempt(),
+       pool = target.pool()] {
+        return attempt_data(name, group, attempt, "").text("pool", pool).take();
+      });
+}
+
 void EventFeed::tell(std::uint64_t index, const state::AttemptStarted& change) {
   const model::Execution& e = change.execution;
   outputs_.on_started(change.uid, e);

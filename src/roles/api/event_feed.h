@@ -94,7 +94,7 @@ class EventFeed {
   void tell(std::uint64_t index, const state::PauseChanged& change);
   void tell(std::uint64_t, const state::SchedulerChanged&) {}
   void tell(std::uint64_t, const state::DrainChanged&) {}
-  void tell(std::uint64_t, const state::AttemptWaiting&) {}
+  void tell(std::uint64_t index, const state::AttemptWaiting& change);
   void tell(std::uint64_t, const state::WaitEnded&) {}
   void tell(std::uint64_t, const state::PoolChanged&) {}
   void tell(std::uint64_t, const state::RegionsChanged&) {}

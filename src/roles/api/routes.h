@@ -10,7 +10,9 @@ void add_backup_routes(Router& router, const Services& services);
 void add_calendar_routes(Router& router, const Services& services);
 void add_credential_routes(Router& router, const Services& services);
 void add_openapi_route(Router& router);
+void add_pool_routes(Router& router, const Services& services);
 void add_secret_routes(Router& router, const Services& services);
 void add_ui_routes(Router& router);
+void add_waiting_route(Router& router, const Services& services);
 
 }  // namespace dkron::api

@@ -33,6 +33,7 @@ Command logout_command();
 Command members_command();
 Command node_command();
 Command plugins_command();
+Command pool_command();
 Command raft_command();
 Command recover_command();
 Command recovery_kit_command();

@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
                    dkron::cli::members_command(),
                    dkron::cli::node_command(),
                    dkron::cli::plugins_command(),
+                   dkron::cli::pool_command(),
                    dkron::cli::raft_command(),
                    dkron::cli::recover_command(),
                    dkron::cli::recovery_kit_command(),

@@ -7,6 +7,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "lib/base/try.h"
+#include "roles/api/pools/wait_causes.h"
 
 namespace dkron::api {
 namespace {
@@ -28,9 +29,10 @@ Instant chain_start(const RunRecord& run) {
   return Instant::from_unix_nanos(run.root_group).floor_seconds();
 }
 
-std::string result_clause(const RunRecord& run) {
+std::string result_clause(const RunRecord& run, const WaitingRuns& waiting) {
   const char* result = run.status == RunRecord::Status::Succeeded ? "succeeded"
                        : run.status == RunRecord::Status::Failed  ? "failed"
+                       : waiting.contains(run.group)              ? "is waiting for a slot"
                                                                   : "is still in progress";
   return std::string("whose last run ") + result + " (run " + std::to_string(run.group) + " at " +
          format_rfc3339(Instant::from_unix_nanos(run.group).floor_seconds()) + ")";
@@ -48,7 +50,8 @@ Result<ParentRun> find_parent_run(const store::Reader& reader, const auth::Princ
   for (const RunRecord& run : runs) {
     if (chain_start(run) <= at) found.run = run;
   }
-  if (found.run) found.clause = name + ", " + result_clause(*found.run);
+  DK_ASSIGN(const auto waiting, find_waiting_runs(reader, job->uid));
+  if (found.run) found.clause = name + ", " + result_clause(*found.run, waiting);
 
   const std::vector<std::string> parents = job->all_parents();
   if (parents.size() != 1 || depth == kAncestorsLimit) return found;

@@ -7,6 +7,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
+#include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
 
 namespace dkron::api {
@@ -32,11 +33,16 @@ void get_run_result(const Services& services, const ExchangePtr& exchange) {
   on_worker(services, exchange, [&services, group = *group](const ExchangePtr& e) {
     const auto job = read_job(services, e, e->parameter(0));
     if (!job) return;
-    const auto runs = state::list_runs(*services.store.snapshot(), job->uid);
+    const auto reader = services.store.snapshot();
+    const auto waiting = find_waiting_runs(*reader, job->uid);
+    if (!waiting) return e->error(waiting.error());
+    const auto runs = state::list_runs(*reader, job->uid);
     if (!runs) return e->error(runs.error());
     const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
-    e->json(200, "{\"group_id\":\"" + std::to_string(group) + "\",\"result\":" +
-                     (run == runs->end() ? "null" : go::quote(run->result())) + "}");
+    // Released clients take any result but "running" for the end of the run.
+    e->json(200, "{\"group_id\":\"" + std::to_string(group) +
+                     "\",\"result\":" + (run == runs->end() ? "null" : go::quote(run->result())) +
+                     (waiting->contains(group) ? ",\"waiting\":true}" : "}"));
   });
 }
 

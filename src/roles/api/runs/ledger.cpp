@@ -10,6 +10,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "roles/api/paging.h"
+#include "roles/api/pools/explain_wait.h"
 #include "roles/api/runs/explain_child.h"
 #include "roles/api/runs/ledger_entries.h"
 #include "roles/api/runs/routes.h"
@@ -28,6 +29,7 @@ bool is_uncertain(const LedgerEntry& entry) {
 
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
+  if (entry.awaits_first_slot()) return "waiting";
   if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
   // With the reason "restored", programs written for earlier releases expect "missed".
   if (is_uncertain(entry) && entry.row.reason() == LedgerRow::FAILOVER) return "unknown";
@@ -63,6 +65,9 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::POLICY_SKIP:
       return "it could not be launched in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";
+    case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
+    case LedgerRow::NODE_FULL:
+      return "no matching node had a free slot, and it could wait no longer";
     case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
     default: return "of a reason that this version of dkron does not recognize";
   }
@@ -72,6 +77,21 @@ void append_group(std::string* out, std::string_view name, std::int64_t group) {
   *out += ",\"";
   *out += name;
   *out += group == 0 ? "\":null" : "\":\"" + std::to_string(group) + "\"";
+}
+
+void append_wait(std::string* out, const LedgerEntry& entry) {
+  const LedgerRow::Wait& past = entry.row.wait();
+  if (!entry.waiting && (!past.is_over() || entry.row.count() > 1)) return;
+  *out += ",\"wait\":{\"pool\":";
+  model::append_json_string(out, entry.waiting ? entry.waiting->pool : past.pool());
+  model::append_json_member(
+      out, "reason", state::reason_name(entry.waiting ? entry.waiting->reason : past.reason()));
+  if (entry.waiting) {
+    model::append_json_member(out, "since", format_rfc3339(entry.waiting->since));
+  } else {
+    *out += ",\"seconds\":" + std::to_string(to_seconds(Duration(past.length_ns())));
+  }
+  *out += '}';
 }
 
 void append_row(std::string* out, const LedgerEntry& entry) {
@@ -87,6 +107,7 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   append_group(out, "blocked_by", row.blocked_by());
   if (!row.blocked_by_job().empty())
     model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
+  append_wait(out, entry);
   if (!entry.result.empty()) {
     model::append_json_member(out, "result", entry.result);
   } else if (entry.has_run()) {
@@ -166,8 +187,15 @@ std::string explain_paused(const LedgerEntry& entry, Instant at,
                                 : ", and the job's missed-run policy did not make up for it.");
 }
 
+std::string explain_waiting(const WaitingRun& run) {
+  return "has been waiting for " + awaited_text(run.reason, run.pool) + " since " +
+         format_rfc3339(run.since.floor_seconds()) + ".";
+}
+
 std::string explain(const LedgerEntry& entry, Instant at, const store::SchedulerState& scheduler) {
   const LedgerRow& row = entry.row;
+  if (entry.awaits_first_slot())
+    return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
@@ -239,7 +267,10 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     hide_blocker(caller, &entry->row);
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
-    text = explain(*entry, at, scheduler) + cause + recovery_caveat(*entry, at, recoveries);
+    text = explain(*entry, at, scheduler) + cause + explain_past_wait(entry->row) +
+           recovery_caveat(*entry, at, recoveries);
+    if (entry->waiting && !entry->awaits_first_slot())
+      *text += " Its next attempt " + explain_waiting(*entry->waiting);
   } else if (job.is_child() && at <= now) {
     text = explain_child(reader, caller, job, at);
   } else {
@@ -250,8 +281,13 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   if (backfilled) {
     *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
             std::to_string(backfilled->row.group()) + ".";
+    if (backfilled->waiting) *text += " That run " + explain_waiting(*backfilled->waiting);
     if (!entry) entry = backfilled;
   }
+  DK_ASSIGN(const auto dropped,
+            entry || at > now ? std::string() : explain_dropped_run(reader, job, at));
+  DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
+  *text += dropped + unscheduled;
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");

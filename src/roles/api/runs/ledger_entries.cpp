@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -43,6 +44,20 @@ LedgerEntry backfill_entry(const state::BackfilledRuns::value_type& backfilled) 
   entry.is_backfill = true;
   entry.result = run.result().empty() ? "running" : run.result();
   return entry;
+}
+
+Result<void> mark_waiting(const store::Reader& reader, const model::Job& job,
+                          std::span<LedgerEntry> entries) {
+  if (std::ranges::count(entries, "running", &LedgerEntry::result) == 0) return {};
+  DK_ASSIGN(const auto waiting, find_waiting_runs_with_reasons(reader, job.uid));
+  for (LedgerEntry& entry : entries) {
+    const auto run = waiting.find(entry.row.group());
+    if (run == waiting.end()) continue;
+    entry.waiting = run->second;
+    entry.result = "waiting";
+    if (entry.awaits_first_slot() || entry.is_backfill) entry.row.set_reason(run->second.reason);
+  }
+  return {};
 }
 
 void sort_newest_first(std::vector<LedgerEntry>* entries) {
@@ -193,6 +208,7 @@ Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader
   entries.reserve(backfilled.size() + page.rows.size());
   for (const auto& run : backfilled) entries.push_back(backfill_entry(run));
   for (LedgerEntry& entry : corrector.correct(page.rows)) entries.push_back(std::move(entry));
+  DK_TRY(mark_waiting(reader, job, entries));
   sort_newest_first(&entries);
   return entries;
 }
@@ -201,7 +217,10 @@ Result<std::optional<LedgerEntry>> find_backfill_entry(const store::Reader& read
                                                        const model::Job& job, Instant at) {
   DK_ASSIGN(const auto backfilled, state::list_backfilled_runs(reader, job.uid));
   const auto run = backfilled.find(at);
-  return run == backfilled.end() ? std::nullopt : std::optional(backfill_entry(*run));
+  if (run == backfilled.end()) return std::nullopt;
+  LedgerEntry entry = backfill_entry(*run);
+  DK_TRY(mark_waiting(reader, job, {&entry, 1}));
+  return entry;
 }
 
 Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader,
@@ -216,7 +235,9 @@ Result<std::optional<LedgerEntry>> find_ledger_entry(const store::Reader& reader
     if (at < get_time(entry.row.first()) || at > get_time(entry.row.last())) continue;
     if (!found || entry.has_run()) found = std::move(entry);
   }
-  return found ? found : corrector.find_run(at);
+  if (!found) return corrector.find_run(at);
+  DK_TRY(mark_waiting(reader, job, {&*found, 1}));
+  return found;
 }
 
 }  // namespace dkron::api

@@ -6,6 +6,7 @@
 // 2. While the scheduler is paused, the times that are due but have no row yet are pending. So
 //    are those that wait for a node.
 // 3. A time that a backfill has run has a further entry.
+// 4. A run that waits for a slot has the result "waiting".
 //
 // Reads the disk: worker threads only.
 #pragma once
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "domain/model/jobs/job.h"
+#include "roles/api/pools/wait_causes.h"
 #include "storage/store/store.h"
 #include "store.pb.h"
 
@@ -26,6 +28,10 @@ struct LedgerEntry {
   bool is_backfill = false;
   std::string
       result{};  // Of its run, as RunRecord::result(). Empty: there is none, or it is not kept.
+  std::optional<WaitingRun> waiting{};
+
+  // Unlike a waiting retry, no part of the run has started.
+  bool awaits_first_slot() const { return waiting && row.has_wait() && !row.wait().is_over(); }
 
   bool has_run() const {
     return !is_pending &&

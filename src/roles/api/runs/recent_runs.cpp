@@ -4,6 +4,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "lib/base/try.h"
+#include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
 
 namespace dkron::api {
@@ -14,14 +15,16 @@ constexpr std::size_t kRecentRunsPerJob = 10;
 
 Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::uint64_t uid) {
   DK_ASSIGN(const auto records, state::list_runs(reader, uid));
+  DK_ASSIGN(const auto waiting, find_waiting_runs(reader, uid));
   boost::json::array runs;
   for (auto record = records.rbegin(); record != records.rend() && runs.size() < kRecentRunsPerJob;
        ++record) {
     const Instant launched_at = Instant::from_unix_nanos(record->group);
-    boost::json::object run{{"group", std::to_string(record->group)},
-                            {"result", record->result()},
-                            {"launched_at", format_rfc3339(launched_at)},
-                            {"finished_at", nullptr}};
+    boost::json::object run{
+        {"group", std::to_string(record->group)},
+        {"result", waiting.contains(record->group) ? "waiting" : record->result()},
+        {"launched_at", format_rfc3339(launched_at)},
+        {"finished_at", nullptr}};
     if (record->status != state::RunRecord::Status::InProgress)
       run["finished_at"] = format_rfc3339(launched_at + record->length);
     runs.push_back(std::move(run));

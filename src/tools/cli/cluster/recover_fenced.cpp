@@ -74,7 +74,7 @@ std::string diff_gaps(const json::object& diff) {
   if (diff.contains("objects")) return text;
   return text +
          "Only jobs were compared, because a server runs an older release. Upgrade it to compare\n"
-         "calendars, secrets, tokens and policies before you let the server rejoin.\n";
+         "calendars, pools, secrets, tokens and policies before you let the server rejoin.\n";
 }
 
 std::string diff_text(const json::object& diff) {
@@ -224,10 +224,9 @@ std::vector<Command> fenced_server_commands() {
   diff.name = "diff";
   diff.summary = "List what differs between a fenced server and the cluster";
   diff.description =
-      "Compares the jobs, calendars, policies, tokens and secrets of a fenced server with those "
-      "of\n"
-      "the cluster that was recovered without it. --api-addr may name a server of either side.\n"
-      "With --format json, the output includes both definitions of each job.";
+      "Compares the jobs, calendars, pools, policies, tokens and secrets of a fenced server with\n"
+      "those of the cluster that was recovered without it. --api-addr may name a server of either\n"
+      "side. With --format json, the output includes both definitions of each job.";
   diff.options = kDiffOptions;
   diff.run = run_diff;
   Command merge;

@@ -1,6 +1,7 @@
 // `dkron job ledger`, `explain` and `history`: what happened to a job's times and its definition.
 #include <array>
 #include <boost/json.hpp>
+#include <cmath>
 #include <cstddef>
 #include <set>
 
@@ -19,6 +20,17 @@ constexpr std::array kJobExplainOptions{
     kApiAddr, kFormat, Option{"at", Type::String, "", "The same as the argument TIME"}};
 constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
 
+std::string ledger_reason(const json::object& row) {
+  const json::value* field = row.if_contains("wait");
+  const json::object* wait = field != nullptr ? field->if_object() : nullptr;
+  if (wait == nullptr) return text_or_dash(row, "reason");
+  std::string reason = text_or_dash(text_of(row, "reason").empty() ? *wait : row, "reason");
+  const json::value* length = wait->if_contains("seconds");
+  if (length == nullptr || !length->is_double()) return reason;
+  return reason + " (waited " +
+         format_duration(milliseconds(std::llround(length->get_double() * 1000))) + ")";
+}
+
 std::string ledger_table(const json::array& ledger) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : ledger) {
@@ -29,7 +41,7 @@ std::string ledger_table(const json::array& ledger) {
                     text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
                     is_true(*row, "may_have_run") ? "may have run" : text_of(*row, "outcome"),
                     text_or_dash(*row, "result"), text_or_dash(*row, "group"),
-                    text_or_dash(*row, "reason")});
+                    ledger_reason(*row)});
   }
   return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
 }
@@ -87,7 +99,7 @@ Result<int> explain_time(const Flags& flags) {
   const json::value* row = explanation.if_contains("row");
   const std::string result =
       row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
-  if (!result.empty()) text += " Result: " + result + ".";
+  if (!result.empty() && result != "waiting") text += " Result: " + result + ".";
   print_line(as_json ? formatted(flags, *body)
                      : text + disabled_note(client, flags.positional.front()));
   return 0;

@@ -130,6 +130,11 @@ bool may_read_logs(const ApiClient& client, const std::string& name) {
          std::ranges::count(capabilities->get_array(), json::value("logs")) > 0;
 }
 
+void note_waiting(const std::string& group) {
+  std::fflush(stdout);
+  print_notes("note: ", {"run " + group + " is waiting for a slot; see `dkron pool waiting`"});
+}
+
 // So that `dkron job logs` in the next line of a script finds this run, not the one before.
 void await_record(const ApiClient& client, const std::string& name, const std::string& group) {
   const auto is_ours = [&group](const json::value& execution) {
@@ -144,6 +149,8 @@ void await_record(const ApiClient& client, const std::string& name, const std::s
     if (!list || !list->is_array() || std::ranges::any_of(list->get_array(), is_ours)) return;
     let_pass(kRecordPause);
   }
+  const auto run = object_from(client.call("GET", job_path(name) + "/runs/" + group));
+  if (run && is_true(*run, "waiting")) note_waiting(group);
 }
 
 // False also for a server of an earlier release, which cannot report the result of one run.
@@ -178,6 +185,7 @@ Result<void> stream_run(const ApiClient& client, const std::string& name,
   const std::string path = job_path(name) + "/runs/" + group + "?consistent=true";
   std::set<std::string> shown;
   Duration reached_at = system_clock().steady();
+  Duration note_at = reached_at + kRecordLimit;
   for (;; let_pass(kRunPollInterval)) {
     const auto response = client.ask("GET", path);
     if (is_server_away(response) && system_clock().steady() - reached_at < kAwayLimit) continue;
@@ -187,6 +195,10 @@ Result<void> stream_run(const ApiClient& client, const std::string& name,
       return fail(ErrorCode::Internal, ApiClient::error_text(*response));
     const auto run = object_from(response->body);
     if (!run) return fail(run.error());
+    if (is_true(*run, "waiting") && reached_at >= note_at) {
+      note_waiting(group);
+      note_at = Duration::max();
+    }
     stream_new_executions(client, name, group, &shown);
     if (text_of(*run, "result") != "running") return {};
     reached_at = system_clock().steady();

@@ -1,0 +1,46 @@
+#include "roles/api/pools/explain_wait.h"
+
+#include "core/state/views.h"
+#include "lib/base/text/go_text.h"
+#include "roles/api/pools/wait_causes.h"
+
+namespace dkron::api {
+
+std::string explain_past_wait(const store::LedgerRow& row) {
+  if (!row.wait().is_over() || row.count() > 1) return {};
+  const auto length =
+      std::chrono::ceil<std::chrono::milliseconds>(Duration(row.wait().length_ns()));
+  return " It waited " + format_duration(length) + " for " +
+         awaited_text(row.wait().reason(), row.wait().pool()) + ".";
+}
+
+Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const model::Job& job) {
+  DK_ASSIGN(const auto waiting, find_waiting_runs(reader, job.uid));
+  for (const auto& [group, run] : waiting) {
+    if (run.kind != store::OpenGroup::MANUAL && run.kind != store::OpenGroup::DEPENDENT) continue;
+    DK_ASSIGN(const auto causes, WaitCauses::read(reader));
+    return " The " + std::string(run_kind_name(run.kind)) + " run " + std::to_string(group) +
+           " has been waiting for " + awaited_text(causes.reason(run.pool, run.kind), run.pool) +
+           " since " + format_rfc3339(run.since.floor_seconds()) + ".";
+  }
+  return std::string();
+}
+
+Result<std::string> explain_dropped_run(const store::Reader& reader, const model::Job& job,
+                                        Instant at) {
+  DK_ASSIGN(auto executions, state::list_executions(reader, job, UINT32_MAX));
+  std::erase_if(executions, [at](const model::Execution& execution) {
+    return Instant::from_unix_nanos(execution.group).floor_seconds() > at;
+  });
+  if (executions.empty() || !executions.back().scheduled_at.is_zero()) return std::string();
+  model::Execution& last = executions.back();
+  // Without a node, the output is the leader's, so showing it needs no permission for logs.
+  for (const model::Execution& execution : executions) {
+    if (execution.group == last.group && !execution.node_name.empty()) return std::string();
+  }
+  DK_TRY(state::read_output(reader, job.uid, &last));
+  return " Run " + std::to_string(last.group) +
+         " did not start: " + go::quote(go::trim_space(last.output)) + ".";
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,45 @@
+// Why an attempt is waiting for a slot, as far as the replicated state shows it.
+//
+// Reads the disk: worker threads only.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/state/pools/pools.h"
+
+namespace dkron::api {
+
+class WaitCauses {
+ public:
+  // Scans all runs in progress, so call it only if something waits.
+  static Result<WaitCauses> read(const store::Reader& reader);
+
+  // PAUSED, POOL_FULL or NODE_FULL.
+  store::LedgerRow::Reason reason(const std::string& pool, store::OpenGroup::Kind kind) const;
+
+ private:
+  std::set<std::string> limiting_pools_;
+  bool is_paused_ = false;
+};
+
+// Completes "It is waiting for ..." and "It waited 5s for ...".
+std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool);
+// "scheduled", "manual", "dependent" or "backfill".
+std::string_view run_kind_name(store::OpenGroup::Kind kind);
+
+// A run that has an attempt waiting for a slot, and none running.
+struct WaitingRun {
+  store::OpenGroup::Kind kind{};
+  std::string pool;
+  Instant since;
+  store::LedgerRow::Reason reason{};
+};
+using WaitingRuns = std::map<std::int64_t, WaitingRun>;  // By group.
+
+// Without the reasons, so it reads only the job's own runs.
+Result<WaitingRuns> find_waiting_runs(const store::Reader& reader, std::uint64_t uid);
+Result<WaitingRuns> find_waiting_runs_with_reasons(const store::Reader& reader, std::uint64_t uid);
+
+}  // namespace dkron::api

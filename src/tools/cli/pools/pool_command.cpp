@@ -1,0 +1,144 @@
+// `dkron pool`: the limits that jobs share, and the runs that wait for them.
+#include <array>
+#include <boost/json.hpp>
+#include <sstream>
+
+#include "lib/base/try.h"
+#include "lib/net/http/http.h"
+#include "tools/cli/api_command.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kPoolListOptions{kApiAddr, kFormat};
+constexpr std::array kPoolWaitingOptions{
+    kApiAddr, kFormat, Option{"limit", Type::Int, "100", "Maximum number of rows, up to 1000"}};
+constexpr std::array kPoolApplyOptions{
+    kApiAddr, Option{"max-running", Type::Int, "", "Attempts that may run at once; 0 for no limit"},
+    Option{"max-starts-per-second", Type::String, "",
+           "Attempts that may start per second, such as 20 or 0.5; 0 for no limit"},
+    Option{"max-wait", Type::Duration, "",
+           "How long an attempt may wait before it is dropped; 1h for a new pool"}};
+
+std::string pool_path(const std::string& name) {
+  return "/v1/pools/" + net::encode_segment(name);
+}
+
+std::string pool_limit_text(const json::object& pool, std::string_view field) {
+  const json::value* value = pool.if_contains(field);
+  if (value == nullptr || *value == 0) return "-";
+  if (!value->is_double()) return text_of(pool, field);
+  return (std::ostringstream() << value->get_double()).str();
+}
+
+std::string pool_table(const json::array& pools) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : pools) {
+    const json::object* pool = value.if_object();
+    if (pool == nullptr) continue;
+    rows.push_back({text_of(*pool, "name"), text_of(*pool, "jobs"), text_of(*pool, "running"),
+                    text_of(*pool, "waiting"), pool_limit_text(*pool, "max_running"),
+                    pool_limit_text(*pool, "max_starts_per_second"), text_of(*pool, "max_wait")});
+  }
+  return format_table(
+      {"NAME", "JOBS", "RUNNING", "WAITING", "MAX RUNNING", "MAX STARTS/S", "MAX WAIT"}, rows);
+}
+
+std::string waiting_table(const json::array& attempts) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : attempts) {
+    const json::object* row = value.if_object();
+    if (row == nullptr) continue;
+    rows.push_back({text_of(*row, "job_name"), text_of(*row, "group_id"), text_of(*row, "attempt"),
+                    text_or_dash(*row, "pool"), text_of(*row, "priority"),
+                    time_of(*row, "waiting_since"), text_of(*row, "reason")});
+  }
+  return format_table({"JOB", "RUN", "ATTEMPT", "POOL", "PRIORITY", "SINCE", "REASON"}, rows);
+}
+
+Result<int> show_pools(const Flags& flags) {
+  return print_list(flags, kPoolListOptions, "/v1/pools", pool_table);
+}
+
+Result<int> show_pool(const Flags& flags) {
+  if (flags.positional.size() != 1) return usage_error("expected exactly one pool name");
+  return print_document(flags, pool_path(flags.positional.front()));
+}
+
+Result<int> show_waiting(const Flags& flags) {
+  const std::int64_t limit = config::read_int(flags.get("limit", kPoolWaitingOptions));
+  if (limit < 1 || limit > 1'000) return usage_error("--limit must be between 1 and 1000");
+  std::string path = "/v1/waiting?_end=" + std::to_string(limit);
+  if (!flags.positional.empty()) path += "&pool=" + net::encode_query(flags.positional.front());
+  return print_list(flags, kPoolWaitingOptions, path, waiting_table);
+}
+
+Result<int> apply_pool(const Flags& flags) {
+  if (flags.positional.size() != 1) return usage_error("expected exactly one pool name");
+  const std::string& name = flags.positional.front();
+  json::object pool;
+  if (flags.has("max-running"))
+    pool["max_running"] = config::read_int(flags.get("max-running", kPoolApplyOptions));
+  if (flags.has("max-starts-per-second")) {
+    const auto rate = parse(flags.get("max-starts-per-second", kPoolApplyOptions));
+    if (!rate || !rate->is_number())
+      return usage_error("--max-starts-per-second must be a number, such as 20 or 0.5");
+    pool["max_starts_per_second"] = *rate;
+  }
+  if (flags.has("max-wait")) pool["max_wait"] = flags.get("max-wait", kPoolApplyOptions);
+
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto stored, client.ask("GET", pool_path(name) + "?consistent=true"));
+  const bool is_new = stored.status == 404;
+  if (!is_new) {
+    if (!ApiClient::is_success(stored)) return fail(ErrorCode::Io, ApiClient::error_text(stored));
+    DK_ASSIGN(const auto kept, object_from(stored.body));
+    pool.insert(kept.begin(), kept.end());
+  }
+  DK_TRY(client.call("PUT", pool_path(name), json::serialize(pool)));
+  print_line("pool " + name + (is_new ? " created" : " updated"));
+  return 0;
+}
+
+Result<int> delete_pools(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("expected at least one pool name");
+  for (const std::string& name : flags.positional) {
+    DK_TRY(client_of(flags).call("DELETE", pool_path(name)));
+    print_line("pool " + name + " deleted");
+  }
+  return 0;
+}
+
+}  // namespace
+
+Command pool_command() {
+  Command group;
+  group.name = "pool";
+  group.summary = "Manage pools, which limit the runs of several jobs together";
+  group.is_ours = true;
+  group.commands = {
+      {"apply",
+       "Create a pool or change its limits",
+       "Creates a pool or changes its limits. A limit that you do not give keeps its value.",
+       "NAME",
+       kPoolApplyOptions,
+       apply_pool,
+       {}},
+      {"delete", "Delete pools that no job uses", "", "NAME...", kPlainOptions, delete_pools, {}},
+      {"get", "Show a pool", "", "NAME", kDocumentOptions, show_pool, {}},
+      {"list", "List pools and their usage", "", "", kPoolListOptions, show_pools, {}},
+      {"waiting",
+       "List the runs that wait for a slot",
+       "",
+       "[NAME]",
+       kPoolWaitingOptions,
+       show_waiting,
+       {}},
+  };
+  return group;
+}
+
+}  // namespace dkron::cli
