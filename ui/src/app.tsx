@@ -23,6 +23,7 @@ import { useSecurityTabs } from './pages/security/tabs';
 
 const CalendarsPage = later(() => import('./pages/calendars'));
 const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
+const PoolsPage = later(() => import('./pages/pools'));
 const SecurityPage = later(() => import('./pages/security'));
 const SettingsPage = later(() => import('./pages/settings'));
 const SignInPage = later(() => import('./pages/sign-in'));
@@ -137,6 +138,7 @@ const Pages = () => (
     <Route path="/busy" element={<BusyPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />
+    <Route path="/pools" element={<PoolsPage />} />
     <Route path="/security/:tab?" element={<SecurityPage />} />
     <Route path="/settings" element={<SettingsPage />} />
     <Route path="*" element={<Navigate to="/" replace />} />

@@ -75,8 +75,10 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
   switch (kind) {
     case 'job':
       return [['jobs'], ['job', name]];
+    case 'run_waiting':
+      return [['slots'], ['recent-runs'], ['ledger', name]];
     case 'run_started':
-      return [['busy'], ['recent-runs'], ['executions', name], ['ledger', name]];
+      return [['slots'], ['busy'], ['recent-runs'], ['executions', name], ['ledger', name]];
     case 'run_finished':
       return [
         ['busy'],
@@ -86,6 +88,7 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
         ['executions', name],
         ['ledger', name],
         ['stats'],
+        ['slots'],
       ];
     case 'run_skipped':
       return [['jobs'], ['job', name], ['ledger', name]];
@@ -133,7 +136,7 @@ class Refresher {
 }
 
 const TOLD = ['run_finished', 'run_skipped', 'run_too_long'];
-const KINDS = ['job', 'run_started', ...TOLD, 'pause', 'leader', 'member', 'reset'];
+const KINDS = ['job', 'run_waiting', 'run_started', ...TOLD, 'pause', 'leader', 'member', 'reset'];
 
 const mayListen = () => session.get().status === 'in' && mayCall('GET /v1/events');
 

@@ -13,6 +13,7 @@ import type {
   KeyReport,
   LedgerRow,
   Member,
+  NodeLoad,
   Peers,
   Preview,
   Readiness,
@@ -21,6 +22,7 @@ import type {
   RecoveryReport,
 } from './types';
 import { withoutHash } from '../lib/cron';
+import { schedulesOf } from '../lib/draft';
 import { parseMetrics } from '../lib/metrics';
 
 export const useJob = (name: string) =>
@@ -134,6 +136,12 @@ export const usePeers = () =>
     queryFn: ({ signal }) => get<Peers>('v1/peers', signal),
     refetchInterval: PEERS_POLL_MS,
   });
+export const useNodeLoads = () =>
+  useQuery({
+    queryKey: ['node-loads'],
+    queryFn: ({ signal }) => get<NodeLoad[]>('v1/nodes/load', signal),
+    refetchInterval: PEERS_POLL_MS,
+  });
 export const useReadiness = () =>
   useQuery({
     queryKey: ['cluster', 'ready'],
@@ -176,21 +184,23 @@ export const useMetrics = () =>
 
 /** What says when a job is due. */
 export type Timed = Pick<Job, 'name'> &
-  Partial<Pick<Job, 'schedule' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on'>>;
+  Partial<Pick<Job, 'schedule' | 'schedules' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on'>>;
 
 export function usePreview(job: Timed, count: number) {
+  const schedules = schedulesOf(job).filter(Boolean);
   const search = new URLSearchParams({
-    schedule: withoutHash(job.schedule ?? '', job.name),
     timezone: job.timezone ?? '',
     dst_policy: job.dst_policy ?? '',
     only_on: (job.only_on ?? []).join(),
     not_on: (job.not_on ?? []).join(),
     count: String(count),
-  }).toString();
+  });
+  for (const schedule of schedules)
+    search.append(schedules.length > 1 ? 'schedules' : 'schedule', withoutHash(schedule, job.name));
   return useQuery({
-    queryKey: ['preview', search],
+    queryKey: ['preview', String(search)],
     queryFn: ({ signal }) => get<Preview>(`v1/schedule/preview?${search}`, signal),
-    enabled: !!job.schedule,
+    enabled: schedules.length > 0,
     refetchInterval: false,
     placeholderData: keepPreviousData,
   });

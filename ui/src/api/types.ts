@@ -34,6 +34,7 @@ export type BackfillPlan = Required<Schemas['BackfillPlan']>;
 export type DayCount = Schemas['Statistics']['stats'][number];
 
 export type Member = Schemas['Member'];
+export type NodeLoad = Schemas['NodeLoad'];
 export type Peers = Pick<Schemas['Peers'], 'answered_by' | 'why_no_leader'> & {
   servers: Only<Schemas['Peers']['servers'][number], 'node' | 'state' | 'voter'>[];
 };

@@ -72,6 +72,19 @@ export const withConcurrency = (concurrency: Job['concurrency']): Partial<Draft>
 /** A list as the form needs it, whatever was written as JSON. */
 export const listOf = (value: unknown): string[] => (Array.isArray(value) ? value.map(String) : []);
 
+export function schedulesOf(job: Pick<Draft, 'schedule' | 'schedules'>): string[] {
+  return [...(job.schedule ? [String(job.schedule)] : []), ...listOf(job.schedules)];
+}
+
+export const withSchedules = (all: string[]): Partial<Draft> =>
+  all.length > 1 ? { schedule: '', schedules: all } : { schedule: all[0] ?? '', schedules: undefined };
+
+export const PLACEMENTS: [NonNullable<Job['placement']>, string][] = [
+  ['random', 'Random'],
+  ['least_busy', 'Least busy node'],
+  ['sticky', 'Same node as the last run'],
+];
+
 /** Of what people can be told. */
 export const NEWS: [string, string][] = [
   ['success', 'Success'],

@@ -10,6 +10,7 @@ const WORDS: Record<string, string> = {
   owner: 'owner',
   executor: 'executor',
   parent: 'parent_job',
+  pool: 'pool',
   status: 'status',
 };
 
@@ -18,7 +19,7 @@ export function parseFilterText(text: string): Filter {
   const filter: Filter = {};
   const words: string[] = [];
   const joined = text.replace(
-    /\b(owner|executor|parent|status|tags?\.\S+|meta(?:data)?\.\S+)([:=])\s+(?=\S)/gi,
+    /\b(owner|executor|parent|pool|status|tags?\.\S+|meta(?:data)?\.\S+)([:=])\s+(?=\S)/gi,
     '$1$2',
   );
   for (const [item] of joined.matchAll(/(?:"[^"]*"|[^\s"])+/g)) {

@@ -1,6 +1,7 @@
 // How many runs are to be expected in each of the next minutes.
 import type { Job } from '../api/types';
 import { type Cron, firesInMinute, parseSchedule } from './cron';
+import { schedulesOf } from './draft';
 import { isTime } from './time';
 
 export const MINUTE = 60_000;
@@ -44,17 +45,23 @@ export function estimateLoad(jobs: Job[], weight: number, from: number, minutes:
     const minute = Math.floor((time - from) / MINUTE);
     if (minute >= 0 && minute < minutes) load[minute]! += count;
   };
-  const addCron = (cron: Cron) => {
-    if (!zones.has(cron.zone)) zones.set(cron.zone, civilMinutes(cron.zone, from, minutes));
-    zones.get(cron.zone)!.forEach((civil, i) => (load[i]! += firesInMinute(cron, civil) * weight));
+  const addCrons = (crons: Cron[]) => {
+    const { zone } = crons[0]!;
+    if (!zones.has(zone)) zones.set(zone, civilMinutes(zone, from, minutes));
+    zones.get(zone)!.forEach((civil, i) => {
+      const due = crons.filter((cron) => firesInMinute(cron, civil) > 0);
+      if (due.length > 0) load[i]! += new Set(due.flatMap((cron) => cron.second.values)).size * weight;
+    });
   };
   for (const job of jobs) {
     if (job.disabled || !isTime(job.next)) continue;
-    const schedule = parseSchedule(job.schedule, job.name, job.timezone);
+    const schedules = schedulesOf(job).map((text) => parseSchedule(text, job.name, job.timezone));
+    const [schedule] = schedules;
+    const crons = schedules.filter((one) => one.kind === 'cron');
     const next = new Date(job.next).getTime();
-    if (schedule.kind === 'cron' && !(isTime(job.starts_at) && new Date(job.starts_at).getTime() > from))
-      addCron(schedule);
-    else if (schedule.kind === 'every') {
+    if (crons.length > 0 && !(isTime(job.starts_at) && new Date(job.starts_at).getTime() > from))
+      addCrons(crons);
+    else if (schedule?.kind === 'every') {
       for (let time = next; time < from + minutes * MINUTE; time += schedule.seconds * 1000)
         add(time, weight);
     } else add(next, weight);

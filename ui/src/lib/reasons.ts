@@ -1,6 +1,7 @@
 // Why an instant that was due had no run of its own, and what one can do. The names are those of
 // state::reason_name (src/core/state).
 import type { LedgerRow } from '../api/types';
+import { formatDuration } from './time';
 
 interface Reason {
   title: string;
@@ -25,6 +26,14 @@ const REASONS: Record<string, Reason> = {
   'no target': {
     title: 'No node matched',
     text: 'The output of the failed execution says what excluded each node.',
+  },
+  'pool full': {
+    title: 'The pool was full',
+    text: 'The run was dropped. Raise the pool’s limits or the job’s priority.',
+  },
+  'node full': {
+    title: 'Every matching node was full',
+    text: 'The run was dropped. Add nodes, or raise their max-running-jobs.',
   },
   drained: {
     title: 'Every matching node was drained',
@@ -72,7 +81,18 @@ const REASONS: Record<string, Reason> = {
   },
 };
 
+/** Completes "Waiting for ...". */
+export function awaited({ reason, pool }: { reason: string; pool: string }): string {
+  if (reason === 'paused') return 'the paused scheduler';
+  if (reason === 'node full' || reason === 'no target') return 'a node with a free slot';
+  return pool ? `a slot in pool ${pool}` : 'a slot';
+}
+
 export function explainRow(row: LedgerRow): Reason {
+  const { wait } = row;
+  if (wait?.since) return { title: `Waiting for ${awaited(wait)}`, text: '' };
+  if (wait?.seconds && row.outcome !== 'skipped')
+    return { title: `Waited ${formatDuration(wait.seconds * 1000)} for ${awaited(wait)}`, text: '' };
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
   if (row.outcome === 'waiting')
@@ -110,6 +130,8 @@ export const isMissed = (reason: string) =>
     'overload',
     'no target',
     'drained',
+    'pool full',
+    'node full',
     'unknown time zone',
     'parent lost',
   ].includes(reason);

@@ -19,6 +19,7 @@ const isLaunch = (row: LedgerRow) => ['launched', 'late', 'backfilled'].includes
 
 /** A launch alone is never shown as a success. */
 function stateOf(row: LedgerRow, run?: Run): State {
+  if (row.result === 'waiting') return 'waiting';
   if (run) return run.state;
   if (row.result) return resultState(row.result);
   if (isLaunch(row)) return 'unknown';

@@ -63,12 +63,14 @@ export const isLate = (job: Job, now: number) =>
 export interface Facts {
   now: number;
   isRunning?: boolean;
+  isWaiting?: boolean; // For a slot.
   outcome?: LedgerRow; // Of the newest due instant.
   last?: Execution;
 }
 
 export function jobState(job: Job, facts: Facts): State {
   if (facts.isRunning) return 'running';
+  if (facts.isWaiting) return 'waiting';
   if (facts.last?.retry_at) return 'retrying';
   if (job.disabled) return 'disabled';
   if (isLate(job, facts.now)) return 'late';

@@ -1,7 +1,7 @@
 // A schedule in words: "Every weekday at 02:30".
 import type { Job } from '../api/types';
 import { type Cron, type Field, parseSchedule } from './cron';
-import { listOf } from './draft';
+import { listOf, schedulesOf } from './draft';
 import { formatDuration, formatTime } from './time';
 
 const MONTHS = [
@@ -103,6 +103,12 @@ function describeDays({ day, month, weekday }: Cron): string {
 }
 
 const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** All of a job's schedules in one line. Empty if one of them is not understood. */
+export function describeSchedules(job: Job): string {
+  const words = schedulesOf(job).map((schedule) => describeSchedule(schedule, job.name));
+  return words.includes('') ? '' : words.join(' · ');
+}
 
 /** Empty for what is not understood: then the expression speaks for itself. */
 export function describeSchedule(expression: string, name = '', zone = ''): string {

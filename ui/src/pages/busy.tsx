@@ -2,6 +2,7 @@
 import { runAddress } from '../lib/addresses';
 import { formatCount } from '../lib/count';
 import { Link } from 'react-router-dom';
+import { useWaiting } from '../api/pools';
 import { useBusy, useIsGone } from '../api/queries';
 import type { Execution } from '../api/types';
 import { useActions, useCanCancel, useCancelled } from '../parts/actions';
@@ -96,6 +97,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
 
 export function BusyPage() {
   const { data, error } = useBusy();
+  const waiting = useWaiting({}).data?.total;
   const nodes = new Map<string, Execution[]>();
   for (const run of data?.rows.slice(0, SHOWN) ?? []) {
     const node = run.node_name ?? '';
@@ -109,6 +111,10 @@ export function BusyPage() {
           {data && (data.total === 1 ? '1 execution' : `${formatCount(data.total)} executions`)}
           {data && data.total > SHOWN && `, showing the oldest ${SHOWN}`}
         </span>
+        <span className="spring" />
+        <Allowed to="GET /v1/waiting">
+          <Link to="/pools">{waiting ? `${formatCount(waiting)} waiting for a slot` : 'Pools'}</Link>
+        </Allowed>
       </header>
       {error && !data && (
         <div className="notice error" role="alert">

@@ -3,12 +3,13 @@ import { Fragment, useEffect, useRef } from 'react';
 import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
 import { useMayOnJob } from '../api/permissions';
+import { useWaiting } from '../api/pools';
 import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
 import { namesRun } from '../lib/addresses';
-import { respectText } from '../lib/draft';
+import { respectText, schedulesOf } from '../lib/draft';
 import type { Capability } from '../lib/routes';
-import { describeSchedule, parentsOf } from '../lib/words';
+import { describeSchedules, parentsOf } from '../lib/words';
 import { useActions } from '../parts/actions';
 import { Icon, type IconName, StateBadge } from '../parts/icon';
 import { later } from '../parts/later';
@@ -36,7 +37,7 @@ const TABS: [string, string, Capability?][] = [
   ['history', 'History'],
 ];
 
-function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
+function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const actions = useActions();
   const start = useStart();
   const may = useMayOnJob(job.name);
@@ -75,7 +76,7 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
             : []),
         ]),
     item('write', 'copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
-    ...(isRunning
+    ...(hasRuns
       ? [item('cancel', 'stop', 'Cancel all runs', () => void actions.cancelAll(job.name), true)]
       : []),
     item('write', 'close', 'Clear executions', () => void actions.clear(job.name), true),
@@ -102,8 +103,10 @@ function JobActions({ job, isRunning }: { job: Job; isRunning: boolean }) {
 
 function JobHead({ job }: { job: Job }) {
   const isRunning = !!useBusy().data?.rows.some((run) => run.job_name === job.name);
-  const state = useJobState(job, isRunning);
-  const words = describeSchedule(job.schedule, job.name);
+  const isWaiting = !!useWaiting({ job: job.name }).data?.total;
+  const state = useJobState(job, isRunning, isWaiting);
+  const schedules = schedulesOf(job);
+  const words = describeSchedules(job);
   return (
     <header className="job-head">
       <div className="job-title">
@@ -115,10 +118,10 @@ function JobHead({ job }: { job: Job }) {
         <h1>{job.displayname || job.name}</h1>
         <p className="job-sub">
           <StateBadge state={state} />
-          {job.schedule ? (
+          {schedules.length > 0 ? (
             <>
-              <span>{words || job.schedule}</span>
-              {words && <code>{job.schedule}</code>}
+              <span>{words || schedules.join(' · ')}</span>
+              {words && <code>{schedules.join(' · ')}</code>}
             </>
           ) : (
             <span>
@@ -131,12 +134,12 @@ function JobHead({ job }: { job: Job }) {
               ))}
             </span>
           )}
-          {(job.timezone || hasHours(job.schedule)) && (
+          {(job.timezone || schedules.some(hasHours)) && (
             <span className="soft">{job.timezone || 'leader’s time zone'}</span>
           )}
         </p>
       </div>
-      <JobActions job={job} isRunning={isRunning} />
+      <JobActions job={job} hasRuns={isRunning || isWaiting} />
     </header>
   );
 }

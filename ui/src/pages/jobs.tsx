@@ -67,6 +67,12 @@ export function JobsPage() {
               isHidden: !mayCall('GET /v1/calendars'),
               action: () => navigate('/calendars'),
             },
+            {
+              icon: 'busy',
+              text: 'Pools',
+              isHidden: !mayCall('GET /v1/waiting'),
+              action: () => navigate('/pools'),
+            },
             { icon: 'download', text: 'Export as CSV', action: () => void exportAll() },
           ]}
         >
@@ -104,7 +110,7 @@ export function JobsPage() {
         selection={selection}
         setSelection={setSelection}
         total={total}
-        search={searchOf(filter)}
+        search={new URLSearchParams(filter).toString()}
       />
     </div>
   );

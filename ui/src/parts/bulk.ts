@@ -1,6 +1,7 @@
-// The same action on many jobs, a few at a time, with one summary at the end.
-import { formatCount } from '../lib/count';
+// The same action on many jobs, with one summary at the end.
+import { countOf, formatCount } from '../lib/count';
 import { allJobs, change, jobPath } from '../api/client';
+import type { Schemas } from '../api/types';
 import { messageOf } from './actions';
 
 export type BulkAction = 'run' | 'enable' | 'disable' | 'delete';
@@ -28,38 +29,81 @@ export async function namesOf(search: string): Promise<string[]> {
   return names;
 }
 
-export interface Summary {
-  text: string;
-  isError: boolean;
+/** What the user confirms, and how to carry it out. */
+export interface Plan {
+  count: number;
+  sample: string[];
+  run(onProgress: (done: number) => void, signal: AbortSignal): Promise<{ text: string; isError: boolean }>;
 }
 
-export async function runBulk(
-  action: BulkAction,
-  names: string[],
-  onProgress: (done: number) => void,
-  signal: AbortSignal,
-): Promise<Summary> {
-  const failures: string[] = [];
-  let next = 0;
-  let done = 0;
-  const work = async () => {
-    while (next < names.length && !signal.aborted) {
-      const name = names[next++]!;
-      try {
-        await CALLS[action](name);
-      } catch (error) {
-        failures.push(`${name} (${messageOf(error)})`);
-      }
-      onProgress(++done);
+class Tally {
+  succeeded = 0;
+  unchanged = 0;
+  failures: string[] = [];
+  stopped = '';
+
+  done = () => this.succeeded + this.unchanged + this.failures.length;
+
+  summary(action: BulkAction, count: number) {
+    const { failures, stopped } = this;
+    const parts = [`${countOf(this.succeeded, 'job was', 'jobs were')} ${DONE[action]}`];
+    if (this.unchanged > 0) parts.push(`${formatCount(this.unchanged)} needed no change`);
+    if (!stopped && this.done() < count) parts.push(`${formatCount(count - this.done())} skipped`);
+    if (failures.length > 0) {
+      const more = failures.length > 3 ? ` and ${failures.length - 3} more` : '';
+      parts.push(`${failures.length} failed: ${failures.slice(0, 3).join(', ')}${more}`);
     }
-  };
-  await Promise.all(Array.from({ length: AT_ONCE }, work));
-  const good = done - failures.length;
-  const parts = [`${formatCount(good)} ${good === 1 ? 'job was' : 'jobs were'} ${DONE[action]}`];
-  if (done < names.length) parts.push(`${formatCount(names.length - done)} skipped`);
-  if (failures.length > 0) {
-    const more = failures.length > 3 ? ` and ${failures.length - 3} more` : '';
-    parts.push(`${failures.length} failed: ${failures.slice(0, 3).join(', ')}${more}`);
+    if (stopped) parts.push(`the action stopped: ${stopped}`);
+    return { text: `${parts.join('; ')}.`, isError: failures.length > 0 || !!stopped };
   }
-  return { text: `${parts.join('; ')}.`, isError: failures.length > 0 };
+}
+
+export const planByName = (action: BulkAction, names: string[]): Plan => ({
+  count: names.length,
+  sample: names,
+  async run(onProgress, signal) {
+    const tally = new Tally();
+    let next = 0;
+    const work = async () => {
+      while (next < names.length && !signal.aborted) {
+        const name = names[next++]!;
+        try {
+          await CALLS[action](name);
+          tally.succeeded++;
+        } catch (error) {
+          tally.failures.push(`${name} (${messageOf(error)})`);
+        }
+        onProgress(tally.done());
+      }
+    };
+    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    return tally.summary(action, names.length);
+  },
+});
+
+/** The server selects the jobs, and refuses if their number has changed since the dry run. */
+export async function planByFilter(action: BulkAction, search: string): Promise<Plan> {
+  const send = async (rest: string) =>
+    (await change<Schemas['BulkResult']>('POST', `v1/bulk/jobs/${action}?${search || 'all=true'}&${rest}`))
+      .value;
+  const { matched: count, sample } = await send('dry_run=true');
+  const run: Plan['run'] = async (onProgress, signal) => {
+    const tally = new Tally();
+    try {
+      for (let rest = `expect=${count}`; rest && !tally.stopped && !signal.aborted;) {
+        const part = await send(rest);
+        tally.succeeded += part.succeeded;
+        tally.unchanged += part.unchanged;
+        tally.failures.push(...part.errors.map(({ job, error }) => `${job} (${error})`));
+        tally.stopped = part.stopped;
+        onProgress(tally.done());
+        rest = part.remaining > 0 ? `cursor=${encodeURIComponent(part.cursor)}` : '';
+      }
+    } catch (error) {
+      if (tally.done() === 0) throw error;
+      tally.stopped = messageOf(error);
+    }
+    return tally.summary(action, count);
+  };
+  return { count, sample, run };
 }

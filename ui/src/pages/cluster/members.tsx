@@ -1,15 +1,29 @@
 // All nodes, in a table.
 import { useHealth } from '../../api/cluster';
-import { useMembers, usePeers, useReadiness, useStatus } from '../../api/queries';
-import type { Peers } from '../../api/types';
+import { useMembers, useNodeLoads, usePeers, useReadiness, useStatus } from '../../api/queries';
+import type { NodeLoad, Peers } from '../../api/types';
 import { formatCount } from '../../lib/count';
 import { listNodes, type Node } from '../../lib/nodes';
 import { describePeer } from '../../lib/peers';
 import type { State } from '../../lib/status';
 import { StateIcon } from '../../parts/icon';
+import { Usage } from '../../parts/usage';
 import { NodeActions, TransferButton } from './node-actions';
 
-const COLUMNS = ['Name', 'Role', 'State', 'Replication', 'Address', 'Region', 'Version', 'Tags', 'Actions'];
+const COLUMNS = [
+  'Name',
+  'Role',
+  'State',
+  'Running',
+  'Load',
+  'Free memory',
+  'Replication',
+  'Address',
+  'Region',
+  'Version',
+  'Tags',
+  'Actions',
+];
 const STATES: Record<string, State> = { alive: 'success', left: 'disabled', unknown: 'lost' };
 
 const HIDDEN_TAGS = new Set([
@@ -31,7 +45,18 @@ function roleOf({ name, member, peer }: Node, leader?: string, peers?: Peers): s
   return peers?.servers.length && !peer?.voter ? 'Server (non-voter)' : 'Server';
 }
 
-function NodeRow({ node, leader, own, peers }: { node: Node; leader?: string; own?: string; peers?: Peers }) {
+const formatMemory = (bytes: number) =>
+  bytes < 2 ** 30 ? `${Math.round(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+
+interface RowProps {
+  node: Node;
+  leader?: string;
+  own?: string;
+  peers?: Peers;
+  load?: NodeLoad;
+}
+
+function NodeRow({ node, leader, own, peers, load }: RowProps) {
   const { name, member } = node;
   const { rpc_addr, region, dc, version } = member?.Tags ?? {};
   // Each of dkron's own tags is listed with the prefix, and without it unless the user has that tag.
@@ -54,6 +79,9 @@ function NodeRow({ node, leader, own, peers }: { node: Node; leader?: string; ow
         {member?.refused ? <span className="error-text">rejected: {member.refused}</span> : status}{' '}
         {node.isDrained && <mark>drained</mark>}
       </td>
+      <td>{load && <Usage used={load.running_jobs} limit={load.max_running_jobs} />}</td>
+      <td>{load?.load?.toFixed(2)}</td>
+      <td>{typeof load?.free_memory_bytes === 'number' && formatMemory(load.free_memory_bytes)}</td>
       <td>{node.peer && describePeer(peers, name)}</td>
       <td className="mono soft">
         {rpc_addr ?? (member ? `${member.Addr}:${member.Port}` : node.peer?.address)}
@@ -82,6 +110,7 @@ export function Members() {
   const leader = useReadiness().data?.leader;
   const peers = usePeers().data;
   const own = useStatus().data?.agent.name;
+  const loads = new Map(useNodeLoads().data?.map((load) => [load.name, load]));
   const drained = useHealth().data?.drained_nodes ?? [];
   const nodes = members ? listNodes(members, peers?.servers ?? [], drained) : [];
   return (
@@ -111,6 +140,7 @@ export function Members() {
                 leader={leader}
                 own={own}
                 peers={peers}
+                load={loads.get(node.name)}
               />
             ))}
           </tbody>

@@ -1,4 +1,5 @@
 // What becomes of runs that fail, last long or meet each other.
+import { usePools } from '../../api/pools';
 import { useState } from 'react';
 import { CONCURRENCY, countsOthers, type Draft, listOf, type Put, withConcurrency } from '../../lib/draft';
 import { DurationField, More, Select, Switch, TextField, WordsField } from '../../parts/fields';
@@ -112,6 +113,29 @@ function AfterFailures({ draft, put }: Props) {
   );
 }
 
+function PoolFields({ draft, put }: { draft: Draft; put: Put }) {
+  const pools = usePools().data?.map((pool) => pool.name);
+  return (
+    <More text="Pool and priority" isSet={!!(draft.pool || draft.priority)}>
+      <TextField
+        label="Pool"
+        mono
+        value={draft.pool ?? ''}
+        options={pools}
+        onChange={(pool) => put({ pool })}
+        hint="Runs wait while the pool is at its limit. The pool must exist."
+      />
+      <TextField
+        label="Priority"
+        type="number"
+        value={String(draft.priority ?? '')}
+        onChange={(text) => put({ priority: text === '' ? undefined : Number(text) })}
+        hint="0 to 1000. Waiting runs with a higher priority start first."
+      />
+    </More>
+  );
+}
+
 export function How({ draft, put }: Props) {
   return (
     <section className="card form">
@@ -167,7 +191,11 @@ export function How({ draft, put }: Props) {
       >
         <Retries draft={draft} put={put} />
       </More>
-      <More text="Limits" isSet={!!(draft.max_run_time || draft.keep_executions || draft.ephemeral)}>
+      <PoolFields draft={draft} put={put} />
+      <More
+        text="Limits"
+        isSet={!!(draft.max_run_time || draft.keep_executions || draft.ephemeral || draft.delete_after)}
+      >
         <DurationField
           label="Maximum run time"
           value={draft.max_run_time}
@@ -180,6 +208,12 @@ export function How({ draft, put }: Props) {
           value={draft.keep_executions ? String(draft.keep_executions) : ''}
           placeholder="100"
           onChange={(text) => put({ keep_executions: number(text) || undefined })}
+        />
+        <DurationField
+          label="Delete after"
+          value={draft.delete_after}
+          onChange={(delete_after) => put({ delete_after })}
+          hint="For example, 24h. Deletes a job with no further scheduled time this long after its last outcome."
         />
         <Switch
           label="Ephemeral"

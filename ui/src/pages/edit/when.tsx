@@ -4,13 +4,14 @@ import { Link } from 'react-router-dom';
 import { isMissing } from '../../api/client';
 import { useCalendars, useJobs, usePreview } from '../../api/queries';
 import { fromCrontab } from '../../lib/crontab';
-import { type Draft, listOf, type Put, withParents } from '../../lib/draft';
+import { type Draft, listOf, type Put, schedulesOf, withParents, withSchedules } from '../../lib/draft';
 import { searchOf } from '../../lib/filter';
 import { fromInput, localZone, toInput } from '../../lib/time';
 import { describeSchedule, parentsOf } from '../../lib/words';
 import { Allowed } from '../../parts/allowed';
 import { DurationField, More, Select, Several, TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
+import { FurtherSchedules } from './further-schedules';
 
 const EXAMPLES: [string, string][] = [
   ['0 30 2 * * *', 'Every night'],
@@ -160,14 +161,15 @@ function Missed({ draft, put }: Props) {
 }
 
 export function When({ draft, put }: Props) {
-  const schedule = draft.schedule ?? '';
+  const [schedule = '', ...others] = schedulesOf(draft);
+  const setSchedule = (first: string) => put(withSchedules([first, ...others]));
   const zone = draft.timezone ?? '';
   const timed = { ...draft, only_on: listOf(draft.only_on), not_on: listOf(draft.not_on) };
   const preview = usePreview(timed, 5);
   const isChild = parentsOf(draft).length > 0;
   const hasCalendar = timed.only_on.length + timed.not_on.length > 0;
   const words = schedule && describeSchedule(schedule, draft.name, zone);
-  const converted = fromCrontab(String(schedule));
+  const converted = fromCrontab(schedule);
   const error =
     !converted && preview.isError && !isMissing(preview.error) ? preview.error.message : undefined;
   return (
@@ -180,7 +182,7 @@ export function When({ draft, put }: Props) {
         mono
         required={!isChild}
         value={schedule}
-        onChange={(value) => put({ schedule: value })}
+        onChange={setSchedule}
         error={error}
         hint={words || 'Second, minute, hour, day, month, weekday'}
       />
@@ -198,7 +200,7 @@ export function When({ draft, put }: Props) {
             {converted.differs &&
               ' Check the days afterwards: cron runs this when both day fields match, and Dkron when either does.'}
           </span>
-          <button type="button" className="small" onClick={() => put({ schedule: converted.schedule })}>
+          <button type="button" className="small" onClick={() => setSchedule(converted.schedule)}>
             Convert to <code>{converted.schedule}</code>
           </button>
         </div>
@@ -210,7 +212,7 @@ export function When({ draft, put }: Props) {
             type="button"
             className="chip"
             aria-pressed={schedule === expression}
-            onClick={() => put({ schedule: expression })}
+            onClick={() => setSchedule(expression)}
           >
             {text}
           </button>
@@ -221,6 +223,7 @@ export function When({ draft, put }: Props) {
           <NextRuns job={timed} />
         </div>
       )}
+      <FurtherSchedules draft={draft} put={put} />
       <More text="Dependencies" isSet={isChild}>
         <Parents draft={draft} put={put} />
       </More>

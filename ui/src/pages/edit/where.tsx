@@ -2,9 +2,9 @@
 import { useState } from 'react';
 import { useActiveRegion, useMembers } from '../../api/queries';
 import type { StringMap } from '../../api/types';
-import type { Draft, Put } from '../../lib/draft';
+import { type Draft, PLACEMENTS, type Put } from '../../lib/draft';
 import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
-import { Choice, DurationField, More, PairsField } from '../../parts/fields';
+import { Choice, DurationField, More, PairsField, Select } from '../../parts/fields';
 
 function describeNodes({ nodes, count }: ReturnType<typeof matchingNodes>): string {
   if (nodes.length === 0) return 'No node currently matches these tags, so the job cannot run.';
@@ -19,6 +19,8 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
   const [round, setRound] = useState(0); // A choice rewrites the tags, so their rows start again.
   const tags = draft.tags ?? {};
   const matching = matchingNodes(members, tags, region);
+  const tagNames = [...new Set(members.flatMap((member) => Object.keys(member.Tags)))].sort();
+  const hasPlacement = !!(draft.placement || draft.prefer_tags);
   const count = nodeCount(tags);
   const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
   const options: [string, string][] = [
@@ -27,7 +29,11 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
   ];
   if (choice === 'some') options.push(['some', `${count} nodes`]);
   const choose = (next: string) => {
-    put({ tags: next === 'one' ? onOneNode(tags) : onAllNodes(tags) });
+    put(
+      next === 'one'
+        ? { tags: onOneNode(tags) }
+        : { tags: onAllNodes(tags), placement: undefined, prefer_tags: undefined },
+    );
     setRound(round + 1);
   };
   // The choice of one node stays unless the typed tags have a count of their own.
@@ -50,7 +56,7 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
           key={round}
           label="Node tags"
           value={narrowingTags(tags)}
-          names={[...new Set(members.flatMap((member) => Object.keys(member.Tags)))].sort()}
+          names={tagNames}
           onChange={(typed) => narrow(typed ?? {})}
           hint="Only nodes with all of these tags are used. Add “:2” to a value to run on two of them."
         />
@@ -61,6 +67,23 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
           hint="For example, 10m. If no node matches, a run waits this long instead of failing."
         />
       </More>
+      {(choice !== 'all' || hasPlacement) && (
+        <More text="Placement" isSet={hasPlacement}>
+          <Select
+            label="Choose a node"
+            value={draft.placement || 'random'}
+            options={PLACEMENTS}
+            onChange={(placement) => put({ placement: placement === 'random' ? undefined : placement })}
+          />
+          <PairsField
+            label="Preferred tags"
+            value={draft.prefer_tags}
+            names={tagNames}
+            onChange={(prefer_tags) => put({ prefer_tags })}
+            hint="Nodes with these tags are used first. The other matching nodes are the fallback."
+          />
+        </More>
+      )}
     </section>
   );
 }

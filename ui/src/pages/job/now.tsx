@@ -1,9 +1,11 @@
 // What the overview of a job shows first: a run in progress, and why the job needs attention.
 import { Link } from 'react-router-dom';
+import { useWaiting } from '../../api/pools';
 import { useBusy } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { runAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
+import { awaited } from '../../lib/reasons';
 import { shortDuration } from '../../lib/time';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
@@ -44,6 +46,25 @@ export function RunningNow({ job }: { job: Job }) {
         <Output key={execution.id} job={job.name} execution={execution} />
       </Allowed>
     </section>
+  );
+}
+
+/** Also covers manual and dependent runs, which have no ledger row. */
+export function WaitingNow({ job }: { job: Job }) {
+  const { rows: [oldest] = [], total = 0 } = useWaiting({ job: job.name }).data ?? {};
+  const now = useNow();
+  if (!oldest || Math.abs(now - Date.parse(oldest.waiting_since)) < BRIEF_MS) return null;
+  return (
+    <p className="notice warning">
+      <span>
+        <strong>
+          A {oldest.attempt > 1 ? 'retry' : `${oldest.kind} run`} has waited{' '}
+          <Took from={oldest.waiting_since} /> for {awaited(oldest)}.
+        </strong>
+        {total > 1 && ` ${formatCount(total - 1)} more waiting.`}
+      </span>
+      <Link to={`/pools?pool=${oldest.pool}`}>Waiting runs</Link>
+    </p>
   );
 }
 

@@ -6,7 +6,7 @@ import { Link } from 'react-router-dom';
 import { useExecutions } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
-import { CONCURRENCY } from '../../lib/draft';
+import { CONCURRENCY, PLACEMENTS, schedulesOf } from '../../lib/draft';
 import { declaredInputs } from '../../lib/inputs';
 import { durationScale } from '../../lib/scale';
 import { groupRuns, isRunning, type Run, runDuration, STATE_NAMES } from '../../lib/status';
@@ -20,7 +20,7 @@ import { jobAddress } from '../../parts/palette';
 import { Scaled } from '../../parts/scale';
 import { Moment, useNow, When } from '../../parts/time';
 import { BackfillProgress } from './backfill-progress';
-import { Alerts, RunningNow } from './now';
+import { Alerts, RunningNow, WaitingNow } from './now';
 
 /** A bar for each run, as high as it took, the newest at the right. */
 function Strip({ job, runs }: { job: Job; runs: Run[] }) {
@@ -146,6 +146,7 @@ function What({ job }: { job: Job }) {
         <Pairs title="Secrets" pairs={{ ...job.secrets?.env, ...job.secrets?.config }} />
         <Pairs title="Inputs" pairs={inputWords(job)} />
         <Pairs title="Node tags" pairs={job.tags} />
+        <Pairs title="Preferred tags" pairs={job.prefer_tags ?? null} />
         <Pairs title="Metadata" pairs={job.metadata} />
         {Object.entries(job.processors ?? {}).map(([name, config]) => (
           <Pairs
@@ -196,6 +197,15 @@ function Facts({ job }: { job: Job }) {
             <code>{job.concurrency_key}</code>
           </Fact>
         )}
+        {job.pool && (
+          <Fact name="Pool">
+            <Link to={`/pools?pool=${job.pool}`}>{job.pool}</Link>
+          </Fact>
+        )}
+        {!!job.priority && <Fact name="Priority">{job.priority}</Fact>}
+        {job.placement && (
+          <Fact name="Placement">{PLACEMENTS.find(([name]) => name === job.placement)?.[1]}</Fact>
+        )}
         <Fact name="Retries">{job.retries}</Fact>
         <Fact name="Missed runs">
           {missed ? `${missed.policy}, within ${missed.window}` : 'latest, within 1 min'}
@@ -209,6 +219,9 @@ function Facts({ job }: { job: Job }) {
           <Fact name="Expires at">
             <Moment at={job.expires_at} />
           </Fact>
+        )}
+        {job.delete_after && (
+          <Fact name="Deleted">{shortDuration(job.delete_after)} after its last outcome</Fact>
         )}
         {job.ephemeral && <Fact name="Ephemeral">deleted after its first successful run</Fact>}
         {(job.owner || job.owner_email) && (
@@ -228,6 +241,7 @@ export function JobOverview({ job }: { job: Job }) {
     <div className="columns">
       <div className="stack">
         <Alerts job={job} />
+        <WaitingNow job={job} />
         <RunningNow job={job} />
         <BackfillProgress job={job} onlyRunning />
         <LastFailure job={job} runs={runs} />
@@ -243,7 +257,7 @@ export function JobOverview({ job }: { job: Job }) {
           </header>
           {job.disabled ? (
             <p className="calm">The job is disabled.</p>
-          ) : job.schedule ? (
+          ) : schedulesOf(job).length > 0 ? (
             <NextRuns job={job} />
           ) : (
             <p className="calm">This job runs after {describeParents(job)}.</p>

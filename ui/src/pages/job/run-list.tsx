@@ -5,6 +5,7 @@ import { get, jobPath } from '../../api/client';
 import { useMayOnJob } from '../../api/permissions';
 import { useExecutions, useLedger } from '../../api/queries';
 import type { Job, LedgerRow } from '../../api/types';
+import { schedulesOf } from '../../lib/draft';
 import { useZone } from '../../lib/preferences';
 import { hadNoRun, hasNode, isProblem, joinRuns } from '../../lib/run-list';
 import { durationScale } from '../../lib/scale';
@@ -14,6 +15,7 @@ import { later } from '../../parts/later';
 import { useNow } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 import { BackfillProgress } from './backfill-progress';
+import { WaitingNow } from './now';
 import { RunRow } from './run-row';
 
 const BackfillDialog = later(() => import('./backfill-dialog'));
@@ -63,10 +65,11 @@ export function RunList({ job }: { job: Job }) {
     run && hasNode(run) ? run.started + runDuration(run, now) - origin : 0,
   );
   const scale = durationScale(Math.max(10, ...ends), 4);
-  const canBackfill = !['', '@manually'].includes(job.schedule);
+  const canBackfill = schedulesOf(job).some((schedule) => schedule !== '@manually');
   const error = ledger.error ?? executions.error;
   return (
     <div className="stack">
+      <WaitingNow job={job} />
       <BackfillProgress job={job} />
       <section className="card">
         <header className="run-tools">

@@ -1,8 +1,10 @@
 // One run: its attempts on each node, and the output of the chosen one.
 import { Link, Navigate, useSearchParams } from 'react-router-dom';
+import { useWaiting } from '../../api/pools';
 import { useExecutions } from '../../api/queries';
 import type { Execution, Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
+import { awaited } from '../../lib/reasons';
 import { executionState, groupRuns, type Run, STATE_NAMES } from '../../lib/status';
 import { useStarted } from '../../parts/actions';
 import { Icon, StateIcon } from '../../parts/icon';
@@ -47,6 +49,7 @@ export function RunPage({ job }: { job: Job }) {
   const [id, group] = [parameters.get('run'), parameters.get('group')];
   const isStarting = useStarted().includes(group ?? '');
   const { data, error, isFetching, isStale } = useExecutions(job.name, 1_000);
+  const waiting = useWaiting({ job: job.name }).data?.rows.find((one) => one.group_id === group);
   const runs = groupRuns(data?.rows ?? []);
   // A run that starts later does not replace the one that is being read.
   if (id === 'latest' && runs[0] && !(isFetching && isStale))
@@ -62,6 +65,7 @@ export function RunPage({ job }: { job: Job }) {
     ) : null;
   const whyNone = () => {
     if (error) return error.message;
+    if (waiting) return `This run is waiting for ${awaited(waiting)}.`;
     if (isStarting) return 'Waiting for the run to start …';
     if (isFetching) return '';
     return id === 'latest'

@@ -42,6 +42,7 @@ function Timeline({ run, origin, scale, now }: { run: Run; origin: number; scale
 }
 
 function describeCause({ row, run, origin }: Entry): string {
+  if (row?.wait) return explainRow(row).title;
   if (row?.outcome === 'late' && run) return `Launched ${formatDuration(run.started - origin)} late`;
   if (row) return row.outcome === 'launched' ? 'Scheduled' : explainRow(row).title;
   const { repeats, backfill, scheduled_at, root_group_id } = run!.executions[0]!;

@@ -171,7 +171,7 @@ export function SearchField({ filter, choose }: { filter: Filter; choose: Choose
         onChange={(event) => setText(event.target.value)}
       />
       <span id="search-hint" className="hidden">
-        Enter part of a name, or filter with owner:, executor:, parent:, metadata.name=value and
+        Enter part of a name, or filter with owner:, executor:, parent:, pool:, metadata.name=value and
         tags.name=value
       </span>
     </div>

@@ -5,9 +5,10 @@ import { memo } from 'react';
 import { Link, useNavigate } from 'react-router-dom';
 import { useExecutions, useLedger } from '../../api/queries';
 import type { Job, RecentRun } from '../../api/types';
+import { schedulesOf } from '../../lib/draft';
 import { endedBadly, jobState, STATE_NAMES } from '../../lib/status';
 import { isTime } from '../../lib/time';
-import { describeParents, describeSchedule } from '../../lib/words';
+import { describeParents, describeSchedules } from '../../lib/words';
 import { useActions } from '../../parts/actions';
 import { Icon, StateIcon } from '../../parts/icon';
 import { NextRuns } from '../../parts/next-runs';
@@ -20,11 +21,11 @@ import { RecentStrip } from './recent';
 import { Selection } from './selection';
 
 /** What the list does not tell: whether the newest instant was missed, lost runs. For rows in sight only. */
-export function useJobState(job: Job, isRunning: boolean, isMoving = false) {
+export function useJobState(job: Job, isRunning: boolean, isWaiting: boolean, isMoving = false) {
   const now = useNow(5_000);
   const outcome = useLedger(job.name, 1, !!job.last_missed && !isMoving).data?.rows[0];
   const last = useExecutions(job.name, 1, 0, endedBadly(job) && !isMoving).data?.rows[0];
-  return jobState(job, { now, isRunning, outcome, last });
+  return jobState(job, { now, isRunning, isWaiting, outcome, last });
 }
 
 const DAY_MS = 86_400_000;
@@ -56,8 +57,9 @@ export const JobRow = memo(function JobRow({
   const may = useMayOnJob(job.name);
   const start = useStart();
   const navigate = useNavigate();
-  const state = useJobState(job, isRunning, isMoving);
-  const words = job.schedule ? describeSchedule(job.schedule, job.name) : `After ${describeParents(job)}`;
+  const state = useJobState(job, isRunning, !!recent?.some((run) => run.result === 'waiting'), isMoving);
+  const schedule = schedulesOf(job).join(' · ');
+  const words = schedule ? describeSchedules(job) : `After ${describeParents(job)}`;
   const ended = [job.last_success, job.last_error]
     .filter(isTime)
     .sort((a, b) => new Date(b).getTime() - new Date(a).getTime())[0];
@@ -86,9 +88,9 @@ export const JobRow = memo(function JobRow({
         <small>{below}</small>
       </div>
       <div role="cell" className="two">
-        <span>{words || job.schedule}</span>
+        <span title={words}>{words || schedule}</span>
         <small className="mono">
-          {words ? job.schedule : ''}
+          {words ? schedule : ''}
           {job.timezone && ` ${job.timezone}`}
         </small>
       </div>

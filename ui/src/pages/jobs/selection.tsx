@@ -1,9 +1,10 @@
 // Which jobs of the list are chosen, and what can be done with them together.
 import { useRef, useState } from 'react';
 import { useQueryClient } from '@tanstack/react-query';
+import { mayCall } from '../../api/permissions';
 import { formatCount } from '../../lib/count';
 import { messageOf } from '../../parts/actions';
-import { type BulkAction, namesOf, runBulk } from '../../parts/bulk';
+import type { BulkAction, Plan } from '../../parts/bulk';
 import { Icon, type IconName } from '../../parts/icon';
 import { ask, tell } from '../../parts/overlay';
 import { WriteButton } from '../../parts/write-button';
@@ -25,8 +26,11 @@ export class Selection {
     return new Selection(this.isAll, names);
   }
 
-  async list(search: string): Promise<string[]> {
-    return this.isAll ? (await namesOf(search)).filter((name) => this.has(name)) : [...this.names];
+  async plan(action: BulkAction, search: string): Promise<Plan> {
+    const { namesOf, planByFilter, planByName } = await import('../../parts/bulk');
+    if (this.isAll && this.names.size === 0 && mayCall(`POST /v1/bulk/jobs/${action}`))
+      return planByFilter(action, search);
+    return planByName(action, this.isAll ? (await namesOf(search)).filter(this.has) : [...this.names]);
   }
 }
 
@@ -37,17 +41,17 @@ const ACTIONS: [BulkAction, IconName, string, string][] = [
   ['delete', 'trash', 'Delete', 'DELETE /v1/jobs/:job'],
 ];
 
-function Question({ names }: { names: string[] }) {
+function Question({ count, sample }: Plan) {
   return (
     <>
       <ul className="names">
-        {names.slice(0, 8).map((name) => (
+        {sample.slice(0, 8).map((name) => (
           <li key={name} className="mono">
             {name}
           </li>
         ))}
       </ul>
-      {names.length > 8 && <p className="soft">and {formatCount(names.length - 8)} more</p>}
+      {count > 8 && <p className="soft">and {formatCount(count - 8)} more</p>}
     </>
   );
 }
@@ -67,23 +71,19 @@ export function SelectionBar(props: {
   const start = async (action: BulkAction, text: string) => {
     try {
       if (props.selection.isAll) setProgress({ done: 0, all: count }); // Reading many names takes seconds.
-      const names = await props.selection.list(props.search);
-      const what = names.length === 1 ? 'this job' : `${formatCount(names.length)} jobs`;
+      const plan = await props.selection.plan(action, props.search);
+      if (plan.count === 0) return tell(`No job that you may ${action} matches the filter.`, true);
+      const what = plan.count === 1 ? 'this job' : `${formatCount(plan.count)} jobs`;
       const yes = await ask({
         title: `${text} ${what}?`,
-        text: <Question names={names} />,
+        text: <Question {...plan} />,
         action: `${text} ${what}`,
         isDangerous: action === 'delete',
       });
       if (!yes) return;
       stop.current = new AbortController();
-      setProgress({ done: 0, all: names.length });
-      const summary = await runBulk(
-        action,
-        names,
-        (done) => setProgress({ done, all: names.length }),
-        stop.current.signal,
-      );
+      setProgress({ done: 0, all: plan.count });
+      const summary = await plan.run((done) => setProgress({ done, all: plan.count }), stop.current.signal);
       tell(summary.text, summary.isError);
       props.setSelection(Selection.none);
     } catch (error) {
