@@ -96,7 +96,6 @@ void get_pool(const Services& services, const ExchangePtr& exchange) {
 void put_pool(const Services& services, const ExchangePtr& exchange) {
   auto pool = read_pool_request(*exchange);
   if (!pool) return exchange->error(pool.error());
-  pool->set_changed_by(caller_of(*exchange));
   exchange->audit().detail = "max_running " + std::to_string(pool->max_running()) +
                              ", max_starts_per_second " + start_rate_text(*pool) + ", max_wait " +
                              format_duration(state::max_wait_of(*pool));

@@ -2,16 +2,15 @@
 
 #include <algorithm>
 
+#include "core/state/pools/waiting.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::api {
 
 Result<WaitCauses> WaitCauses::read(const store::Reader& reader) {
-  DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
   DK_ASSIGN(const auto pools, state::list_pools(reader));
   WaitCauses causes;
-  causes.is_paused_ = pause.has_value();
   if (pools.empty()) return causes;
   DK_ASSIGN(auto usage, state::read_slot_usage(reader));
   for (const store::Pool& pool : pools) {
@@ -22,10 +21,8 @@ Result<WaitCauses> WaitCauses::read(const store::Reader& reader) {
   return causes;
 }
 
-store::LedgerRow::Reason WaitCauses::reason(const std::string& pool,
-                                            store::OpenGroup::Kind kind) const {
-  if (is_paused_ && kind != store::OpenGroup::MANUAL && kind != store::OpenGroup::DEPENDENT)
-    return store::LedgerRow::PAUSED;
+store::LedgerRow::Reason WaitCauses::reason(const std::string& pool, bool is_paused) const {
+  if (is_paused) return store::LedgerRow::PAUSED;
   return limiting_pools_.contains(pool) ? store::LedgerRow::POOL_FULL : store::LedgerRow::NODE_FULL;
 }
 
@@ -49,12 +46,14 @@ std::string_view run_kind_name(store::OpenGroup::Kind kind) {
 }
 
 Result<WaitingRuns> find_waiting_runs(const store::Reader& reader, std::uint64_t uid) {
+  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   WaitingRuns runs;
-  const auto add = [&runs](const store::OpenGroup& run, const store::Target& target) {
+  const auto add = [&](const store::OpenGroup& run, const store::Target& target) {
     if (runs.contains(run.group()) ||
         std::ranges::count(run.targets(), store::Target::OPEN, &store::Target::phase) > 0)
       return;
-    runs[run.group()] = {run.kind(), target.pool(), model::get_time(target.waiting_since())};
+    runs[run.group()] = {run.kind(), target.pool(), model::get_time(target.waiting_since()),
+                         state::is_paused(scheduler, run, target)};
   };
   DK_TRY(state::visit_waiting(reader, uid, add));
   return runs;
@@ -64,7 +63,7 @@ Result<WaitingRuns> find_waiting_runs_with_reasons(const store::Reader& reader, 
   DK_ASSIGN(auto runs, find_waiting_runs(reader, uid));
   if (runs.empty()) return runs;
   DK_ASSIGN(const auto causes, WaitCauses::read(reader));
-  for (auto& [group, run] : runs) run.reason = causes.reason(run.pool, run.kind);
+  for (auto& [group, run] : runs) run.reason = causes.reason(run.pool, run.is_paused);
   return runs;
 }
 

@@ -17,11 +17,10 @@ class WaitCauses {
   static Result<WaitCauses> read(const store::Reader& reader);
 
   // PAUSED, POOL_FULL or NODE_FULL.
-  store::LedgerRow::Reason reason(const std::string& pool, store::OpenGroup::Kind kind) const;
+  store::LedgerRow::Reason reason(const std::string& pool, bool is_paused) const;
 
  private:
   std::set<std::string> limiting_pools_;
-  bool is_paused_ = false;
 };
 
 // Completes "It is waiting for ..." and "It waited 5s for ...".
@@ -34,6 +33,7 @@ struct WaitingRun {
   store::OpenGroup::Kind kind{};
   std::string pool;
   Instant since;
+  bool is_paused = false;
   store::LedgerRow::Reason reason{};
 };
 using WaitingRuns = std::map<std::int64_t, WaitingRun>;  // By group.

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "core/state/changes.h"
+#include "core/state/pools/waiting.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "roles/api/paging.h"
@@ -24,6 +25,7 @@ struct WaitingAttempt {
   std::string pool;
   Instant since;
   Instant scheduled_at;
+  bool is_paused = false;
   std::string job{};  // Empty if the caller may not read it.
   std::uint32_t priority = 0;
 };
@@ -58,11 +60,13 @@ Result<std::vector<WaitingAttempt>> list_waiting(const store::Reader& reader,
     uid = job->uid;
   }
   const std::string_view pool = exchange.query("pool");
+  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   const auto add = [&](const store::OpenGroup& run, const store::Target& target) {
     if (!pool.empty() && target.pool() != pool) return;
     attempts.push_back({run.uid(), run.group(), target.attempt(), run.kind(), target.pool(),
                         model::get_time(target.waiting_since()),
-                        run.has_scheduled_at() ? model::get_time(run.scheduled_at()) : Instant()});
+                        run.has_scheduled_at() ? model::get_time(run.scheduled_at()) : Instant(),
+                        state::is_paused(scheduler, run, target)});
   };
   DK_TRY(state::visit_waiting(reader, uid, add));
   DK_TRY(add_readable_jobs(reader, exchange.grant(), &attempts));
@@ -92,7 +96,7 @@ void get_waiting(const Services& services, const ExchangePtr& exchange) {
                             {"kind", run_kind_name(one.kind)},
                             {"pool", one.pool},
                             {"priority", one.priority},
-                            {"reason", state::reason_name(causes->reason(one.pool, one.kind))},
+                            {"reason", state::reason_name(causes->reason(one.pool, one.is_paused))},
                             {"waiting_since", format_rfc3339(one.since)}};
     if (!one.scheduled_at.is_zero()) row["scheduled_at"] = format_rfc3339(one.scheduled_at);
     body.push_back(std::move(row));
